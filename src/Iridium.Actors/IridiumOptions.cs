@@ -101,6 +101,24 @@ public sealed class NodeOptions
     internal long EffectiveMemoryBudgetBytes =>
         MemoryBudgetBytes > 0 ? MemoryBudgetBytes : (long)(0.4 * GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
+    /// <summary>
+    /// The real memory that all workers together may use. It exceeds the budget, because it includes garbage and each
+    /// process's own needs. By default, it leaves three tenths of the machine or the container to the node.
+    /// </summary>
+    internal long MaxWorkerBytes
+    {
+        get
+        {
+            if (MemoryBudgetBytes > 0)
+                return (long)(1.75 * MemoryBudgetBytes);
+            // In a container, .NET reports three quarters of the limit as available. It calls nine tenths a high load.
+            GCMemoryInfo memory = GC.GetGCMemoryInfo();
+            return (long)(
+                0.7 * Math.Min(memory.TotalAvailableMemoryBytes / 0.75, memory.HighMemoryLoadThresholdBytes / 0.9)
+            );
+        }
+    }
+
     /// <summary>How long an idle durable program stays in memory.</summary>
     [PositiveDuration]
     public TimeSpan PassivateAfter { get; set; } = TimeSpan.FromSeconds(30);

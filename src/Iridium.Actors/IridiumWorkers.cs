@@ -21,7 +21,7 @@ public static class IridiumWorkers
         using var pool = new WorkerPool(
             options.Isolation,
             options.Vm,
-            options.Node.EffectiveMemoryBudgetBytes,
+            options.Node.MaxWorkerBytes,
             NullLogger.Instance
         );
         pool.SetSupervisor(start => _ = WorkerActor.RunAsync(start, pool, ActorRefs.Nobody));

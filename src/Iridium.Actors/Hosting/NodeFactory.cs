@@ -77,7 +77,7 @@ internal sealed class NodeFactory(
             Tenants = catalog.Tenants,
             Routes = new Routes(system, membership),
             Memory = new MemoryBudget(options.Node.EffectiveMemoryBudgetBytes, options.Node.MaxActivePrograms),
-            Workers = new WorkerPool(options.Isolation, options.Vm, options.Node.EffectiveMemoryBudgetBytes, logger),
+            Workers = new WorkerPool(options.Isolation, options.Vm, options.Node.MaxWorkerBytes, logger),
             ProgramLogger = services.GetService<ILoggerFactory>()?.CreateLogger(ProgramLog.Category) ?? logger,
             OutputSinks = [.. services.GetServices<IProgramOutputSink>()],
         };

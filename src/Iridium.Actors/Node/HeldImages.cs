@@ -1,9 +1,10 @@
 using System.Collections.Concurrent;
+using Iridium.Vm.Image;
 
 namespace Iridium.Actors.Node;
 
 /// <summary>
-/// The large images that one tenant's programs hold on a node. An image can carry many megabytes of packages, and the
+/// The images that one tenant's programs hold on a node. An image can carry many megabytes of packages, and the
 /// store keeps those once for any number of images, so the limit on stored bytes does not bound them.
 /// </summary>
 /// <remarks>
@@ -12,12 +13,27 @@ namespace Iridium.Actors.Node;
 /// </remarks>
 internal sealed class HeldImages
 {
-    /// <summary>A smaller image is not counted, because it is comparable to what every program reserves.</summary>
-    private const int MinBytes = 128 << 10;
+    /// <summary>The size of the prelude, which every Python image has and a worker decodes only once.</summary>
+    private const int PreludeBytes = 110 << 10;
+
+    /// <summary>What a worker needs for each image to use the shared prelude.</summary>
+    private const int PreludeUseBytes = 80 << 10;
+
+    /// <summary>How many times larger code is once a worker has decoded it.</summary>
+    private const int DecodedFactor = 7;
 
     private readonly ConcurrentDictionary<string, Holding> _holdings = new(concurrencyLevel: 1, capacity: 1);
 
-    public static bool IsLarge(Blob? image) => image?.Bytes.Length >= MinBytes;
+    /// <summary>
+    /// Estimates the memory of an image: its bytes in the node, and its files and decoded code in the worker. The
+    /// node reads only the header for that.
+    /// </summary>
+    public static long BytesOf(Blob image)
+    {
+        long files = ImageFormat.FilesLengthOf(image.Bytes.Span);
+        long code = Math.Max(0, image.Bytes.Length - files - PreludeBytes);
+        return image.Bytes.Length + files + PreludeUseBytes + DecodedFactor * code;
+    }
 
     public Blob? Find(string hash) => _holdings.GetValueOrDefault(hash)?.Image;
 

@@ -54,7 +54,7 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
 
         public long Used { get; internal set; }
 
-        /// <summary>A tenant's large images that are in use.</summary>
+        /// <summary>A tenant's images that are in use.</summary>
         public HeldImages Images { get; } = new();
 
         /// <summary>A tenant's admitted programs.</summary>
@@ -87,7 +87,7 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
 
         internal Account Tenant => tenant;
 
-        /// <summary>The large images that it holds.</summary>
+        /// <summary>The images that it holds.</summary>
         internal Blob[] Images { get; set; } = [];
 
         /// <summary>
@@ -129,14 +129,14 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         // A tenant's share of the places is its share of the memory, and at least a quarter.
         || tenant.InMemoryPrograms >= maxPrograms * Math.Max(0.25, (double)tenant.Limit / budgetBytes);
 
-    /// <summary>Returns whether a program of a tenant waits for admission, and holds a large image meanwhile.</summary>
+    /// <summary>Returns whether a program of a tenant waits for admission, and holds an image meanwhile.</summary>
     public bool HasWaitingImage(Account tenant)
     {
         lock (_lock)
             return _waiting.Exists(one => one.Tenant == tenant && one is { Wanted: > 0, ImageBytes: > 0 });
     }
 
-    /// <summary>Records the large images that a program holds, before its admission or after it.</summary>
+    /// <summary>Records the images that a program holds, before its admission or after it.</summary>
     /// <param name="images">Their hashes must be distinct.</param>
     public void Hold(Reservation reservation, Blob[] images)
     {
@@ -146,14 +146,14 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
             foreach (Blob image in reservation.Images.ExceptBy(images.Select(one => one.Hash), one => one.Hash))
             {
                 if (held.Remove(image, reservation, out Reservation? heir))
-                    ChargeImage(reservation, -image.Bytes.Length);
+                    ChargeImage(reservation, -HeldImages.BytesOf(image));
                 if (heir is not null)
-                    ChargeImage(heir, image.Bytes.Length);
+                    ChargeImage(heir, HeldImages.BytesOf(image));
             }
             foreach (Blob image in images.ExceptBy(reservation.Images.Select(one => one.Hash), one => one.Hash))
             {
                 if (held.Add(image, reservation))
-                    ChargeImage(reservation, image.Bytes.Length);
+                    ChargeImage(reservation, HeldImages.BytesOf(image));
             }
             reservation.Images = images;
         }

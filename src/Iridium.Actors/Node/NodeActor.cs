@@ -138,11 +138,11 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers
     {
         _node.Memory.Rebalance();
         _node.Workers.Maintain();
-        foreach ((Worker worker, TimeSpan used) in _node.Workers.TakeCpuTime())
+        foreach ((Worker worker, string name, TimeSpan used) in _node.Workers.TakeCpuTime())
         {
-            Tenant tenant = _node.Tenants[worker.Key!.Owner];
+            Tenant tenant = _node.Tenants[name];
             tenant.CpuRate?.Spend(used.TotalSeconds);
-            if (tenant.IsFarOverCpuShare && worker.Key.Role == WorkerRole.Programs)
+            if (tenant.IsFarOverCpuShare && worker.Key is { Kind: IsolationKind.Dedicated, Role: WorkerRole.Programs })
                 _node.Workers.Fail(worker, "it used far more CPU time than its tenant's fuel per second allows");
         }
         _node.Tenants.RefreshActive();

@@ -221,16 +221,11 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
         if (isUnchanged || _stopped.IsCancellationRequested)
             return;
         // An upgrade can give each instance its own copy of the same image.
-        if (HeldImages.IsLarge(_activation.Image))
-            _activation.Image = _node.Catalog.Intern(_activation.Id.Tenant, _activation.Image!);
+        if (_activation.Image is not null)
+            _activation.Image = _node.Catalog.Intern(_activation.Id.Tenant, _activation.Image);
         _heldImages = (_activation.Image, offered);
-        if (_memory.Images.Length == 0 && !HeldImages.IsLarge(_activation.Image) && !HeldImages.IsLarge(offered))
-            return;
         Blob?[] images = [_activation.Image, offered];
-        _node.Memory.Hold(
-            _memory,
-            [.. images.OfType<Blob>().Where(HeldImages.IsLarge).DistinctBy(image => image.Hash)]
-        );
+        _node.Memory.Hold(_memory, [.. images.OfType<Blob>().DistinctBy(image => image.Hash)]);
     }
 
     private void OnContinue()

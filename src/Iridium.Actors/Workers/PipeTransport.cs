@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Iridium.Palladium;
 using Iridium.Runtime.Wire;
 
 namespace Iridium.Actors.Workers;
@@ -10,6 +11,11 @@ internal sealed class PipeTransport(Worker worker, Stream requests, Stream answe
     : IWorkerTransport,
         IThreadPoolWorkItem
 {
+    /// <summary>
+    /// The price of reading a byte from the pipe. Reads complete on any thread, so no thread's clock can measure them.
+    /// </summary>
+    private const double ReadNanosecondsPerByte = 1;
+
     private readonly WireWriter _frames = new();
     private readonly BufferedStream _answers = new(answers, 16 << 10);
     private readonly byte[] _header = new byte[WireWriter.HeaderBytes];
@@ -69,9 +75,11 @@ internal sealed class PipeTransport(Worker worker, Stream requests, Stream answe
                 await _answers.ReadAtLeastAsync(frame, length, throwOnEndOfStream: false).ConfigureAwait(false) < length
             )
                 return;
+            TimeSpan start = ThreadBackstop.ThreadTime;
             Answer answer = WireFormat.Read<Answer>(new WireReader(frame));
+            TimeSpan reading = TimeSpan.FromMicroseconds(length * ReadNanosecondsPerByte / 1000);
             if (!isFirst)
-                worker.Receive(answer, length);
+                worker.Receive(answer, length, reading + ThreadBackstop.ThreadTime - start);
             else if (answer.Response is not WorkerReady ready)
                 throw new InvalidDataException("It did not begin by saying that it is ready.");
             else if (accept(ready) is { } objection)

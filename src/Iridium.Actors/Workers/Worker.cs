@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Iridium.Actors.Workers;
 
 /// <summary>What a worker is used for.</summary>
@@ -64,6 +66,7 @@ internal sealed class Worker(int maxFrameBytes)
     private readonly Queue<Pending> _waiting = [];
     private readonly TaskCompletionSource<WorkerReady> _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<WorkerLost> _lost = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Dictionary<string, TimeSpan>? _nodeTime;
     private IWorkerTransport? _transport;
     private TaskCompletionSource? _room;
     private long _heldBytes;
@@ -147,8 +150,9 @@ internal sealed class Worker(int maxFrameBytes)
     /// <summary>
     /// Passes an answer to the sender of its request. The sender must <see cref="Release"/> a large one.
     /// </summary>
+    /// <param name="cpuTime">What reading and decoding the answer has cost the node.</param>
     /// <exception cref="InvalidDataException">No such request waits for an answer.</exception>
-    public void Receive(Answer answer, int bytes)
+    public void Receive(Answer answer, int bytes, TimeSpan cpuTime = default)
     {
         Pending? pending;
         bool hasSent;
@@ -159,6 +163,8 @@ internal sealed class Worker(int maxFrameBytes)
             if (!_sent.Remove(answer.Id, out pending))
                 throw new InvalidDataException("It answered a request that it had not received.");
             _runsOneAlone = false;
+            if (cpuTime > TimeSpan.Zero)
+                CollectionsMarshal.GetValueRefOrAddDefault(_nodeTime ??= [], pending.Message.Tenant, out _) += cpuTime;
             if (bytes >= LargeFrameBytes)
                 _heldBytes += bytes;
             hasSent = SendWaiting();
@@ -203,6 +209,16 @@ internal sealed class Worker(int maxFrameBytes)
     {
         lock (_lock)
             SendWaiting();
+    }
+
+    /// <summary>
+    /// Returns the node's CPU time for the answers since the previous call, by the tenant of their requests; null if
+    /// there were none.
+    /// </summary>
+    public Dictionary<string, TimeSpan>? TakeNodeTime()
+    {
+        lock (_lock)
+            return Interlocked.Exchange(ref _nodeTime, null);
     }
 
     public Load ReadLoad()

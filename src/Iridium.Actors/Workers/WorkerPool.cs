@@ -21,15 +21,9 @@ internal interface IWorkerUser
 /// The workers of one node. It starts one when a key needs it, keeps a spare ready, and stops those that are idle or
 /// least recently used. A worker never serves a second key. It is thread-safe.
 /// </summary>
-/// <param name="budgetBytes">The node's memory budget for the state of programs.</param>
-internal sealed class WorkerPool(IsolationOptions options, VmOptions vm, long budgetBytes, ILogger logger) : IDisposable
+/// <param name="maxBytes">The real memory that all workers together may use.</param>
+internal sealed class WorkerPool(IsolationOptions options, VmOptions vm, long maxBytes, ILogger logger) : IDisposable
 {
-    /// <summary>
-    /// The real memory of all workers may be this multiple of the budget, because it includes garbage and each
-    /// process's own needs. With the default budget, that leaves three tenths of the machine to the node.
-    /// </summary>
-    private const double BudgetFactor = 1.75;
-
     private const long TrimAfterMilliseconds = 10_000;
 
     /// <summary>Tools hold no state worth keeping, and are used in bursts.</summary>
@@ -163,18 +157,23 @@ internal sealed class WorkerPool(IsolationOptions options, VmOptions vm, long bu
             ];
     }
 
-    /// <summary>Returns the CPU time that each dedicated worker has used since the previous call.</summary>
-    public List<(Worker Worker, TimeSpan Used)> TakeCpuTime()
+    /// <summary>
+    /// Returns the CPU time that tenants have caused since the previous call: that of their dedicated workers, and the
+    /// node's for reading and decoding the answers to their requests.
+    /// </summary>
+    public List<(Worker Worker, string Tenant, TimeSpan Used)> TakeCpuTime()
     {
-        List<(Worker, TimeSpan)> times = [];
+        List<(Worker, string, TimeSpan)> times = [];
         lock (_lock)
         {
             foreach (Entry entry in _all.Values)
             {
                 TimeSpan used = entry.Worker.CpuTime - entry.ChargedCpuTime;
                 entry.ChargedCpuTime += used;
-                if (used > TimeSpan.Zero && entry.Worker.Key is { Kind: IsolationKind.Dedicated })
-                    times.Add((entry.Worker, used));
+                if (used > TimeSpan.Zero && entry.Worker.Key is { Kind: IsolationKind.Dedicated } key)
+                    times.Add((entry.Worker, key.Owner, used));
+                foreach ((string tenant, TimeSpan ofNode) in entry.Worker.TakeNodeTime() ?? [])
+                    times.Add((entry.Worker, tenant, ofNode));
             }
         }
         return times;
@@ -355,7 +354,6 @@ internal sealed class WorkerPool(IsolationOptions options, VmOptions vm, long bu
     /// </remarks>
     private void MakeRoom(Entry[] assigned)
     {
-        long maxBytes = (long)(BudgetFactor * budgetBytes);
         Entry[] staying = [.. assigned.Where(entry => !entry.IsRetired)];
         if (staying.Length <= options.MaxWorkers && BytesOf(staying) <= maxBytes)
             return;

@@ -16,6 +16,14 @@ internal sealed class ImageCache
     /// </summary>
     private readonly ConditionalWeakTable<Blob, Lazy<VerificationResult>> _images = [];
 
+    /// <summary>
+    /// The images by their hashes. The node sends an image again once it has sent many others, but its tenant pays for
+    /// only one copy, so programs that open later must get the one that is in use.
+    /// </summary>
+    private readonly Dictionary<string, WeakReference<VerifiedImage>> _inUse = [];
+
+    private int _countAfterSweep;
+
     private readonly ConditionalWeakTable<VerifiedImage, ConcurrentDictionary<string, ImageSummary>> _summaries = [];
 
     /// <summary>Each entry holds a decoded image.</summary>
@@ -72,11 +80,39 @@ internal sealed class ImageCache
     private ProgramVersion Load(StoredVersion version) => new(version.Template, Find(version)!);
 
     private VerificationResult ResultOf(Blob image) =>
-        _images
-            .GetValue(image, static blob =>
-                new(() => Verifier.Verify(blob.Bytes, Vm.Isa.Limits.Default, StandardLibrary.Instance))
+        _images.GetOrAdd(image, static (blob, cache) => new(() => cache.Decode(blob)), this).Value;
+
+    private VerificationResult Decode(Blob blob)
+    {
+        lock (_inUse)
+        {
+            if (
+                _inUse.GetValueOrDefault(blob.Hash) is { } reference
+                && reference.TryGetTarget(out VerifiedImage? known)
             )
-            .Value;
+                return new VerificationResult(known, null);
+        }
+        VerificationResult result = Verifier.Verify(blob.Bytes, Vm.Isa.Limits.Default, StandardLibrary.Instance);
+        if (result.Accepted)
+            Remember(blob.Hash, result.Image);
+        return result;
+    }
+
+    private void Remember(string hash, VerifiedImage image)
+    {
+        lock (_inUse)
+        {
+            _inUse[hash] = new WeakReference<VerifiedImage>(image);
+            if (_inUse.Count <= 2 * _countAfterSweep)
+                return;
+            foreach ((string key, WeakReference<VerifiedImage> reference) in _inUse)
+            {
+                if (!reference.TryGetTarget(out _))
+                    _inUse.Remove(key);
+            }
+            _countAfterSweep = _inUse.Count;
+        }
+    }
 }
 
 /// <summary>A request cannot be carried out. The message is for the user who made it.</summary>

@@ -25,6 +25,14 @@ public static class ImageFormat
     /// <summary>The four bytes that every image starts with.</summary>
     public static ReadOnlySpan<byte> Magic => "EPIE"u8;
 
+    /// <summary>Returns how many bytes of an image are files, without validating the rest.</summary>
+    /// <param name="image">Any bytes.</param>
+    /// <returns>At most the length of the image. It is 0 for bytes that are not a version 2 image.</returns>
+    public static int FilesLengthOf(ReadOnlySpan<byte> image) =>
+        image.Length >= HeaderBytes && image[VersionOffset] == InstructionSet.ValueVersion
+            ? (int)Math.Min(BinaryPrimitives.ReadUInt32LittleEndian(image[FilesLengthOffset..]), (uint)image.Length)
+            : 0;
+
     /// <summary>Builds an image from its parts without validating them. Use the verifier for that.</summary>
     internal static byte[] Compose(int version, ReadOnlySpan<byte> readOnlyData, ReadOnlySpan<byte> code)
     {

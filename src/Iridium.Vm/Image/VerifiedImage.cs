@@ -12,22 +12,27 @@ namespace Iridium.Vm.Image;
 /// </summary>
 public sealed class VerifiedImage
 {
+    // The sections in consecutive parts. Images with the same prelude share the parts that hold it.
+    private readonly byte[][] _data;
+    private readonly byte[][] _code;
+
     private byte[]? _hash;
     private DecodedProgram? _program;
 
     private VerifiedImage(
         int version,
-        byte[] data,
-        byte[] code,
+        byte[][] data,
+        byte[][] code,
         int codeStart,
         ImmutableArray<ImageError> findings,
         ProgramCode? values = null
     )
     {
         Version = version;
-        ReadOnlyBytes = data;
-        CodeBytes = code;
+        _data = data;
+        _code = code;
         CodeStart = codeStart;
+        CodeEnd = codeStart + LengthOf(code);
         Warnings = findings;
         Values = values;
     }
@@ -45,7 +50,7 @@ public sealed class VerifiedImage
     public int CodeStart { get; }
 
     /// <summary>The address after the last instruction. A program that reaches it has run off its end.</summary>
-    public int CodeEnd => CodeStart + CodeBytes.Length;
+    public int CodeEnd { get; }
 
     /// <summary>
     /// The defects for which a version 1 image would be rejected. A version 0 image is accepted for compatibility and
@@ -61,16 +66,16 @@ public sealed class VerifiedImage
     /// <summary>The source and data files that the image carries.</summary>
     public ProgramFiles Files => Values?.Files ?? ProgramFiles.Empty;
 
-    internal byte[] ReadOnlyBytes { get; }
+    internal byte[] ReadOnlyBytes => field ??= Join(_data);
 
-    internal byte[] CodeBytes { get; }
+    internal byte[] CodeBytes => field ??= Join(_code);
 
     /// <summary>Decoded on first run. If two threads race, the first wins.</summary>
     internal DecodedProgram Program =>
         Volatile.Read(ref _program)
         ?? Interlocked.CompareExchange(
             ref _program,
-            Decoder.Decode(Values is null ? CodeBytes : [], ReadOnlyBytes, CodeStart, Version),
+            Decoder.Decode(Values is null ? CodeBytes : [], Values is null ? ReadOnlyBytes : [], CodeStart, Version),
             null
         )
         ?? _program;
@@ -101,7 +106,7 @@ public sealed class VerifiedImage
     }
 
     /// <summary>Returns the whole image, including the header.</summary>
-    public byte[] ToBytes() => ImageFormat.Attach(ImageFormat.Compose(Version, ReadOnlyBytes, CodeBytes), Files);
+    public byte[] ToBytes() => ImageFormat.Attach(ImageFormat.Compose(Version, Join(_data), Join(_code)), Files);
 
     /// <summary>
     /// Creates an image from raw instructions that start at address 0, as in a shell. Nothing is rejected: an invalid
@@ -121,7 +126,7 @@ public sealed class VerifiedImage
                 $"The code has {code.Length} bytes, which is not a multiple of 4.",
                 nameof(code)
             );
-        return new VerifiedImage(version, readOnlyData.ToArray(), code.ToArray(), codeStart: 0, []);
+        return new VerifiedImage(version, [readOnlyData.ToArray()], [code.ToArray()], codeStart: 0, []);
     }
 
     internal static VerifiedImage Create(
@@ -129,14 +134,14 @@ public sealed class VerifiedImage
         ReadOnlySpan<byte> data,
         ReadOnlySpan<byte> code,
         ImmutableArray<ImageError> findings
-    ) => new(version, data.ToArray(), code.ToArray(), ImageFormat.HeaderBytes + data.Length, findings);
+    ) => new(version, [data.ToArray()], [code.ToArray()], ImageFormat.HeaderBytes + data.Length, findings);
 
-    internal static VerifiedImage Create(ReadOnlySpan<byte> data, ReadOnlySpan<byte> code, ProgramCode values) =>
+    internal static VerifiedImage Create(ProgramCode values) =>
         new(
             InstructionSet.ValueVersion,
-            data.ToArray(),
-            code.ToArray(),
-            ImageFormat.HeaderBytes + data.Length,
+            values.Data,
+            [values.Prelude.Code, values.CodeAfterPrelude],
+            ImageFormat.HeaderBytes + LengthOf(values.Data),
             [],
             values
         );
@@ -151,14 +156,30 @@ public sealed class VerifiedImage
             Values is null ? Program.IndexOf(address) >= 0 : (address - CodeStart) % (2 * InstructionSet.WordBytes) == 0
         );
 
+    private static int LengthOf(byte[][] parts) => parts.Sum(part => part.Length);
+
+    private static byte[] Join(byte[][] parts)
+    {
+        if (parts is [var only])
+            return only;
+        byte[] whole = new byte[LengthOf(parts)];
+        int length = 0;
+        foreach (byte[] part in parts)
+        {
+            part.CopyTo(whole, length);
+            length += part.Length;
+        }
+        return whole;
+    }
+
     private byte[] ComputeHash()
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         hash.AppendData([(byte)Version]);
         hash.AppendData(BitConverter.GetBytes(CodeStart));
-        hash.AppendData(BitConverter.GetBytes(ReadOnlyBytes.Length));
-        hash.AppendData(ReadOnlyBytes);
-        hash.AppendData(CodeBytes);
+        hash.AppendData(BitConverter.GetBytes(LengthOf(_data)));
+        foreach (byte[] part in _data.Concat(_code))
+            hash.AppendData(part);
         foreach (FileBundle bundle in Files.Bundles)
             hash.AppendData(bundle.Hash.Span);
         return hash.GetHashAndReset();

@@ -91,7 +91,7 @@ public static class Verifier
         {
             ProgramCode program = ImageLoader.Load(data.ToArray(), code, library);
             program.Files = files;
-            return new VerificationResult(VerifiedImage.Create(data, code, program), null);
+            return new VerificationResult(VerifiedImage.Create(program), null);
         }
         catch (ImageException wrong)
         {

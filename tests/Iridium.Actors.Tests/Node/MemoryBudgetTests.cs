@@ -172,7 +172,9 @@ public sealed class MemoryBudgetTests
     [Fact]
     public void An_image_is_paid_for_once_and_until_its_last_holder_has_left()
     {
-        Blob[] image = [new("image", new byte[Megabyte])];
+        Blob[] image = [new("image", new byte[Megabyte / 8])];
+        Blob next = new("next", new byte[100]);
+        long bytes = HeldImages.BytesOf(image[0]);
         Program[] holders = [new(_tenant, isDurable: true), new(_tenant, isDurable: true)];
         foreach (Program holder in holders)
         {
@@ -180,14 +182,14 @@ public sealed class MemoryBudgetTests
             _budget.TryAdmit(holder.Reservation, BaseBytes);
             Update(holder, BaseBytes, Activity.Idle);
         }
-        Assert.Equal(Megabyte + 2 * BaseBytes, _tenant.Used);
+        Assert.Equal(bytes + 2 * BaseBytes, _tenant.Used);
 
         _budget.Release(holders[0].Reservation);
-        Assert.Equal(Megabyte + BaseBytes, _tenant.Used);
+        Assert.Equal(bytes + BaseBytes, _tenant.Used);
         Assert.Same(image[0], _tenant.Images.Find("image"));
 
-        _budget.Hold(holders[1].Reservation, [new("next", new byte[2 * Megabyte])]);
-        Assert.Equal(2 * Megabyte + BaseBytes, _tenant.Used);
+        _budget.Hold(holders[1].Reservation, [next]);
+        Assert.Equal(HeldImages.BytesOf(next) + BaseBytes, _tenant.Used);
         Assert.Null(_tenant.Images.Find("image"));
 
         _budget.Release(holders[1].Reservation);

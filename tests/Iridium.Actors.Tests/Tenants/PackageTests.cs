@@ -1,4 +1,5 @@
 using System.Text;
+using Iridium.Actors.Node;
 using Iridium.Actors.Tests.Workers;
 using Iridium.Vm.Image;
 
@@ -94,6 +95,22 @@ public sealed class PackageTests : IDisposable
         );
 
         await TestNode.Until(() => node.Services.Memory.Programs <= 2);
+    }
+
+    [Fact]
+    public async Task A_small_image_counts_once_with_its_decoded_code()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        IIridiumClient client = node.Client.ForTenant("acme");
+        await client.DeployAsync("app", new ProgramSource("def ping(): return 1", "app.py"));
+        MemoryBudget.Account account = node.Services.Tenants["acme"].Memory;
+
+        await client.GetProgram("app", "first").Call("ping");
+        long one = account.Used;
+        await client.GetProgram("app", "second").Call("ping");
+
+        Assert.InRange(one - MemoryBudget.BaseBytes, 150_000, 400_000);
+        Assert.InRange(account.Used - one, 1, 2 * MemoryBudget.BaseBytes);
     }
 
     private static KeyValuePair<string, ReadOnlyMemory<byte>> FileOf(string path, string text) =>

@@ -13,6 +13,21 @@ internal class ByteReader(ReadOnlyMemory<byte> bytes)
 
     public int Left => bytes.Length - _at;
 
+    /// <summary>The number of bytes that have been read.</summary>
+    public int Position => _at;
+
+    /// <summary>All bytes, including those that have been read.</summary>
+    public ReadOnlySpan<byte> All => bytes.Span;
+
+    /// <summary>Skips the next bytes if they are exactly these.</summary>
+    public bool TrySkip(ReadOnlySpan<byte> expected)
+    {
+        if (!All[_at..].StartsWith(expected))
+            return false;
+        _at += expected.Length;
+        return true;
+    }
+
     public byte Byte() => Take(1)[0];
 
     public long Number()

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
@@ -39,6 +40,7 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     /// </summary>
     public bool HasCallPrice => (KeywordFuel | CellsFuel) != 0;
 
+    /// <summary>The first instruction. For a function of the prelude, it is null until the code is decoded.</summary>
     public Op* Start;
 
     /// <summary>The number of instructions.</summary>
@@ -87,6 +89,10 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
 
     private readonly bool _collects = code.TakesRest || code.TakesKeywords;
     private volatile bool _isReady;
+
+    /// <summary>The pinned instructions of a function of the prelude.</summary>
+    private Op[]? _ops;
+
     private RegisterSet[]? _live;
     private byte[]? _kept;
 
@@ -120,10 +126,10 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     /// <summary>The index of the function's first inline cache.</summary>
     public int FirstCache { get; set; }
 
-    public void Place(ProgramCode program)
+    public void Place(ProgramCode program, Op* start)
     {
         Program = program;
-        Start = (Code.Unit is { } unit ? unit.Ops : program.Ops) + Code.Start;
+        Start = start;
         GeneratorType = GeneratorObject.TypeFor(Code, program.Modules[Code.Module]);
     }
 
@@ -141,6 +147,13 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
         {
             if (_isReady)
                 return;
+            // A thread that ran out of memory here may have left the function without its entry in the program.
+            if (Start is null || _ops is not null)
+            {
+                _ops ??= GC.AllocateArray<Op>(Length, pinned: true);
+                Start = (Op*)Unsafe.AsPointer(ref MemoryMarshal.GetArrayDataReference(_ops));
+                Program.AddCalled(this);
+            }
             var ops = new Span<Op>(Start, Code.Length);
             CodeDecoder.Decode(Program.BytesOf(Code), ops, FirstCache);
             foreach (ref Op op in ops)

@@ -11,6 +11,15 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
 {
     private const int InstructionBytes = 2 * InstructionSet.WordBytes;
 
+    /// <summary>How many leading constants the functions that have been verified depend on.</summary>
+    public int UsedConstants { get; private set; }
+
+    /// <summary>How many leading globals they depend on.</summary>
+    public int UsedGlobals { get; private set; }
+
+    /// <summary>How many leading functions they refer to.</summary>
+    public int UsedFunctions { get; private set; }
+
     /// <returns>The number of inline caches that the function needs.</returns>
     /// <exception cref="ImageException">The function is invalid.</exception>
     public int Verify(FunctionBody function, ReadOnlySpan<byte> code)
@@ -26,6 +35,7 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
             || head.Defaults >= 0 && constants[head.Defaults].Ref is not TupleObject
         )
             throw Invalid(ImageErrorKind.Data, head, 0, "has inconsistent parameters");
+        UsedConstants = Math.Max(UsedConstants, Math.Max(head.Documentation, head.Defaults) + 1);
         foreach ((_, byte register) in head.Variables)
             CheckRegister(head, 0, register);
         foreach (HandlerRange range in head.Handlers)
@@ -62,8 +72,9 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
                 index,
                 $"has opcode {bytes[0]}, which version 2 does not have"
             );
-        foreach (Operand operand in row.Form.Operands)
+        for (int place = 0; place < row.Form.Operands.Count; place++)
         {
+            Operand operand = row.Form.Operands[place];
             long value = operand.Read(bytes);
             switch (operand.Kind)
             {
@@ -91,6 +102,7 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
                 case OperandKind.Instruction when (ulong)value >= (ulong)head.Length:
                     throw Invalid(ImageErrorKind.Target, head, index, $"goes to {value} of {head.Length} instructions");
             }
+            NoteUse(operand.Kind, (int)value + 1);
         }
         (int first, long count) = Span(
             row.Opcode,
@@ -106,6 +118,16 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
                 index,
                 $"needs {count} registers from {first} on, of {head.Registers}"
             );
+    }
+
+    private void NoteUse(OperandKind kind, int count)
+    {
+        if (kind == OperandKind.Constant)
+            UsedConstants = Math.Max(UsedConstants, count);
+        else if (kind == OperandKind.Global)
+            UsedGlobals = Math.Max(UsedGlobals, count);
+        else if (kind == OperandKind.Function)
+            UsedFunctions = Math.Max(UsedFunctions, count);
     }
 
     /// <summary>Returns the register range that an instruction uses implicitly.</summary>

@@ -47,8 +47,8 @@ internal sealed class ImageBuilder
             image.Global(global.Module, global.Name);
         foreach (FunctionBody function in program.Functions)
             image.NewFunction().CopyFrom(function.Code, program.BytesOf(function.Code));
-        foreach ((string name, FunctionBody function) in program.Prelude)
-            image.AddPrelude(name, function.Number);
+        foreach ((string name, int function) in program.Prelude.Names)
+            image.AddPrelude(name, function);
         return image;
     }
 

@@ -1,35 +1,61 @@
 using System.Collections;
+using System.Numerics;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>Finds the string objects that belong to an image.</summary>
+/// <summary>Finds the string objects that belong to a part of an image.</summary>
 /// <remarks>
 /// Hashing a string by identity is slow the first time, so a Bloom filter on a few characters first rules out most
 /// others.
 /// </remarks>
 internal sealed class ImageStrings
 {
-    private const int FilterBits = 16;
+    private const int MinFilterBits = 12;
 
-    private readonly Dictionary<string, int> _numbers;
-    private readonly BitArray _filter = new(1 << FilterBits);
+    private readonly Dictionary<string, int> _numbers = new(ReferenceEqualityComparer.Instance);
+    private readonly HashSet<string> _names = [];
+    private readonly HashSet<string> _constants = [];
+    private readonly BitArray _filter;
+    private readonly int _shift;
 
-    /// <param name="numbers">The number of each string, by identity.</param>
-    public ImageStrings(Dictionary<string, int> numbers)
+    /// <param name="constants">The string constants with their indexes, in that order.</param>
+    /// <param name="names">The other strings. Of equal ones, <see cref="FindName"/> returns the first.</param>
+    public ImageStrings(IEnumerable<(string Text, int Number)> constants, IEnumerable<string> names)
     {
-        _numbers = numbers;
-        foreach (string text in numbers.Keys)
+        foreach ((string text, int number) in constants)
+        {
+            _numbers.TryAdd(text, number);
+            _constants.Add(text);
+        }
+        foreach (string name in names)
+        {
+            _numbers.TryAdd(name, ProgramCode.Unnumbered);
+            _names.Add(name);
+        }
+        int bits = Math.Max(MinFilterBits, BitOperations.Log2((uint)_numbers.Count) + 5);
+        _shift = 32 - bits;
+        _filter = new BitArray(1 << bits);
+        foreach (string text in _numbers.Keys)
             _filter[Sample(text)] = true;
     }
 
-    /// <summary>Returns the number of that very object, or -1.</summary>
+    public static IEnumerable<string> NamesIn(FunctionCode function) =>
+        [function.Name, function.QualifiedName, .. function.Parameters, .. function.Variables.Select(one => one.Name)];
+
+    /// <summary>Returns the index of that very object, <see cref="ProgramCode.Unnumbered"/>, or -1.</summary>
     public int NumberOf(string text) => _filter[Sample(text)] ? _numbers.GetValueOrDefault(text, -1) : -1;
 
-    private static int Sample(string text) =>
+    /// <summary>Returns the constant with this content, or null.</summary>
+    public string? FindConstant(string text) => _constants.TryGetValue(text, out string? own) ? own : null;
+
+    /// <summary>Returns the first name with this content, or null.</summary>
+    public string? FindName(string text) => _names.TryGetValue(text, out string? own) ? own : null;
+
+    private int Sample(string text) =>
         text.Length == 0
             ? 0
             : (int)(
                 (uint)(text.Length << 24 ^ text[0] << 16 ^ text[text.Length / 2] << 8 ^ text[^1]) * 0x9E37_79B1
-                >> (32 - FilterBits)
+                >> _shift
             );
 }

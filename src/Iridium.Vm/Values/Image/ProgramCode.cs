@@ -12,14 +12,21 @@ internal sealed unsafe class ProgramCode
 {
     private const int InstructionBytes = 2 * InstructionSet.WordBytes;
 
-    /// <summary>Pinned, so that frames can hold plain pointers into it.</summary>
+    /// <summary>
+    /// The instructions that follow the prelude. It is pinned, so that frames can hold plain pointers into it.
+    /// </summary>
     private readonly Op[] _ops;
-
-    private readonly byte[] _code;
 
     /// <summary>The index in <see cref="Functions"/> for each instruction.</summary>
     private readonly int[] _functionOf;
-    private readonly NameMap _preludeNames;
+
+    private readonly Op* _firstOp;
+
+    /// <summary>
+    /// The prelude's functions that have been called, by their addresses. Most programs call few of them, so each gets
+    /// its memory only then. The array is replaced and never changed, because all threads read it.
+    /// </summary>
+    private FunctionBody[] _calledPrelude = [];
 
     private const int MaxCompiled = 20_000;
 
@@ -31,20 +38,14 @@ internal sealed unsafe class ProgramCode
 
     private Dictionary<string, int>[] _slots;
 
-    public ProgramCode(
-        ILibrary library,
-        Value[] constants,
-        GlobalCode[] globals,
-        ModuleCode[] modules,
-        FunctionBody[] functions,
-        Dictionary<string, FunctionBody> prelude,
-        byte[] code,
-        int caches
-    )
+    public ProgramCode(ILibrary library, ImageContents image)
     {
+        GlobalCode[] globals = image.Globals;
+        ModuleCode[] modules = image.Modules;
+        FunctionBody[] functions = image.Functions;
         Base = this;
         Library = library;
-        Constants = constants;
+        Constants = image.Constants;
         Globals = globals;
         BuiltIns = Array.ConvertAll(globals, global => BuiltInFor(global.Name, modules[global.Module]));
         Modules = modules;
@@ -54,22 +55,22 @@ internal sealed unsafe class ProgramCode
         for (int slot = 0; slot < globals.Length; slot++)
             _slots[globals[slot].Module][globals[slot].Name] = slot;
         Functions = functions;
-        Prelude = prelude;
-        Caches = caches;
-        Own = new OwnCounts(functions.Length, globals.Length, modules.Length);
-        _code = code;
-        _ops = GC.AllocateArray<Op>(code.Length / InstructionBytes + 1, pinned: true);
-        Ops = (Op*)Unsafe.AsPointer(ref MemoryMarshal.GetArrayDataReference(_ops));
+        Prelude = image.Prelude;
+        Caches = image.Caches;
+        Own = image.Own;
+        CodeAfterPrelude = image.Code;
+        _ops = GC.AllocateArray<Op>(image.Code.Length / InstructionBytes + 1, pinned: true);
+        _firstOp = (Op*)Unsafe.AsPointer(ref MemoryMarshal.GetArrayDataReference(_ops));
         _functionOf = new int[_ops.Length];
         _functionOf[^1] = functions.Length - 1;
-        for (int number = 0; number < functions.Length; number++)
+        foreach (FunctionBody function in functions)
         {
-            functions[number].Place(this);
-            _functionOf.AsSpan(functions[number].Code.Start, functions[number].Code.Length).Fill(number);
+            int start = function.Code.Start - PreludeLength;
+            bool isOfPrelude = function.Number < Prelude.Functions.Length;
+            function.Place(this, isOfPrelude ? null : _firstOp + start);
+            if (!isOfPrelude)
+                _functionOf.AsSpan(start, function.Length).Fill(function.Number);
         }
-        _preludeNames = new NameMap(prelude.Count + 1);
-        foreach (string name in prelude.Keys)
-            _preludeNames.TryAdd(name, default);
     }
 
     public ILibrary Library { get; }
@@ -84,7 +85,7 @@ internal sealed unsafe class ProgramCode
     public Iridium.Vm.Image.ProgramFiles Files { get; set; } = Iridium.Vm.Image.ProgramFiles.Empty;
 
     /// <summary>The part of the image that is the version as it was compiled.</summary>
-    public OwnCounts Own { get; set; }
+    public OwnCounts Own { get; }
 
     /// <summary>
     /// An upgrade retains a module that has been imported without its top-level code. Its <c>Main</c> is then another
@@ -113,7 +114,21 @@ internal sealed unsafe class ProgramCode
 
     public FunctionBody[] Functions { get; private set; }
 
-    public Dictionary<string, FunctionBody> Prelude { get; }
+    public PreludeCode Prelude { get; }
+
+    /// <summary>The read-only section of the image in consecutive parts, some of which are the prelude's.</summary>
+    public required byte[][] Data { get; init; }
+
+    /// <summary>The code section of the image is the prelude's code, and then this.</summary>
+    public byte[] CodeAfterPrelude { get; }
+
+    /// <summary>The number of instructions of the image.</summary>
+    public int Length => PreludeLength + _ops.Length - 1;
+
+    private int PreludeLength => Prelude.Code.Length / InstructionBytes;
+
+    /// <summary>The strings that are not the prelude's.</summary>
+    private ImageStrings Strings => Base._strings ??= Base.CollectStrings();
 
     /// <summary>
     /// What <see cref="NumberOf(string)"/> returns for a string of the image that is not itself a constant, such as a
@@ -121,30 +136,26 @@ internal sealed unsafe class ProgramCode
     /// </summary>
     public const int Unnumbered = -2;
 
-    private HashSet<string>? _unnumbered;
-
     /// <summary>
     /// Returns the image's <see cref="Unnumbered"/> string with the same content, or the argument if there is none.
     /// </summary>
-    public string OwnString(string text) =>
-        (Base._unnumbered ??= [.. Base.UnnumberedStrings()]).TryGetValue(text, out string? own)
-            ? own
-            : Loaded?.FindName(text) ?? text;
-
-    private HashSet<string>? _allStrings;
+    public string OwnString(string text) => FindName(text) ?? text;
 
     /// <summary>Returns a string of the image that has the same content, or null.</summary>
     public string? FindString(string text) =>
-        (Base._allStrings ??= [.. Base.CollectStrings().Keys]).TryGetValue(text, out string? own)
-            ? own
-            : Loaded?.FindName(text);
+        Prelude.Strings.FindConstant(text) ?? Strings.FindConstant(text) ?? FindName(text);
+
+    private string? FindName(string text) =>
+        Prelude.Strings.FindName(text) ?? Strings.FindName(text) ?? Loaded?.FindName(text);
 
     /// <summary>
     /// Returns the index of a string if that very object is a constant; otherwise <see cref="Unnumbered"/> or -1.
     /// </summary>
     public int NumberOf(string text)
     {
-        int number = (Base._strings ??= new ImageStrings(Base.CollectStrings())).NumberOf(text);
+        int number = Strings.NumberOf(text);
+        if (number < 0 && Prelude.Strings.NumberOf(text) is not -1 and var inPrelude)
+            return inPrelude;
         return number == -1 && ReferenceEquals(Loaded?.FindName(text), text) ? Unnumbered : number;
     }
 
@@ -162,23 +173,55 @@ internal sealed unsafe class ProgramCode
     /// <summary>The number of inline caches.</summary>
     public int Caches { get; }
 
-    public Op* Ops { get; }
-
     /// <summary>The position after the last instruction, where a machine is before its first call.</summary>
-    public Op* End => Ops + _ops.Length - 1;
+    public Op* End => _firstOp + _ops.Length - 1;
 
     /// <summary>Returns a function's code as encoded in the image.</summary>
-    public ReadOnlySpan<byte> BytesOf(FunctionCode function) =>
-        function.Unit is { } unit
-            ? unit.BytesOf(function)
-            : _code.AsSpan(function.Start * InstructionBytes, function.Length * InstructionBytes);
+    public ReadOnlySpan<byte> BytesOf(FunctionCode function)
+    {
+        if (function.Unit is { } unit)
+            return unit.BytesOf(function);
+        int length = function.Length * InstructionBytes;
+        return function.Start < PreludeLength
+            ? Prelude.Code.AsSpan(function.Start * InstructionBytes, length)
+            : CodeAfterPrelude.AsSpan((function.Start - PreludeLength) * InstructionBytes, length);
+    }
+
+    /// <summary>Returns the index in the image of an instruction that is not a unit's, or of the end.</summary>
+    public int IndexOf(Op* op)
+    {
+        FunctionBody function = FunctionAt(op);
+        return op == End ? Length : function.Code.Start + (int)(op - function.Start);
+    }
+
+    /// <summary>Returns the instruction with an index of at most <see cref="Length"/>, which it decodes.</summary>
+    public Op* InstructionAt(int index)
+    {
+        if (index == Length)
+            return End;
+        int number = index < PreludeLength ? Prelude.FunctionAt(index) : _functionOf[index - PreludeLength];
+        FunctionBody function = Functions[number];
+        function.Prepare();
+        return function.Start + (index - function.Code.Start);
+    }
+
+    /// <summary>Lets <see cref="FunctionAt"/> find a function of the prelude that has just got its memory.</summary>
+    public void AddCalled(FunctionBody function)
+    {
+        lock (_ops)
+        {
+            FunctionBody[] called = _calledPrelude;
+            int place = CountUpTo(called, function.Start);
+            Volatile.Write(ref _calledPrelude, [.. called.AsSpan(0, place), function, .. called.AsSpan(place)]);
+        }
+    }
 
     /// <summary>The function that an instruction belongs to.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public FunctionBody FunctionAt(Op* op)
     {
-        nuint index = (nuint)((byte*)op - (byte*)Ops) / Op.Bytes;
-        return index < (nuint)_functionOf.Length ? Functions[_functionOf[index]] : LoadedFunctionAt(op);
+        nuint index = (nuint)((byte*)op - (byte*)_firstOp) / Op.Bytes;
+        return index < (nuint)_functionOf.Length ? Functions[_functionOf[index]] : FindFunction(op);
     }
 
     /// <summary>Returns tables for one machine, to which it can add code.</summary>
@@ -205,7 +248,7 @@ internal sealed unsafe class ProgramCode
         if (unit.IsModule)
             AddModule(unit.Source);
         foreach (FunctionBody function in unit.Functions)
-            function.Place(this);
+            function.Place(this, unit.Ops + function.Code.Start);
     }
 
     /// <summary>Frees the entries of a unit that nothing refers to.</summary>
@@ -242,10 +285,32 @@ internal sealed unsafe class ProgramCode
     private Value BuiltInFor(string name, ModuleCode module) =>
         Intrinsics.IsHidden(name) && !module.IsLibrary ? default : Library.BuiltIns.GetValueOrDefault(name);
 
-    private FunctionBody LoadedFunctionAt(Op* op) => Loaded?.FunctionAt(op) ?? Functions[_functionOf[0]];
+    private FunctionBody FindFunction(Op* op)
+    {
+        FunctionBody[] called = Volatile.Read(ref Base._calledPrelude);
+        int count = CountUpTo(called, op);
+        return count > 0 && called[count - 1].Contains(op) ? called[count - 1] : Loaded?.FunctionAt(op) ?? Functions[0];
+    }
 
-    public bool HasPrelude(string name) =>
-        _preludeNames.TryGet(name, out _) || _preludeNames.IsIncomplete && Prelude.ContainsKey(name);
+    /// <summary>Counts the functions that start at an address or before it.</summary>
+    private static int CountUpTo(FunctionBody[] sorted, Op* op)
+    {
+        int low = 0;
+        int high = sorted.Length;
+        while (low < high)
+        {
+            int middle = (low + high) / 2;
+            if (sorted[middle].Start > op)
+                high = middle;
+            else
+                low = middle + 1;
+        }
+        return low;
+    }
+
+    /// <summary>Returns the prelude's function with a name, or null.</summary>
+    public FunctionBody? FindPrelude(string name) =>
+        Prelude.Names.TryGetValue(name, out int number) ? Functions[number] : null;
 
     /// <summary>Enforces the limit on the total number of instructions compiled for a program.</summary>
     public bool MayCompile(int instructions) => Interlocked.Add(ref _instructionsCompiled, instructions) <= MaxCompiled;
@@ -267,19 +332,22 @@ internal sealed unsafe class ProgramCode
         return (objects, numbers);
     }
 
-    private Dictionary<string, int> CollectStrings()
-    {
-        var strings = new Dictionary<string, int>(ReferenceEqualityComparer.Instance);
-        for (int number = 0; number < Constants.Length; number++)
-            if (Constants[number].String is { } text)
-                strings.TryAdd(text, number);
-        foreach (string text in UnnumberedStrings())
-            strings.TryAdd(text, Unnumbered);
-        return strings;
-    }
+    private ImageStrings CollectStrings() =>
+        new(
+            from number in Enumerable.Range(0, Constants.Length)
+            let text = Constants[number].String
+            where text is not null && Prelude.Strings.NumberOf(text) < 0
+            select (text, number),
+            UnnumberedStrings()
+        );
 
     private IEnumerable<string> UnnumberedStrings()
     {
+        foreach (FunctionBody function in Functions.Skip(Prelude.Functions.Length))
+        {
+            foreach (string name in ImageStrings.NamesIn(function.Code))
+                yield return name;
+        }
         foreach (HeapObject constant in ConstantObjects)
         {
             for (int index = 0; constant is TupleObject tuple && index < tuple.Count; index++)
@@ -295,15 +363,6 @@ internal sealed unsafe class ProgramCode
         {
             yield return module.Name;
             yield return module.File;
-        }
-        foreach (FunctionBody function in Functions)
-        {
-            yield return function.Code.Name;
-            yield return function.Code.QualifiedName;
-            foreach (string parameter in function.Code.Parameters)
-                yield return parameter;
-            foreach ((string variable, _) in function.Code.Variables)
-                yield return variable;
         }
     }
 }

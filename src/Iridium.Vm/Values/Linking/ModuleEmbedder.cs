@@ -127,8 +127,8 @@ internal sealed class ModuleEmbedder
                     number => functions[number]
                 );
         }
-        foreach ((string name, FunctionBody function) in old.Prelude)
-            image.AddPrelude(name, functions[function.Number]);
+        foreach ((string name, int function) in old.Prelude.Names)
+            image.AddPrelude(name, functions[function]);
         VerificationResult result = Verifier.Verify(image.ToBytes(), old.Files, Limits.Default, old.Library);
         return result.Image ?? throw new ImageException(result.Error!.Kind, 0, result.Error.Message);
     }

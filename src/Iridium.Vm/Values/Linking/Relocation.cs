@@ -7,7 +7,6 @@ namespace Iridium.Vm.Values;
 /// </summary>
 internal sealed class Relocation(ProgramCode from, VerifiedImage image, int[] functions, int[] globals, int[] modules)
 {
-    private Dictionary<string, string>? _strings;
     private Dictionary<string, HeapObject>? _objects;
 
     public ProgramCode From => from;
@@ -23,18 +22,10 @@ internal sealed class Relocation(ProgramCode from, VerifiedImage image, int[] fu
     public int[] Modules => modules;
 
     /// <summary>
-    /// Returns the target's constant that equals a constant string of the source, or else the argument.
+    /// Returns the target's string that equals a string of the source, or else the argument. The result therefore
+    /// belongs to the target whether or not the two images share their prelude.
     /// </summary>
-    public string Relocate(string text) =>
-        from.NumberOf(text) == -1
-            ? text
-            : (
-                _strings ??= To
-                    .Constants.Select(constant => constant.String)
-                    .OfType<string>()
-                    .Distinct()
-                    .ToDictionary(one => one)
-            ).GetValueOrDefault(text, text);
+    public string Relocate(string text) => from.NumberOf(text) == -1 ? text : To.FindString(text) ?? text;
 
     /// <summary>Returns the target's constant that equals a constant object of the source, or null.</summary>
     public HeapObject? FindConstant(HeapObject item) =>

@@ -214,7 +214,7 @@ public sealed unsafe partial class ValueMachine
         }
         if (exception.Class.IsSubclassOf(Classes.Of(ErrorKind.SystemExit)))
             return Exit(exception);
-        if (Uncaught is null && Program.Prelude.ContainsKey(ReportFunction))
+        if (Uncaught is null && HasPrelude(ReportFunction))
         {
             Uncaught = exception;
             LimitRecursion(RecursionLimit + ReportDepth);
@@ -226,7 +226,7 @@ public sealed unsafe partial class ValueMachine
 
     private bool FinishReport(Value report)
     {
-        if (Program.Prelude.ContainsKey(ReportFunction))
+        if (HasPrelude(ReportFunction))
             LimitRecursion(RecursionLimit - ReportDepth);
         Report = report;
         Stopped = Execution.Stop.Raised;

@@ -207,7 +207,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>The index in the image of the next instruction. Code that was loaded later counts as its end.</summary>
-    internal int Instruction => (int)((Function.Code.Unit is null ? Next : Program.End) - Program.Ops);
+    internal int Instruction => Function.Code.Unit is null ? Program.IndexOf(Next) : Program.Length;
 
     /// <summary>A copy of the registers of the current frame.</summary>
     [Bounded("A frame has at most 255 registers.")]

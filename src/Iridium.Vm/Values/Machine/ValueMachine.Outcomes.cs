@@ -110,7 +110,7 @@ public sealed unsafe partial class ValueMachine
             Outcome = NativeOutcome.Nothing;
     }
 
-    internal bool HasPrelude(string name) => Program.HasPrelude(name);
+    internal bool HasPrelude(string name) => Program.Prelude.Has(name);
 
     /// <summary>
     /// Whether the image is from release 1.0, whose library and stored values rely on that release's behavior.
@@ -126,10 +126,7 @@ public sealed unsafe partial class ValueMachine
     {
         if (_prelude.TryGetValue(name, out FunctionObject? function))
             return function;
-        if (
-            !Program.Prelude.TryGetValue(name, out FunctionBody? body)
-            && !Program.Prelude.TryGetValue(ResumablePrefix + name, out body)
-        )
+        if ((Program.FindPrelude(name) ?? Program.FindPrelude(ResumablePrefix + name)) is not { } body)
             throw new ProgramError(ErrorKind.SystemError, $"the image has no prelude function '{name}'");
         _prelude[name] = function = new FunctionObject(body, []);
         (_usedPrelude ??= new NameMap(2)).TryAdd(name, function);

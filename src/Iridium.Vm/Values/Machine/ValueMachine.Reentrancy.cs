@@ -9,7 +9,7 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     internal bool IsInProgress(string prelude, HeapObject first)
     {
-        if (!Program.Prelude.TryGetValue(prelude, out FunctionBody? body))
+        if (Program.FindPrelude(prelude) is not { } body)
             return false;
         Meter.Work(Depth / 4);
         for (int depth = Depth; depth > 0; depth--)

@@ -144,7 +144,7 @@ public sealed unsafe partial class ValueMachine
         int number =
             place is null ? -1
             : body.Code.Unit is not null ? InUnit
-            : (int)(place - Program.Ops);
+            : Program.IndexOf(place);
         fields.Visit(ref number);
         if (number == InUnit)
         {
@@ -159,13 +159,11 @@ public sealed unsafe partial class ValueMachine
         }
         if (!fields.IsReading)
             return;
-        if (number < -1 || number > Program.End - Program.Ops)
+        if (number < -1 || number > Program.Length)
             throw Corrupt("There is no such instruction.");
-        if (Continues is { } shorter && number == shorter.End - shorter.Ops)
-            number = (int)(Program.End - Program.Ops);
-        place = number < 0 ? null : Program.Ops + number;
-        if (place is not null && place != Program.End)
-            Program.FunctionAt(place).Prepare();
+        if (number == Continues?.Length)
+            number = Program.Length;
+        place = number < 0 ? null : Program.InstructionAt(number);
     }
 
     private static InvalidCastException Corrupt(string what) => new(what);
