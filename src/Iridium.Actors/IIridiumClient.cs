@@ -25,6 +25,9 @@ public interface IIridiumClient
     /// <summary>The tenant's secrets.</summary>
     IIridiumSecrets Secrets { get; }
 
+    /// <summary>The tenant's host calls that wait for an approval or a callback.</summary>
+    IIridiumPendingCalls PendingCalls { get; }
+
     /// <summary>Returns a client for another tenant. A tenant exists from its first use.</summary>
     /// <param name="tenant">1 to 128 of <c>A-Z a-z 0-9 . _ - @</c>.</param>
     IIridiumClient ForTenant(string tenant);

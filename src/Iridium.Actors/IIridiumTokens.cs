@@ -68,6 +68,9 @@ public enum IridiumRoles
     /// Everything, including terminating and deleting programs and managing tenants, tokens and the cluster.
     /// </summary>
     Admin = 8,
+
+    /// <summary>List pending calls, and complete or fail them.</summary>
+    Approve = 16,
 }
 
 /// <summary>An access token, without its secret.</summary>

@@ -135,3 +135,16 @@ public sealed class JobException(string message, JobDescription job) : IridiumEx
     /// <summary>The job, with what it has done.</summary>
     public JobDescription Job => job;
 }
+
+/// <summary>The tenant has no pending call with this id. Nothing was changed.</summary>
+/// <param name="message">What was not found.</param>
+public sealed class PendingCallNotFoundException(string message) : IridiumException(message);
+
+/// <summary>A pending call has been decided already, has expired, or was cancelled. Nothing was changed.</summary>
+/// <param name="message">What has happened to the call.</param>
+/// <param name="call">The call.</param>
+public sealed class PendingCallClosedException(string message, PendingCall call) : IridiumException(message)
+{
+    /// <summary>The call, with its status and who has decided it.</summary>
+    public PendingCall Call => call;
+}

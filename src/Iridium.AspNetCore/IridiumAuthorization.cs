@@ -8,7 +8,8 @@ namespace Iridium.AspNetCore;
 public static class IridiumAuthorization
 {
     /// <summary>
-    /// A claim that grants one role: <c>read</c>, <c>call</c>, <c>deploy</c> or <c>admin</c>. A user can have several.
+    /// A claim that grants one role: <c>read</c>, <c>call</c>, <c>deploy</c>, <c>approve</c> or <c>admin</c>. A user
+    /// can have several.
     /// </summary>
     public const string RoleClaim = "iridium_role";
 
@@ -25,6 +26,9 @@ public static class IridiumAuthorization
 
     /// <summary>The name of an optional policy that decides who has <see cref="IridiumRoles.Deploy"/>.</summary>
     public const string DeployPolicy = "Iridium.Deploy";
+
+    /// <summary>The name of an optional policy that decides who has <see cref="IridiumRoles.Approve"/>.</summary>
+    public const string ApprovePolicy = "Iridium.Approve";
 
     /// <summary>The name of an optional policy that decides who has <see cref="IridiumRoles.Admin"/>.</summary>
     public const string AdminPolicy = "Iridium.Admin";

@@ -28,8 +28,8 @@ public static class IridiumDashboardExtensions
     /// </summary>
     /// <remarks>
     /// Access follows the rules of <see cref="IridiumEndpointExtensions.MapIridiumApi"/>: until it is configured, only
-    /// loopback requests are served. Every page needs the role <c>read</c>, and each change needs the role that the API
-    /// asks for it.
+    /// loopback requests are served. Every page needs the role <c>read</c>, except that <c>approve</c> is enough for
+    /// the pending calls. Each change needs the role that the API asks for it.
     /// </remarks>
     /// <param name="endpoints">The application.</param>
     /// <param name="prefix">The path under which the dashboard is served.</param>
@@ -62,6 +62,9 @@ public static class IridiumDashboardExtensions
         Page("deployments", DeploymentsPage.RenderListAsync);
         Page("deployment", DeploymentsPage.RenderAsync);
         Page("editor", EditorPage.RenderAsync);
+        Page("pending", PendingPage.RenderAsync, IridiumRoles.Read | IridiumRoles.Approve);
+        Action("complete", IridiumRoles.Approve, PendingPage.CompleteAsync);
+        Action("fail", IridiumRoles.Approve, PendingPage.FailAsync);
         Action("call", IridiumRoles.Call, ProgramActions.CallAsync);
         Action("query", IridiumRoles.Read, ProgramActions.QueryAsync, isAudited: false);
         Action("input", IridiumRoles.Call, ProgramActions.WriteInputAsync);
@@ -80,10 +83,8 @@ public static class IridiumDashboardExtensions
             group.MapPost("sign-in", TokenSignIn.SubmitAsync);
         return group;
 
-        void Page(string path, Func<Visit, Task<Html>> render) =>
-            group.MapGet(path, context =>
-                pipeline.Value.RunAsync(context, new DashboardRoute(path, IridiumRoles.Read, render))
-            );
+        void Page(string path, Func<Visit, Task<Html>> render, IridiumRoles roles = IridiumRoles.Read) =>
+            group.MapGet(path, context => pipeline.Value.RunAsync(context, new DashboardRoute(path, roles, render)));
 
         void Action(
             string path,

@@ -1,3 +1,7 @@
+using System.Text;
+using System.Text.Json;
+using Iridium.Palladium.Host;
+
 namespace Iridium.Palladium;
 
 /// <summary>
@@ -7,6 +11,11 @@ namespace Iridium.Palladium;
 /// <param name="IdempotencyKey">The key that stays the same when the call is repeated.</param>
 public sealed record HostCallContext(IdempotencyKey IdempotencyKey)
 {
+    private const int MaxDescriptionLength = 2000;
+
+    /// <summary>A page of pending calls holds their arguments in memory.</summary>
+    private const int MaxArgumentBytes = 128 << 10;
+
     /// <summary>The program's tenant; empty for a program that does not run on a node.</summary>
     public string Tenant => IdempotencyKey.Tenant;
 
@@ -35,4 +44,75 @@ public sealed record HostCallContext(IdempotencyKey IdempotencyKey)
 
     /// <summary>Receives the function's own task, which can outlast the program's wait for it.</summary>
     internal Action<Task>? Started { get; init; }
+
+    /// <summary>Null for a program that does not run on a node.</summary>
+    internal IHostCallLedger? Ledger { get; init; }
+
+    /// <summary>Returns the call's arguments by name. It is set together with <see cref="Ledger"/>.</summary>
+    internal Func<JsonElement>? ReadArguments { get; init; }
+
+    /// <summary>Continues only if someone has approved this call, with exactly these arguments.</summary>
+    /// <remarks>
+    /// Without an approval, it stores a pending call and ends the function with an exception. After the approval, the
+    /// function is called again from its start, so do nothing before this method that must not be repeated. A rejection
+    /// raises <c>HostRejected</c> in the program, and the timeout raises <c>HostTimeout</c>.
+    /// </remarks>
+    /// <param name="options">What the approver sees, and how long the call waits.</param>
+    /// <exception cref="HostException">
+    /// The call has not been approved, or its program does not run on a node. Do not catch it.
+    /// </exception>
+    public Task RequireApprovalAsync(PendingCallOptions? options = null) =>
+        RequireLedger("an approval").RequireApprovalAsync(DraftOf(options));
+
+    /// <summary>
+    /// Stores a pending call whose result another system supplies. Pass its id to that system, and return it.
+    /// </summary>
+    /// <remarks>
+    /// The call can be completed as soon as this method has returned. If the function throws instead of returning it,
+    /// the call is cancelled. If the node fails first, the function is called again, and gets the same id.
+    /// </remarks>
+    /// <typeparam name="T">The type of the result.</typeparam>
+    /// <param name="options">What people see of the call, and how long it waits.</param>
+    /// <exception cref="HostException">
+    /// The call cannot be stored, or its program does not run on a node. Do not catch it.
+    /// </exception>
+    public async Task<Deferred<T>> DeferAsync<T>(PendingCallOptions? options = null) =>
+        new() { Id = await RequireLedger("a callback").DeferAsync(DraftOf(options)).ConfigureAwait(false) };
+
+    /// <summary>Commits that this call has started, so that the rest of the function runs at most once.</summary>
+    /// <remarks>
+    /// If a durable program's node or worker stops before the result is committed, the call raises
+    /// <c>HostOutcomeUnknown</c> in the program instead of running again. For other programs this method does nothing.
+    /// </remarks>
+    /// <exception cref="HostException">The call has started before. Do not catch it.</exception>
+    public Task StartAtMostOnceAsync() => Ledger?.StartAtMostOnceAsync(Function) ?? Task.CompletedTask;
+
+    private static string Describe(string function, JsonElement arguments)
+    {
+        IEnumerable<string> shown =
+            arguments.ValueKind == JsonValueKind.Object
+                ? arguments.EnumerateObject().Select(argument => $"{argument.Name}={argument.Value.GetRawText()}")
+                : [arguments.GetRawText()];
+        return $"{function}({string.Join(", ", shown)})";
+    }
+
+    private IHostCallLedger RequireLedger(string awaited) =>
+        Ledger ?? throw new HostException($"{Function}() waits for {awaited}, which needs a node that runs programs");
+
+    private PendingCallDraft DraftOf(PendingCallOptions? options)
+    {
+        options ??= new PendingCallOptions();
+        string function = options.Function ?? Function;
+        JsonElement arguments = options.Arguments ?? ReadArguments!();
+        int bytes = Encoding.UTF8.GetByteCount(arguments.GetRawText());
+        if (bytes > MaxArgumentBytes)
+            throw new HostException(
+                $"{function}() was not called: its arguments have {bytes:N0} bytes, and those of a call that waits for "
+                    + $"a decision can have {MaxArgumentBytes:N0}. Pass less at once"
+            );
+        string description = options.Description ?? Describe(function, arguments);
+        if (description.Length > MaxDescriptionLength)
+            description = $"{description.AsSpan(0, MaxDescriptionLength - 1)}…";
+        return new PendingCallDraft(function, arguments, description, options.Timeout);
+    }
 }

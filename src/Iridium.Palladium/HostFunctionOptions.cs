@@ -11,4 +11,16 @@ public sealed record HostFunctionOptions
 
     /// <summary>When a failed call is repeated; <see langword="null"/>, the default, for never.</summary>
     public RetryPolicy? Retry { get; init; }
+
+    /// <summary>
+    /// Whether each call waits for an approval before the function runs. To approve only some calls, or to choose the
+    /// description or the timeout, call <see cref="HostCallContext.RequireApprovalAsync"/> instead.
+    /// </summary>
+    public bool RequiresApproval { get; init; }
+
+    /// <summary>
+    /// Whether a call is never repeated, because the function is not idempotent. It excludes <see cref="Retry"/>. See
+    /// <see cref="HostCallContext.StartAtMostOnceAsync"/>.
+    /// </summary>
+    public bool IsAtMostOnce { get; init; }
 }

@@ -73,7 +73,7 @@ public sealed class HostFunctions
     public HostFunctions Add(string name, Delegate function) =>
         Add(name, function.Method, function.Target, scope: null);
 
-    /// <summary>Registers a function that is <c>async def</c> for programs, or has a retry policy.</summary>
+    /// <summary>Registers a function with options, such as a retry policy or the need for an approval.</summary>
     /// <inheritdoc cref="Add(string, Delegate)"/>
     public HostFunctions Add(string name, Delegate function, HostFunctionOptions options) =>
         Add(name, function.Method, function.Target, scope: null, options);
@@ -126,6 +126,11 @@ public sealed class HostFunctions
 
     internal HostFunctions Add(HostFunction function)
     {
+        if (function.Options is { IsAtMostOnce: true, Retry: not null })
+            throw new ArgumentException(
+                $"'{function.Name}' cannot both run at most once and be retried. Remove IsAtMostOnce or Retry.",
+                nameof(function)
+            );
         if (!_functions.TryAdd($"{function.Module}.{function.Name}", function))
             throw new ArgumentException($"A function named '{function.Name}' is already registered.", nameof(function));
         return this;

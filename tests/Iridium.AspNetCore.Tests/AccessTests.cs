@@ -92,6 +92,11 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
             + "describeDeployment getDeploymentOpenApi getStubs getOpenApi listJobs describeJob setJobRate cancelJob "
             + "writeFile writeFileSingleton deleteFile deleteFileSingleton listSecrets setSecret deleteSecret"
     )]
+    [InlineData(
+        IridiumRoles.Approve,
+        "listPendingCalls describePendingCall completePendingCall failPendingCall describeDeployment "
+            + "getDeploymentOpenApi getOpenApi"
+    )]
     [InlineData(IridiumRoles.Read, null)]
     public async Task Every_route_rejects_and_audits_too_weak_a_role(IridiumRoles role, string? allowed)
     {

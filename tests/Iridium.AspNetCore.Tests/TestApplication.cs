@@ -120,6 +120,10 @@ public class TestApplication : IAsyncLifetime, ILoggerProvider
         builder
             .Services.AddIridium(iridium => iridium.Isolation.Default = TestIsolation.Default)
             .UseInMemoryStore()
+            .AddHostFunctions(host =>
+                host.Add("refund", (long cents) => cents, new Palladium.HostFunctionOptions { RequiresApproval = true })
+                    .Add("quote", (Palladium.HostCallContext call) => call.DeferAsync<decimal>())
+            )
             .AddHostFunctions(host => host.Add("wait", (string gate) =>
                 {
                     Gate(gate).Entered.TrySetResult();

@@ -242,6 +242,11 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
             await WriteVersionsAsync(origin.Deployment, cancellationToken).ConfigureAwait(false);
         await WriteCodeAsync(origin.Template, cancellationToken).ConfigureAwait(false);
         var record = ArchivedProgram.Of(program, history.LastSequence, rows.OutputEnd, now);
+        // An archive has no pending calls and no decisions. The program is woken, so that it asks for them again.
+        if (rows.HasPendingCalls && program.State.Status < ProgramStatus.Faulted)
+            record.WakeAt = ArchiveFormat.TimeOf(now);
+        foreach (HostCallRow started in rows.StartedHostCalls.OrderBy(row => row.Number))
+            record.StartedHostCalls[started.Id] = started.Number;
         await WriteAsync(new() { Program = record }, cancellationToken).ConfigureAwait(false);
         await WriteHistoryAsync(rows, cancellationToken).ConfigureAwait(false);
         foreach (OutputRow chunk in rows.Output)

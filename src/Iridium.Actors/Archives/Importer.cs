@@ -217,6 +217,8 @@ internal sealed class Importer(IProgramStore store, string tenant, TenantLimits 
         _program = new StagedProgram(record, program.LastSequence, program.OutputEnd);
         _historyBytes = 0;
         _batch.AddProgram(_program, program.CalculateSize());
+        foreach ((string id, long number) in program.StartedHostCalls)
+            _batch.AddStartedHostCall(_program, number, id);
     }
 
     /// <summary>

@@ -49,6 +49,7 @@ internal sealed class ProgramRules
         )
             ArchiveRules.RequireTime(time);
         Require(program.HasValidTasks, "has an invalid description of its tasks");
+        Require(program.StartedHostCalls.Keys.All(PendingCallId.IsValid), "has a host call with an invalid id");
     }
 
     /// <returns>The identity in the record, if it has one.</returns>

@@ -22,6 +22,8 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
 
     public IIridiumSecrets Secrets => new IridiumSecrets(tenant, context);
 
+    public IIridiumPendingCalls PendingCalls => new IridiumPendingCalls(this, context);
+
     public IIridiumClient ForTenant(string tenant)
     {
         Names.ValidateTenant(tenant, nameof(tenant));

@@ -140,6 +140,7 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
         {
             PreviousEpoch = fenced.Epoch,
             OriginBlobs = [],
+            DeletesPendingCalls = true,
             State = fenced.State with
             {
                 Status = ProgramStatus.Passivated,

@@ -80,6 +80,18 @@ internal sealed class NodeFactory(
             Workers = new WorkerPool(options.Isolation, options.Vm, options.Node.MaxWorkerBytes, logger),
             ProgramLogger = services.GetService<ILoggerFactory>()?.CreateLogger(ProgramLog.Category) ?? logger,
             OutputSinks = [.. services.GetServices<IProgramOutputSink>()],
+            Ledger = new LedgerServices(
+                session,
+                clock,
+                options.Store,
+                new PendingCallNotifier(
+                    new Lazy<IPendingCallSubscriber[]>(() => [.. services.GetServices<IPendingCallSubscriber>()]),
+                    options.Limits.HostCallTimeout,
+                    clock.Provider,
+                    logger
+                ),
+                membership.View.Self.Profile.Id
+            ),
         };
         system.ActorOf(Props.Create(() => new GuardianActor(node, accessor)), Membership.GuardianName);
         system.RegisterOnTermination(node.Workers.Dispose);

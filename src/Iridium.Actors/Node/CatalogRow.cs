@@ -77,6 +77,8 @@ internal sealed class CatalogRow(
             Entry = taken.Entry is null ? null : new StoredEntry(taken.SequenceNr, now, taken.Entry),
             Snapshot = taken.Snapshot is null ? null : new StoredEntry(taken.SequenceNr, now, taken.Snapshot),
             Output = taken.Output,
+            SettledHostCalls = taken.SettledHostCalls,
+            SettledAt = now,
             Results = taken.Results.Count == 0 ? [] : ResultsOf(taken, options.ResultRetention),
         };
 

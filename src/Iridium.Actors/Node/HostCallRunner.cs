@@ -267,8 +267,10 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     )
     {
         Task running = Task.CompletedTask;
+        var ledger = new HostCallLedger(activation, effect, function, node.Ledger, cancelled);
         var context = new HostCallContext(KeyOf(effect.Cause))
         {
+            Ledger = ledger,
             Program = Id.Name,
             CallNumber = effect.Number,
             ProgramKey = effect.Cause,
@@ -284,7 +286,9 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         {
             permit = await activation.Tenant.HostCalls.AcquireAsync(1, cancelled).ConfigureAwait(false);
             HostFunctions host = await node.Hosts.GetAsync(activation.Tenant).ConfigureAwait(false);
-            result = await HostCalls.CallAsync(host, function, context, _heapBytes, cancelled).ConfigureAwait(false);
+            result = await ledger
+                .RunAsync(host, _heapBytes, () => HostCalls.CallAsync(host, function, context, _heapBytes, cancelled))
+                .ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (cancelled.IsCancellationRequested)
         {

@@ -46,6 +46,8 @@ internal sealed class NodeServices
 
     public required IReadOnlyList<IProgramOutputSink> OutputSinks { get; init; }
 
+    public required LedgerServices Ledger { get; init; }
+
     public required Routes Routes { get; init; }
 
     /// <summary>Set by the guardian before any other actor starts.</summary>

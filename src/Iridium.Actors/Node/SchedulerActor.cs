@@ -247,6 +247,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers
         if (
             nodes.Count > 0
             || (await store.ListDueProgramsAsync(_node.Clock.Now + ReadAhead, null, 1).ConfigureAwait(false)).Count > 0
+            || (await store.ListTenantsWithDueWatchesAsync().ConfigureAwait(false)).Count > 0
             || (await store.Jobs.ListRunningAsync().ConfigureAwait(false)).Any(job => !job.IsDeletion)
         )
             await _node.Session.DemandAsync().ConfigureAwait(false);

@@ -145,10 +145,9 @@ internal sealed class WatchDelivery(StoreSession session, Outbox outbox, TimeSpa
     /// <returns>False if the watch stays due.</returns>
     private async Task<bool> TrySendAsync(WatchRecord watch, IProgramStore store)
     {
-        var call = new Invoke(watch.Function, watch.Arguments, CallMode.OneWay)
-        {
-            IdempotencyKey = watch.IdempotencyKey,
-        };
+        IRequest call = watch.DecidedHostCall is { } number
+            ? new CheckHostCall(number)
+            : new Invoke(watch.Function, watch.Arguments, CallMode.OneWay) { IdempotencyKey = watch.IdempotencyKey };
         // A watcher that was deleted is not created again.
         var request = new PendingRequest(new ProgramId(watch.Watched.Tenant, watch.Target), call)
         {
@@ -159,6 +158,7 @@ internal sealed class WatchDelivery(StoreSession session, Outbox outbox, TimeSpa
         bool isFinal =
             response
             is Accepted
+                or Done
                 or Failed
                 {
                     Kind: not (FailureKind.Faulted or FailureKind.NodeUnavailable or FailureKind.StoreUnavailable)

@@ -184,6 +184,10 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             OutputTable.Append(transaction, pending.Instance, commit.Output, options.MaxOutputCharacters);
         foreach (StoredResult result in commit.Results)
             ResultTable.Put(transaction, pending.Instance, result);
+        if (commit.SettledHostCalls.Count > 0)
+            PendingCallTable.Settle(transaction, commit, options);
+        if (commit.DeletesPendingCalls)
+            PendingCallTable.DeleteAll(transaction, pending.Instance);
     }
 
     private SqlQuery<HistoryBounds> WriteSnapshot(PendingCommit commit, PackedEntry snapshot)

@@ -21,6 +21,8 @@ internal interface IProgramStore : IAsyncDisposable
 
     SecretTable Secrets { get; }
 
+    PendingCallTable PendingCalls { get; }
+
     /// <inheritdoc cref="Sql.SqlDatabase.Generation"/>
     long Generation { get; }
 

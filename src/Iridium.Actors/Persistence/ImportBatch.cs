@@ -113,6 +113,12 @@ internal sealed class ImportBatch
             )
         );
 
+    /// <remarks>A trigger bills the row.</remarks>
+    public void AddStartedHostCall(StagedProgram program, long number, string id) =>
+        AddData(program, 0, transaction =>
+            PendingCallTable.InsertStart(transaction, new HostCallRow(program.Record.Instance, number, id))
+        );
+
     public void AddWatch(WatchRecord watch, bool isDue)
     {
         Count(watch.Arguments.Length);

@@ -30,6 +30,7 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
             Bytes += commit.Output.Sum(chunk => RowBytes + chunk.Text.Length);
         if (commit.Results.Count > 0)
             Bytes += commit.Results.Sum(result => RowBytes + result.Key.Length + result.Data.Length);
+        Bytes += RowBytes * commit.SettledHostCalls.Count;
         if (commit.OriginBlobs is { } blobs)
             Bytes += blobs.Sum(blob => (long)blob.Length);
     }
@@ -52,7 +53,12 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
 
     public string Tenant => Commit.Program.Id.Tenant;
 
-    public bool HasAttachments => Snapshot is not null || Commit.Output.Count > 0 || Commit.Results.Count > 0;
+    public bool HasAttachments =>
+        Snapshot is not null
+        || Commit.Output.Count > 0
+        || Commit.Results.Count > 0
+        || Commit.SettledHostCalls.Count > 0
+        || Commit.DeletesPendingCalls;
 
     /// <summary>
     /// Whether it is billed without waiting for the next checkpoint, by which time such commits could have written far

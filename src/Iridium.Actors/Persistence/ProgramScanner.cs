@@ -28,6 +28,12 @@ internal sealed record ProgramRows(
 
     /// <summary>The watches that will call it.</summary>
     public List<(WatchRecord Watch, bool IsDue)> Watches { get; } = [];
+
+    /// <summary>Its host calls that run at most once, and have started.</summary>
+    public List<HostCallRow> StartedHostCalls { get; } = [];
+
+    /// <summary>Whether it waits for a pending call.</summary>
+    public bool HasPendingCalls { get; set; }
 }
 
 /// <summary>
@@ -173,9 +179,16 @@ internal sealed class ProgramScanner(SqlDatabase database)
             SELECT p.instance, w.key, t.name, w.watched, w.target, w.function, w.arguments, w.is_due
             FROM iridium_program p JOIN iridium_tenant t ON t.id = p.tenant
                 CROSS JOIN iridium_watch w {index iridium_watch_target}
-            WHERE p.instance {in $1} AND w.tenant = p.tenant AND w.target = {utf8 p.name}
+            WHERE p.instance {in $1} AND w.tenant = p.tenant AND w.target = {utf8 p.name} AND length(w.function) > 0
             """,
             (rows, row) => rows.Watches.Add((WatchTable.Read(row), row.Bool()))
+        );
+        Collect(
+            $"SELECT instance, number, id FROM iridium_pending WHERE kind = {PendingCallTable.Started} AND instance {{in $1}}",
+            (rows, row) => rows.StartedHostCalls.Add(new HostCallRow(rows.Program.Instance, row.Long(), row.Text()))
+        );
+        Collect("SELECT DISTINCT instance FROM iridium_pending WHERE instance {in $1} AND is_settled = 0", (rows, _) =>
+            rows.HasPendingCalls = true
         );
         if (readsResults)
         {

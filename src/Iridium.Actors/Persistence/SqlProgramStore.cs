@@ -32,6 +32,7 @@ internal sealed class SqlProgramStore : IProgramStore
         Jobs = new JobTable(database);
         DeletionJobs = new DeletionJobs(database);
         Secrets = new SecretTable(database);
+        PendingCalls = new PendingCallTable(database);
     }
 
     public string Description => _database.Location.ToString();
@@ -43,6 +44,8 @@ internal sealed class SqlProgramStore : IProgramStore
     public DeletionJobs DeletionJobs { get; }
 
     public SecretTable Secrets { get; }
+
+    public PendingCallTable PendingCalls { get; }
 
     public long Generation => _database.Generation;
 

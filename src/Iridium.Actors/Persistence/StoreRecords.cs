@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+
 namespace Iridium.Actors.Persistence;
 
 /// <summary>A row of the catalog.</summary>
@@ -166,6 +168,15 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     /// <summary>Results to retain. One whose key exists replaces it.</summary>
     public IReadOnlyList<StoredResult> Results { get; init; } = [];
 
+    /// <summary>The numbers of the host calls whose rows in <see cref="PendingCallTable"/> are closed.</summary>
+    public IReadOnlyList<long> SettledHostCalls { get; init; } = [];
+
+    /// <summary>The time at which those rows are closed.</summary>
+    public DateTimeOffset SettledAt { get; init; }
+
+    /// <summary>Whether all of the program's rows in that table are deleted, because its state is replaced.</summary>
+    public bool DeletesPendingCalls { get; init; }
+
     /// <summary>The new catalog state; null leaves the row unchanged. Required for Create and Activate.</summary>
     public CatalogState? State { get; init; }
 
@@ -239,6 +250,19 @@ internal sealed record WatchRecord(string Key, ProgramId Watched, string Target,
 {
     /// <summary>The idempotency key of the call.</summary>
     public string IdempotencyKey => Key[(Key.IndexOf('/') + 1)..];
+
+    /// <summary>
+    /// The number of the host call whose decision the watch announces; null for a watch that calls a function.
+    /// </summary>
+    public long? DecidedHostCall => Function.Length == 0 ? BinaryPrimitives.ReadInt64LittleEndian(Arguments) : null;
+
+    /// <summary>Returns the watch that tells a program about the decision of one of its pending calls.</summary>
+    public static WatchRecord OfDecision(ProgramId program, HostCallRow row)
+    {
+        byte[] number = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(number, row.Number);
+        return new WatchRecord(KeyOf(program.Tenant, $"{row.Id}-{row.Instance:x}"), program, program.Name, "", number);
+    }
 
     /// <summary>A key includes its tenant, because an imported program's watches can have twins in another.</summary>
     public static string KeyOf(string tenant, string idempotencyKey) => $"{tenant}/{idempotencyKey}";

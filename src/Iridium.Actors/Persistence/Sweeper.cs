@@ -23,6 +23,7 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
             () => ImportTable.SweepAsync(database),
             () => Tombstones.PurgeAnyAsync(database),
             () => ResultTable.SweepAsync(database, now, MaxExpiredResults),
+            () => PendingCallTable.SweepAsync(database, now, PageSize),
             () => PruneByAgeAsync(HistoryRetention.Cutoff(now, options.HistoryRetention)),
             () => VersionPruning.SweepAsync(database, now, options.HistoryRetention),
             () => JobTable.SweepAsync(database, HistoryRetention.Cutoff(now, options.EndedRetention), PageSize),

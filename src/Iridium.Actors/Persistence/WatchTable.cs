@@ -57,6 +57,21 @@ internal static class WatchTable
             watched.Name
         );
 
+    /// <summary>Adds a watch that is due from the start, unless its key exists.</summary>
+    public static void InsertDue(SqlTransaction transaction, WatchRecord watch) =>
+        transaction.Add(
+            """
+            INSERT INTO iridium_watch (key, tenant, watched, target, function, arguments, is_due)
+            SELECT $1, id, $3, $4, $5, $6, 1 FROM iridium_tenant WHERE name = $2 {share} ON CONFLICT DO NOTHING
+            """,
+            ColumnCodec.Encode(watch.Key),
+            watch.Watched.Tenant,
+            watch.Watched.Name,
+            ColumnCodec.Encode(watch.Target),
+            ColumnCodec.Encode(watch.Function),
+            watch.Arguments
+        );
+
     /// <summary>Adds an imported watch, which is not delivered until its target is resumed.</summary>
     public static void InsertSuspended(
         SqlTransaction transaction,
@@ -141,7 +156,8 @@ internal static class WatchTable
                 SELECT key FROM (
                     SELECT key, SUM(size) OVER (ORDER BY size, key) AS total FROM (
                         SELECT key, length(arguments) AS size FROM iridium_watch
-                        WHERE tenant = {TenantTable.IdByName} AND target = $2 LIMIT $3) sizes) totals
+                        WHERE tenant = {TenantTable.IdByName} AND target = $2 AND length(function) > 0
+                        LIMIT $3) sizes) totals
                 WHERE total <= $4)
             """,
             Read,

@@ -10,6 +10,7 @@ internal static class RoleNames
         (IridiumRoles.Read, "read", IridiumAuthorization.ReadPolicy),
         (IridiumRoles.Call, "call", IridiumAuthorization.CallPolicy),
         (IridiumRoles.Deploy, "deploy", IridiumAuthorization.DeployPolicy),
+        (IridiumRoles.Approve, "approve", IridiumAuthorization.ApprovePolicy),
         (IridiumRoles.Admin, "admin", IridiumAuthorization.AdminPolicy),
     ];
 

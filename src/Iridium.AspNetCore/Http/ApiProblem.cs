@@ -106,6 +106,8 @@ internal sealed class ApiProblem(int status, string code, string detail) : Excep
             SecretRejectedException => Conflict(failure.Message),
             TenantSuspendedException => new(403, "tenant-suspended", failure.Message),
             ProgramNotFoundException or CallNotFoundException or JobNotFoundException => NotFound(failure.Message),
+            PendingCallNotFoundException => new(404, "pending-call-not-found", failure.Message),
+            PendingCallClosedException => new(409, "pending-call-closed", failure.Message),
             MissingFunctionException => new(404, "function-not-found", failure.Message),
             IdempotencyKeyConflictException => new(409, "idempotency-key-conflict", failure.Message),
             ProgramEndedException => new(409, "program-ended", failure.Message),

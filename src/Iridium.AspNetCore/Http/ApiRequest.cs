@@ -129,9 +129,12 @@ internal sealed class ApiRequest : IDisposable
     public TimeSpan? Time(ApiParameter parameter, TimeSpan max) =>
         Text(parameter) is { } text ? Duration.Parse(text, parameter.Name, max) : null;
 
-    public async Task<T> ReadAsync<T>(int? maxBytes = null)
+    /// <param name="whenEmpty">What an empty body stands for; null if a body is required.</param>
+    public async Task<T> ReadAsync<T>(int? maxBytes = null, T? whenEmpty = default)
     {
         using JsonDocument? body = await JsonBody.ReadAsync(this, maxBytes ?? Options.MaxBodyBytes);
+        if (body is null && whenEmpty is not null)
+            return whenEmpty;
         string problem = "must be a JSON object";
         try
         {

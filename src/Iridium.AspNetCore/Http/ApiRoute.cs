@@ -19,7 +19,8 @@ internal sealed record ApiRoute(
     ApiHandler Handler
 )
 {
-    public const IridiumRoles AnyRole = IridiumRoles.Read | IridiumRoles.Call | IridiumRoles.Deploy;
+    public const IridiumRoles AnyRole =
+        IridiumRoles.Read | IridiumRoles.Call | IridiumRoles.Deploy | IridiumRoles.Approve;
 
     private const string OptionalKey = "[/{key}]";
 

@@ -29,6 +29,8 @@ internal sealed class OpenApiBuilder(JsonObject schemas)
             context.TypeInfo.Type == typeof(ProgramId) ? new JsonObject { ["type"] = "string" }
             : context.TypeInfo.Type == typeof(TenantIsolation)
                 ? new JsonObject { ["type"] = new JsonArray("string", "null") }
+            // Not every reader of OpenAPI accepts `true` for a schema that allows any value.
+            : schema is JsonValue ? new JsonObject()
             : schema,
     };
 

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Options;
 namespace Iridium.AspNetCore.Routes;
 
 /// <summary>A call that has been committed and has no result yet.</summary>
-internal sealed record PendingCall(string CallId);
+internal sealed record AcceptedCall(string CallId);
 
 /// <param name="Cancelled">False if the call had already completed.</param>
 internal sealed record Cancellation(bool Cancelled);
@@ -133,7 +133,7 @@ internal sealed class CallRoutes(IServiceProvider services, InterfaceCache inter
         return await program.CallAsync<JsonElement>(function, [arguments], options, request.Cancellation);
     }
 
-    private async Task<PendingCall> SendAsync(ApiRequest request)
+    private async Task<AcceptedCall> SendAsync(ApiRequest request)
     {
         var options = new CallOptions
         {
@@ -144,7 +144,7 @@ internal sealed class CallRoutes(IServiceProvider services, InterfaceCache inter
         request.ReleaseParsed();
         CallId id = await program.SendAsync(function, [arguments], options, request.Cancellation);
         request.Context.Response.Headers.Location = $"{request.BasePath}/calls/{id}";
-        return new PendingCall(id.ToString());
+        return new AcceptedCall(id.ToString());
     }
 
     private Task<JsonElement> QueryAsync(ApiRequest request, QueryBody body)
@@ -184,7 +184,7 @@ internal sealed class CallRoutes(IServiceProvider services, InterfaceCache inter
             // The call is still pending.
         }
         request.Context.Response.StatusCode = StatusCodes.Status202Accepted;
-        await request.WriteAsync(new PendingCall(id.ToString()));
+        await request.WriteAsync(new AcceptedCall(id.ToString()));
     }
 
     private async Task<(IProgramHandle Program, string Function, PythonArguments Arguments)> PrepareAsync(

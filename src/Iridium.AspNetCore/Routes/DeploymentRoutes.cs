@@ -177,7 +177,7 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
             found,
             [CallRoutes.IdempotencyKey, CallRoutes.Timeout],
             [CallRoutes.IdempotencyKey, CallRoutes.Delay],
-            typeof(PendingCall)
+            typeof(AcceptedCall)
         );
     }
 

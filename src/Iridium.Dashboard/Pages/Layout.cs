@@ -8,6 +8,7 @@ internal static class Layout
         ("", "Overview"),
         ("programs", "Programs"),
         ("deployments", "Deployments"),
+        ("pending", "Pending"),
     ];
 
     /// <param name="visit">Null if the request was not admitted.</param>

@@ -233,15 +233,17 @@ internal static class ProgramActions
             ? PythonInterface.Empty
             : await visit.Client.GetDeploymentHandle(deployment).GetInterfaceAsync(null, visit.Cancellation);
 
+    public static string Indent(JsonElement json) => JsonSerializer.Serialize(json, Readable);
+
     private static Html Result(JsonElement result) =>
-        JsonSerializer.Serialize(result, Readable) is var text && text.Length > MaxShownResult
+        Indent(result) is var text && text.Length > MaxShownResult
             ? Done(H($"<pre>{text[..MaxShownResult]}…</pre>"))
             : Done(H($"<pre>{text}</pre>"));
 
     private static string? TypeOf(JsonNode? schema) =>
         (schema as JsonObject)?["type"] is { } type ? (string?)(type is JsonArray options ? options[0] : type) : null;
 
-    private static JsonNode? JsonOrText(string text)
+    public static JsonNode? JsonOrText(string text)
     {
         try
         {

@@ -127,7 +127,7 @@ internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOption
         {
             BadHttpRequestException rejected => rejected.StatusCode,
             ArgumentException or InvalidDataException => StatusCodes.Status400BadRequest,
-            ProgramNotFoundException => StatusCodes.Status404NotFound,
+            ProgramNotFoundException or PendingCallNotFoundException => StatusCodes.Status404NotFound,
             PythonException => StatusCodes.Status422UnprocessableEntity,
             NodeUnavailableException or StoreUnavailableException => StatusCodes.Status503ServiceUnavailable,
             IridiumTimeoutException or OperationCanceledException => StatusCodes.Status504GatewayTimeout,

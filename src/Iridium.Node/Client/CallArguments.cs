@@ -29,7 +29,8 @@ internal static partial class CallArguments
     public static string ToJson(IEnumerable<string> positional, IEnumerable<(string Name, string Json)> named) =>
         $"{{{string.Join(',', positional.Select((json, index) => $"\"{index}\":{json}").Concat(named.Select(one => $"{Quote(one.Name)}:{one.Json}")))}}}";
 
-    private static string ValueOf(string word)
+    /// <summary>Returns one word as JSON.</summary>
+    public static string ValueOf(string word)
     {
         try
         {

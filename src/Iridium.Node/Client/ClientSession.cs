@@ -118,6 +118,10 @@ internal sealed record ClientSession(
                 "`iridium deployments show NAME` lists a deployment's functions",
             404 when problem.TextOrNull("type") == "urn:iridium:problem:file-not-found" =>
                 "`iridium files list PROGRAM` lists a program's files",
+            404
+            or 409
+                when problem.Text("type").StartsWith("urn:iridium:problem:pending-call-", StringComparison.Ordinal) =>
+                "`iridium pending` lists the calls that can be decided",
             404 when rejected.Message.Contains("no job '") =>
                 "check the id and --tenant; `iridium jobs` lists the jobs",
             404 => "check the name and --tenant; `iridium deployments` and `iridium ps` list what exists",

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 using Iridium.Palladium.Library.Modules.Dates;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Vm.Execution;
@@ -111,6 +112,37 @@ internal sealed class HostCalls(
             out _
         );
         return DataOf(reply) with { Retry = (call.Exception?.InnerException as HostException)?.Retry };
+    }
+
+    /// <summary>Converts the result of a callback as if the function had returned it.</summary>
+    /// <param name="name">The function's qualified name. If there is no such function, any JSON is accepted.</param>
+    /// <param name="heapBytes">The program's memory limit, which the result cannot exceed.</param>
+    public static HostResultData ResultOfJson(HostFunctions functions, string name, byte[] json, int heapBytes)
+    {
+        Type? declared = functions.Function(name)?.Result;
+        Type type = declared is null || declared == typeof(void) ? typeof(object) : declared;
+        object? result;
+        try
+        {
+            result = JsonSerializer.Deserialize(json, type, functions.Json);
+        }
+        catch (Exception mismatch) when (mismatch is not OutOfMemoryException)
+        {
+            string place = mismatch is JsonException { Path.Length: > 1 } inner
+                ? $" (at {ValueWriter.PathOf(inner)})"
+                : "";
+            return HostResultData.Error(
+                ProgramsModule.HostError.Name,
+                $"the result of {name}() must be {Host.PythonTypes.Of(type)}{place}"
+            );
+        }
+        return DataOf(
+            ReplyFrom(
+                Task.FromResult(result),
+                value => functions.Reader.Read(new Meter(heapBytes, seed: 0), value),
+                out _
+            )
+        );
     }
 
     /// <summary>Returns the context of the next call of a program that runs alone.</summary>
@@ -232,6 +264,11 @@ internal sealed class HostCalls(
             if (!isArranged)
                 given = function.Arrange((TupleObject)given[0].Ref!, (DictObject)given[1].Ref!);
             object?[] arguments = function.Convert(functions!.Writer, given);
+            if (context.Ledger is not null)
+            {
+                Value[] passed = given.ToArray();
+                context = context with { ReadArguments = () => function.Describe(functions.Writer, passed) };
+            }
             return cancellationToken => functions.Call(function, arguments, context, mayBlock, cancellationToken);
         }
         catch (Exception rejected) when (rejected is ProgramError or HostException)

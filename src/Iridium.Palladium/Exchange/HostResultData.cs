@@ -18,6 +18,14 @@ internal sealed record HostResultData(byte[]? Value, string Type, string Message
     /// <summary>The host function's policy, if it retries this failure.</summary>
     public RetryPolicy? Retry { get; init; }
 
+    /// <summary>If the call is pending, how long it can still wait. It then has no outcome yet.</summary>
+    public TimeSpan? DeferredFor { get; init; }
+
+    /// <summary>Whether the store has rows for the call, which the commit of its outcome must settle.</summary>
+    public bool HasRows { get; init; }
+
+    public static HostResultData Deferred(TimeSpan timeLeft) => new(null, "", "") { DeferredFor = timeLeft };
+
     public static HostResultData OfNumber(long number) => Of((Value)number);
 
     /// <summary>Raises <c>iridium.LimitExceeded</c>.</summary>

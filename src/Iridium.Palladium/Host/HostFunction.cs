@@ -1,5 +1,7 @@
+using System.Buffers;
 using System.ComponentModel;
 using System.Reflection;
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using Iridium.Palladium.Exchange;
 using Iridium.Vm.Values;
@@ -52,6 +54,8 @@ internal sealed class HostFunction(
     /// <summary>A description for people and language models. Can be empty.</summary>
     public string Description { get; init; } = "";
 
+    private bool NeedsLedger => Options is { RequiresApproval: true } or { IsAtMostOnce: true };
+
     /// <summary>Creates a host function from a .NET method's signature.</summary>
     /// <param name="naming">Converts parameter names to Python names.</param>
     public static HostFunction Of(
@@ -70,6 +74,8 @@ internal sealed class HostFunction(
         if (method.IsStatic && target is not null)
             all = all[1..];
         Func<object, Task<object?>>? wait = TaskResult.For(method.ReturnType, out Type result);
+        if (result.IsGenericType && result.GetGenericTypeDefinition() == typeof(Deferred<>))
+            result = result.GenericTypeArguments[0];
         HostParameter[] given =
         [
             .. from parameter in all
@@ -106,7 +112,13 @@ internal sealed class HostFunction(
                     : arguments[next++];
             }
             object? returned = invoker.Invoke(self, values.AsSpan());
-            return wait is null || returned is null ? returned : await wait(returned).ConfigureAwait(false);
+            if (wait is not null && returned is not null)
+                returned = await wait(returned).ConfigureAwait(false);
+            if (returned is not IDeferred deferred)
+                return returned;
+            if (deferred.Id.Length > 0)
+                context.Ledger!.AwaitCallback();
+            return deferred.Result;
         }
     }
 
@@ -156,8 +168,61 @@ internal sealed class HostFunction(
     /// <param name="arguments">The result of <see cref="Convert(ValueWriter, ReadOnlySpan{Value})"/>.</param>
     /// <param name="context">Who calls.</param>
     /// <param name="cancellationToken">Canceled when the program stops waiting.</param>
-    public Task<object?> Call(object?[] arguments, HostCallContext context, CancellationToken cancellationToken) =>
-        call(arguments, context with { Function = $"{module}.{name}" }, cancellationToken);
+    public Task<object?> Call(object?[] arguments, HostCallContext context, CancellationToken cancellationToken)
+    {
+        context = context with { Function = $"{module}.{name}" };
+        return NeedsLedger
+            ? CallWithLedger(arguments, context, cancellationToken)
+            : call(arguments, context, cancellationToken);
+    }
+
+    /// <summary>Returns the arguments that a program has passed, as an object that people can read.</summary>
+    /// <exception cref="HostException">An argument has no form in JSON.</exception>
+    public JsonElement Describe(ValueWriter writer, Value[] given)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        var readable = new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+        try
+        {
+            using (var json = new Utf8JsonWriter(buffer, readable))
+            {
+                json.WriteStartObject();
+                for (int index = 0; index < Math.Min(parameters.Count, given.Length); index++)
+                {
+                    Value value = parameters[index].IsRest ? new TupleObject(given[index..]) : given[index];
+                    if (value.Ref == SingletonObject.Ellipsis)
+                        continue;
+                    json.WritePropertyName(parameters[index].Name);
+                    writer.Write<JsonElement>(value).WriteTo(json);
+                }
+                json.WriteEndObject();
+            }
+            return JsonElement.Parse(buffer.WrittenSpan);
+        }
+        catch (Exception invalid) when (invalid is InvalidCastException or InvalidOperationException or JsonException)
+        {
+            throw new HostException($"{name}() was not called: its arguments cannot be shown as JSON", invalid);
+        }
+    }
+
+    private async Task<object?> CallWithLedger(
+        object?[] arguments,
+        HostCallContext context,
+        CancellationToken cancellationToken
+    )
+    {
+        if (Options!.RequiresApproval)
+            await context.RequireApprovalAsync().ConfigureAwait(false);
+        if (Options.IsAtMostOnce)
+            await context.StartAtMostOnceAsync().ConfigureAwait(false);
+        cancellationToken.ThrowIfCancellationRequested();
+        // Waiting for the store has left the thread on which the function was allowed to block.
+        bool needsThread = !IsAsynchronous && context.Ledger is not null;
+        Task<object?> running = needsThread
+            ? BlockingThreads.Run(() => call(arguments, context, cancellationToken))
+            : call(arguments, context, cancellationToken);
+        return await running.ConfigureAwait(false);
+    }
 
     private Array ConvertAll(ValueWriter writer, HostParameter parameter, ReadOnlySpan<Value> given)
     {

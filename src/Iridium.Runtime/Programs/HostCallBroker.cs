@@ -28,6 +28,9 @@ internal sealed class HostCallBroker(
     private readonly LoopState? _restoredLoop = snapshot.Loop;
     private readonly List<ScheduledCall> _cancelledTimers = [.. snapshot.CancelledTimers];
     private HostCallRequest? _request;
+
+    /// <summary>The host calls whose attempt in flight may have missed their decision.</summary>
+    private HashSet<long>? _decidedInFlight;
     private bool _endsInStep = snapshot.EndsInStep;
     private long _endsAfterTask = snapshot.Loop?.EndsAfterTask ?? 0;
     private bool _ends = snapshot.EndsAfterCall;
@@ -41,8 +44,11 @@ internal sealed class HostCallBroker(
 
     public ProgramTimers Timers => field ??= new ProgramTimers(_id, log.Clock, Schedule, inbox);
 
+    public Settlements Settlements { get; } = new(log, gate);
+
     /// <summary>The host calls that tasks await.</summary>
-    public Operations Operations => field ??= new Operations(context, log, gate, Schedule, Causes, _restoredLoop);
+    public Operations Operations =>
+        field ??= new Operations(context, log, gate, Schedule, Causes, Settlements, _restoredLoop);
 
     /// <summary>The host call that has started and not completed.</summary>
     public PendingHostCall? Pending { get; private set; } = snapshot.Pending;
@@ -132,6 +138,9 @@ internal sealed class HostCallBroker(
     {
         if (Pending is not null)
             _request = machine!.Calls!.ReadHostCall(limits.PayloadBytes);
+        // A pending call may have been decided, or may have lost its row in an import or a restore.
+        if (Pending is { Deferred: > 0 })
+            Pending.Deadline = 0;
         // Messages must leave in the order of their numbers.
         List<(long Number, Action Emit)> effects =
         [
@@ -171,7 +180,7 @@ internal sealed class HostCallBroker(
             return HostResultData.None;
         if (!(Deadline <= log.Clock.Monotonic))
             return null;
-        if (Pending.FailedAttempts > 0)
+        if (Pending.FailedAttempts > 0 || Pending.Deferred > 0)
         {
             Pending.Deadline = 0;
             EmitPending(machine);
@@ -184,6 +193,39 @@ internal sealed class HostCallBroker(
                     + $"the call continues"
             )
             : HostResultData.None;
+    }
+
+    /// <summary>Returns whether an attempt of this host function is in flight.</summary>
+    private bool IsAttempting(ProgramMachine? machine, long number) =>
+        (IsCallingHost && number == machine!.HostCalls + 1) || Operations.Find(number) is { Message: 0, RetryDue: 0 };
+
+    /// <summary>Has the node look for the decision of a pending call. Any other number is ignored.</summary>
+    public void Check(ProgramMachine? machine, long number)
+    {
+        if (IsAttempting(machine, number))
+        {
+            (_decidedInFlight ??= []).Add(number);
+        }
+        else if (Pending is { Deferred: > 0 } && Pending.Deferred == number)
+        {
+            Pending.Deadline = 0;
+            EmitPending(machine!);
+        }
+        else if (machine is not null)
+        {
+            Operations.Check(number, machine);
+        }
+    }
+
+    /// <summary>Follows up on the outcome of an attempt, after it has been applied or ignored.</summary>
+    public void EndAttempt(ProgramMachine? machine, long number, HostResultData result)
+    {
+        bool continues =
+            (Pending is not null && number == machine!.HostCalls + 1) || Operations.Find(number) is not null;
+        if (result.HasRows && !continues)
+            Settlements.Add(number);
+        if (_decidedInFlight?.Remove(number) == true)
+            Check(machine, number);
     }
 
     public bool IsWaitingForReply(long message) => _request is HostCallRequest.Call && Pending!.Message == message;
@@ -202,7 +244,15 @@ internal sealed class HostCallBroker(
             );
         if (result.RetryDue > 0)
         {
-            Pending = new PendingHostCall { Deadline = result.RetryDue, FailedAttempts = Pending.FailedAttempts + 1 };
+            // An upgrade that sets a timer gives a script's call a new number, under which it has now asked again.
+            if (Pending.Deferred > 0 && Pending.Deferred != result.Number)
+                Settlements.Add(Pending.Deferred);
+            Pending = new PendingHostCall
+            {
+                Deadline = result.RetryDue,
+                FailedAttempts = Pending.FailedAttempts + (result.IsDeferred ? 0 : 1),
+                Deferred = result.IsDeferred ? result.Number : 0,
+            };
             return;
         }
         bool isCancelled = result.Type == HostResultData.Cancelled.Type;
@@ -239,6 +289,8 @@ internal sealed class HostCallBroker(
     {
         if (log.IsLive && _request is HostCallRequest.Call)
             gate.Emit(new ProgramEffect.Abandon(Pending!.Message));
+        if (Pending is { Deferred: > 0 })
+            Settlements.Add(Pending.Deferred);
         (Pending, _request) = (null, null);
     }
 
@@ -332,6 +384,9 @@ internal sealed class HostCallBroker(
     public string? TraceParentOf(ProgramMachine machine) =>
         CallOf(machine) is { } call ? log.Observer?.TraceParentOf(call) : null;
 
+    private string CallKeyOf(ProgramMachine machine) =>
+        CallOf(machine) is { Sender: not 0 } call ? call.Key.ToString() : "";
+
     /// <summary>
     /// Whether the blocked code is that of a cancelled call. A task that the call has created is not interrupted in its
     /// place.
@@ -356,7 +411,8 @@ internal sealed class HostCallBroker(
                     limits,
                     TraceParentOf(machine),
                     Acknowledged,
-                    AwaitingChain(machine)
+                    AwaitingChain(machine),
+                    CallKeyOf(machine)
                 );
             case LoopRequest.Wait when Operations.NextResult is { } result:
                 return HostResultData.OfNumber(result.Number);
@@ -560,6 +616,8 @@ internal sealed class HostCallBroker(
                 new ProgramEffect.CallHost(machine.HostCalls + 1, _request!, machine.Machine.Image)
                 {
                     Key = Causes.KeyOf(Causes.OfNextHostCall(machine), machine.Calls!.HashHostCall()),
+                    IsDeferred = Pending!.Deferred > 0,
+                    CallKey = CallKeyOf(machine),
                     TraceParent = TraceParentOf(machine) ?? "",
                 }
             );

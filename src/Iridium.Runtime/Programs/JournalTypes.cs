@@ -152,7 +152,10 @@ internal sealed partial class HostResult
             Value = result.Value?.ToByteString() ?? ByteString.Empty,
             Type = result.Type,
             Message = result.Message.AsStored(),
-            RetryDue = result.Retry?.DelayAfter(failedAttempts + 1) is { } delay ? clock.After(delay) : 0,
+            RetryDue = (result.DeferredFor ?? result.Retry?.DelayAfter(failedAttempts + 1)) is { } delay
+                ? clock.After(delay)
+                : 0,
+            IsDeferred = result.DeferredFor is not null,
         };
 
     public HostResultData ToData() => new(Type.Length == 0 ? Value.ToArrayWithoutCopy() : null, Type, Message);

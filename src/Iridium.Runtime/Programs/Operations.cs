@@ -19,6 +19,7 @@ internal sealed class Operations
     private readonly OutputGate _gate;
     private readonly Schedule _schedule;
     private readonly Causes _causes;
+    private readonly Settlements _settlements;
     private readonly Dictionary<long, Operation> _inFlight = [];
     private readonly Dictionary<long, Operation> _byMessage = [];
     private readonly Dictionary<string, SortedSet<long>> _messagesTo = [];
@@ -34,11 +35,13 @@ internal sealed class Operations
         OutputGate gate,
         Schedule schedule,
         Causes causes,
+        Settlements settlements,
         LoopState? restored
     )
     {
         (_context, _log, _gate, _schedule) = (context, log, gate, schedule);
         _causes = causes;
+        _settlements = settlements;
         if (restored is null)
             return;
         foreach (Operation operation in restored.Operations)
@@ -82,7 +85,8 @@ internal sealed class Operations
         RecordedLimits limits,
         string? traceParent,
         long acknowledged,
-        string[] chain
+        string[] chain,
+        string callKey
     )
     {
         if (Count >= limits.MaxHostCalls)
@@ -116,6 +120,7 @@ internal sealed class Operations
             if (function.TrySerialize(limits.PayloadBytes, out byte[] arguments) is { } unsendable)
                 return unsendable;
             (operation.Function, operation.Arguments) = (function.Name, arguments.ToByteString());
+            operation.CallKey = callKey;
         }
         Add(operation);
         _log.Observer?.OperationStarted(operation);
@@ -123,9 +128,20 @@ internal sealed class Operations
         return HostResultData.OfNumber(operation.Number);
     }
 
-    /// <summary>Repeats the host functions that an earlier activation had in flight.</summary>
+    /// <summary>Has the node look for the decision of a host function, if that is pending.</summary>
+    public void Check(long number, ProgramMachine machine)
+    {
+        if (Find(number) is not { IsDeferred: true, RetryDue: > 0 } operation)
+            return;
+        SetRetry(operation, 0);
+        Emit(operation, machine, 0);
+    }
+
+    /// <summary>Repeats the host functions that an earlier activation had in flight, or pending.</summary>
     public void ResumeFunctions(ProgramMachine machine)
     {
+        foreach (Operation deferred in _inFlight.Values.Where(operation => operation.IsDeferred))
+            SetRetry(deferred, 0);
         foreach (Operation operation in Functions)
             Emit(operation, machine, 0);
     }
@@ -167,6 +183,8 @@ internal sealed class Operations
                 {
                     TraceParent = operation.TraceParent,
                     Key = Causes.KeyOf(Causes.FromBytes(operation.Cause), operation.Checksum),
+                    IsDeferred = operation.IsDeferred,
+                    CallKey = operation.CallKey,
                 }
             );
             return;
@@ -221,7 +239,8 @@ internal sealed class Operations
             );
         if (result.RetryDue > 0)
         {
-            operation.FailedAttempts++;
+            operation.IsDeferred = result.IsDeferred;
+            operation.FailedAttempts += result.IsDeferred ? 0 : 1;
             SetRetry(operation, result.RetryDue);
             return;
         }
@@ -321,6 +340,8 @@ internal sealed class Operations
     private void Remove(Operation operation)
     {
         _inFlight.Remove(operation.Number);
+        if (operation.IsDeferred)
+            _settlements.Add(operation.Number);
         _argumentBytes -= operation.Arguments.Length;
         SetRetry(operation, 0);
         if (!_byMessage.Remove(operation.Message))

@@ -31,6 +31,12 @@ internal abstract record ProgramEffect
 
         /// <summary>The call's idempotency key; empty for a request that an upgrade has deferred.</summary>
         public Guid Key { get; init; }
+
+        /// <summary>Whether an earlier attempt has left the call pending, so that it only needs its decision.</summary>
+        public bool IsDeferred { get; init; }
+
+        /// <summary>The key of the call that the program is in; empty if no caller can ask for its result.</summary>
+        public string CallKey { get; init; } = "";
     }
 
     /// <summary>
@@ -69,7 +75,11 @@ internal sealed record RuntimeCommit(
     byte[]? Snapshot,
     IReadOnlyList<(CallKey Key, CallResult Result)> Results,
     IReadOnlyList<OutputChunk> Output
-);
+)
+{
+    /// <summary>The numbers of host calls whose rows the commit closes; see <see cref="Settlements"/>.</summary>
+    public IReadOnlyList<long> SettledHostCalls { get; init; } = [];
+}
 
 /// <summary>A replay did not do what the journal records. The program must not continue on this engine.</summary>
 internal sealed class ReplayDivergenceException(string message) : Exception(message);

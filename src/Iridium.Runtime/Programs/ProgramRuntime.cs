@@ -402,7 +402,7 @@ internal sealed class ProgramRuntime
     {
         _log.Advance(now);
         // A deadline must not be later than any time that the journal knows by more than its delay.
-        if (result.Retry is not null)
+        if (result.Retry is not null || result.DeferredFor is not null)
             _log.RecordTime();
         if (number < 0)
             Record(new ProgramEvent { DeferredCompleted = number });
@@ -410,7 +410,11 @@ internal sealed class ProgramRuntime
             CompleteHostCall(result);
         else if (_host.Operations.Find(number) is { Message: 0, RetryDue: 0 } operation)
             CompleteOperation(operation, result);
+        _host.EndAttempt(_executor.Current, number, result);
     }
+
+    /// <inheritdoc cref="HostCallBroker.Check"/>
+    public void CheckHostCall(long number) => _host.Check(_executor.Current, number);
 
     /// <summary>Delivers the outcome of a <see cref="ProgramEffect.Send"/>.</summary>
     public void CompleteMessage(long number, IResponse response, DateTimeOffset now)
@@ -480,7 +484,10 @@ internal sealed class ProgramRuntime
         // An in-memory program has no journal.
         if (!_context.Template.IsDurable)
             entry = null;
-        return _inFlight = new RuntimeCommit(_log.SequenceNr, entry, snapshot, _inbox.TakeResults(), _output.Take());
+        return _inFlight = new RuntimeCommit(_log.SequenceNr, entry, snapshot, _inbox.TakeResults(), _output.Take())
+        {
+            SettledHostCalls = _host.Settlements.Take(),
+        };
     }
 
     /// <summary>

@@ -169,6 +169,13 @@ internal sealed record Terminate : IRequest;
 internal sealed record Wake : IRequest;
 
 /// <summary>
+/// Tells a program that one of its pending calls has been decided. The reply is <see cref="Done"/>. From then on the
+/// program is not idle until it has the decision, so even after a crash it needs no further message.
+/// </summary>
+/// <param name="Number">The number of the host call.</param>
+internal sealed record CheckHostCall(long Number) : IRequest;
+
+/// <summary>
 /// Upgrades a program now if it can be, even to a version that it has rejected. The reply is its
 /// <c>Descriptions</c> afterward.
 /// </summary>

@@ -191,6 +191,9 @@ internal sealed class HostedProgram
         {
             case Wake:
                 return new Done();
+            case CheckHostCall check:
+                _runtime.CheckHostCall(check.Number);
+                return new Done();
             case Upgrade:
                 return UpgradeNow(now);
             case CopyState:
@@ -319,7 +322,11 @@ internal sealed class HostedProgram
 
     private StepEffect.CallHost ToData(ProgramEffect.CallHost call)
     {
-        var data = new StepEffect.CallHost(call.Number, call.Request, call.Key, call.TraceParent);
+        var data = new StepEffect.CallHost(call.Number, call.Request, call.Key, call.TraceParent)
+        {
+            IsDeferred = call.IsDeferred,
+            CallKey = call.CallKey,
+        };
         if (call.Request is not HostCallRequest.Start start)
             return data;
         return data with

@@ -223,7 +223,14 @@ internal abstract record StepEffect
         string TraceParent,
         ImageSummary? Module = null,
         byte[]? Image = null
-    ) : StepEffect;
+    ) : StepEffect
+    {
+        /// <inheritdoc cref="ProgramEffect.CallHost.IsDeferred"/>
+        public bool IsDeferred { get; init; }
+
+        /// <inheritdoc cref="ProgramEffect.CallHost.CallKey"/>
+        public string CallKey { get; init; } = "";
+    }
 
     /// <inheritdoc cref="ProgramEffect.Send"/>
     public sealed record Send(long Number, string Program, Invoke Invoke, long Acknowledged) : StepEffect;

@@ -58,6 +58,33 @@ public sealed class VirtualTimeTests
             """
         );
 
+    [Fact]
+    public void A_fake_of_a_deferred_function_waits_for_its_result_or_expires() =>
+        AssertPass(
+            2,
+            """
+            import asyncio, time
+            from iridium import HostTimeout, call
+            async def close(request_signature):
+                try: return f"signed by {await call(request_signature, 'lease')}"
+                except HostTimeout: return "not signed in time"
+            async def test_nobody_signs():
+                async def never(document):
+                    await asyncio.sleep(60 * 24 * 3600)
+                    raise HostTimeout()
+                began = time.time()
+                assert await close(never) == "not signed in time"
+                assert round(time.time() - began) == 60 * 24 * 3600
+            async def test_someone_signs():
+                signer = asyncio.get_running_loop().create_future()
+                async def later(document): return await signer
+                closing = asyncio.create_task(close(later))
+                await asyncio.sleep(3 * 24 * 3600)
+                signer.set_result("ada")
+                assert await closing == "signed by ada"
+            """
+        );
+
     private static void AssertPass(int count, string source)
     {
         PythonTests tests = PythonTests.Compile(source, find: name => Sample(name));

@@ -8,11 +8,13 @@ public sealed class StoredBytesTests : IDisposable
     private const string Tenant = "acme";
 
     private const string Source = """
-        from iridium import me, watch
+        import host
+        from iridium import call, me, watch
         kept = []
         def ping(): pass
         def gone(data): pass
         def arm(size): watch(me(), gone, "w" * size)
+        async def ask(size): await call(host.approved, "a" * size)
         def say(size): print("o" * size)
         def fail(size): raise ValueError("f" * size)
         def keep(text):
@@ -44,11 +46,15 @@ public sealed class StoredBytesTests : IDisposable
     [Fact]
     public async Task The_usage_grows_with_every_table_and_returns_to_nothing()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
-        {
-            options.Node.PassivateAfter = TimeSpan.FromMilliseconds(100);
-            options.Secrets.Keys = Convert.ToBase64String(new byte[32]);
-        });
+        await using TestNode node = await TestNode.StartAsync(
+            _store.Location,
+            build: AddFunctions,
+            configure: options =>
+            {
+                options.Node.PassivateAfter = TimeSpan.FromMilliseconds(100);
+                options.Secrets.Keys = Convert.ToBase64String(new byte[32]);
+            }
+        );
         IIridiumClient client = node.Client.ForTenant(Tenant);
         IProgramHandle app = client.GetProgram("app");
         string longName = new('n', 250);
@@ -67,6 +73,11 @@ public sealed class StoredBytesTests : IDisposable
             _ => app.Call("ping"),
             index => app.CallAsync<object?>("ping", [], new CallOptions { IdempotencyKey = $"{index}{longName}" }),
             _ => app.Call("arm", 3000),
+            async index =>
+            {
+                await client.GetProgram("app", $"asks{index}").SendAsync("ask", [3000]);
+                await client.PendingCalls.WaitAsync($"app/asks{index}").WaitAsync(TestNode.Patience);
+            },
             _ => app.Call("say", 1),
             _ => app.Call("keep", Convert.ToHexString(RandomNumberGenerator.GetBytes(10_000))),
             _ => client.GetDeploymentHandle("app").UpgradeAsync(),
@@ -117,7 +128,7 @@ public sealed class StoredBytesTests : IDisposable
     [Fact]
     public async Task Tenants_that_share_an_image_each_pay_for_it_until_they_delete_it()
     {
-        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        await using TestNode node = await TestNode.StartAsync(_store.Location, build: AddFunctions);
         await node.DeployAsync("app", Source, tenant: "one");
         IProgramHandle other = await node.DeployAsync("app", Source, tenant: "two");
         long paid = await UsageAsync("two");
@@ -131,4 +142,9 @@ public sealed class StoredBytesTests : IDisposable
 
         async Task<long> UsageAsync(string tenant) => (await node.Tenants.GetAsync(tenant))!.Usage.StoredBytes;
     }
+
+    private static void AddFunctions(IIridiumBuilder iridium) =>
+        iridium.AddHostFunctions(host =>
+            host.Add("approved", (string text) => { }, new Palladium.HostFunctionOptions { RequiresApproval = true })
+        );
 }

@@ -11,7 +11,7 @@ internal sealed class WorkflowsBenchmark : IBenchmark
 {
     private const string Source = """
         import asyncio
-        from host import slow, step
+        from host import refund, slow, step
         from iridium import call
         status, total, approved = "new", 0, asyncio.Event()
         async def run(number):
@@ -20,6 +20,7 @@ internal sealed class WorkflowsBenchmark : IBenchmark
             return number
         async def fan_out(): await asyncio.gather(*(call(slow) for _ in range(20)))
         async def wait(): await asyncio.wait_for(approved.wait(), 3 * 24 * 3600)
+        async def ask(): await call(refund, "A1", 1250)
         def add():
             global total
             total += 1
@@ -33,10 +34,16 @@ internal sealed class WorkflowsBenchmark : IBenchmark
     public string Verb => "workflows";
 
     public string Summary =>
-        "asyncio workflows; beside Restate under scripts/restate: --filter gather, query, steps or waiting";
+        "asyncio workflows; beside Restate under scripts/restate: --filter gather, query, steps, waiting or pending";
 
     public static void AddFunctions(HostFunctions host) =>
-        host.Add("step", (long number) => Task.FromResult(number)).Add("slow", () => Task.Delay(500));
+        host.Add("step", (long number) => Task.FromResult(number))
+            .Add("slow", () => Task.Delay(500))
+            .Add(
+                "refund",
+                (string order, long cents) => Task.CompletedTask,
+                new HostFunctionOptions { RequiresApproval = true }
+            );
 
     /// <summary>
     /// Adds the routes to a <see cref="CounterServer"/>. Short times are measured there, without HTTP.
@@ -52,8 +59,9 @@ internal sealed class WorkflowsBenchmark : IBenchmark
         app.MapPost("/workflow/gather", () => MedianAsync(1, () => one.CallAsync<object?>("fan_out", [])));
         app.MapPost("/workflow/call", () => MedianAsync(2000, () => one.CallAsync<object?>("add", [])));
         app.MapPost("/workflow/query", () => MedianAsync(2000, () => one.QueryAsync<string>("status")));
+        app.MapPost("/workflow/pending", () => client.PendingCalls.ListAsync().CountAsync().AsTask());
         app.MapPost("/workflow/heap", () => GC.GetTotalMemory(forceFullCollection: true) / 1e6);
-        app.MapPost("/workflow/wait", (int count) =>
+        app.MapPost("/workflow/wait", (string function, int count) =>
             Parallel.ForAsync(
                 0,
                 count,
@@ -61,7 +69,7 @@ internal sealed class WorkflowsBenchmark : IBenchmark
                 async (_, token) =>
                     await client
                         .GetProgram("workflow", CounterService.Key(-Interlocked.Increment(ref waiting)))
-                        .SendAsync("wait", [], null, token)
+                        .SendAsync(function, [], null, token)
             )
         );
     }
@@ -69,11 +77,12 @@ internal sealed class WorkflowsBenchmark : IBenchmark
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
         bool isWaiting = options.Filter == "waiting";
+        bool isPending = options.Filter == "pending";
         using var store = new BenchmarkStore();
         using var iridium = new IridiumService(
             new ServerSettings(store.Location)
             {
-                PassivateAfter = isWaiting ? TimeSpan.FromSeconds(1) : null,
+                PassivateAfter = isWaiting || isPending ? TimeSpan.FromSeconds(1) : null,
                 // The heap of one process then has everything that a workflow could leave behind.
                 Isolation = isWaiting ? $"{TenantIsolation.InProcess}" : null,
             }
@@ -101,11 +110,13 @@ internal sealed class WorkflowsBenchmark : IBenchmark
                 .Single();
         foreach (Figure figure in options.Wants("steps") ? Steps(iridium, options) : [])
             yield return figure;
+        foreach (Figure figure in isPending ? Pending(iridium, options) : [])
+            yield return figure;
         if (!isWaiting)
             yield break;
         for (int quarter = 1, count = options.Scaled(25_000); quarter <= 4; quarter++)
         {
-            iridium.Post($"/workflow/wait?count={count}");
+            iridium.Post($"/workflow/wait?function=wait&count={count}");
             iridium.WaitUntilPassivated();
             yield return Duel.Once(
                 $"heap with {quarter * count:N0} waiting workflows, in process",
@@ -116,6 +127,32 @@ internal sealed class WorkflowsBenchmark : IBenchmark
         }
 
         double Ask(string what) => double.Parse(iridium.Post($"/workflow/{what}"));
+    }
+
+    /// <summary>Measures the node's own process, because its worker holds nothing of a passivated program.</summary>
+    private static IEnumerable<Figure> Pending(IridiumService iridium, BenchmarkOptions options)
+    {
+        const int Batches = 20;
+        int batch = options.Scaled(100_000 / Batches);
+        (double Heap, double Process)? idle = null;
+        for (int index = 0; index < Batches; index++)
+        {
+            iridium.Post($"/workflow/wait?function=ask&count={batch}");
+            if (idle is not null)
+                continue;
+            // The node is measured after it has compiled the code that it needs, and has filled its caches.
+            iridium.WaitUntilPassivated();
+            idle = Measure();
+        }
+        iridium.WaitUntilPassivated();
+        (double heap, double process) = Measure();
+        int count = int.Parse(iridium.Post("/workflow/pending"));
+        string growth = $"from {batch:N0} to {count:N0} pending calls";
+        yield return Duel.Once($"growth of the heap {growth}", "MB", () => heap - idle!.Value.Heap, "30");
+        yield return Duel.Once($"growth of the process {growth}", "MB", () => process - idle!.Value.Process, "30");
+
+        (double, double) Measure() =>
+            (double.Parse(iridium.Post("/workflow/heap")), ProcessTree.Megabytes(iridium.Process.Id, "Pss"));
     }
 
     private static IEnumerable<Figure> Steps(IridiumService iridium, BenchmarkOptions options)

@@ -18,6 +18,7 @@ public sealed class DashboardAccessTests(DashboardHost host)
     [InlineData("deployments")]
     [InlineData("deployment?name=notes")]
     [InlineData("editor?name=notes")]
+    [InlineData("pending")]
     public async Task A_page_needs_a_login_with_the_role_read_and_stays_in_its_tenant(string page)
     {
         using HttpClient anonymous = Client(),
@@ -160,6 +161,29 @@ public sealed class DashboardAccessTests(DashboardHost host)
                 .Where(entry => entry.Name == "write")
                 .Select(entry => entry.Arguments)
         );
+    }
+
+    [Fact]
+    public async Task An_approver_sees_a_pending_call_as_text_and_decides_it_once()
+    {
+        using HttpClient approver = await LogInAsync("approve");
+        using HttpClient reader = await LogInAsync("read");
+        const string Source = "import host\ndef post(text): return host.publish(text)";
+        await host.Acme.DeployAsync("blog", new ProgramSource(Source, "blog.py"));
+        CallId call = await host.Acme.GetProgram("blog").SendAsync("post", [DashboardHost.Hostile]);
+        string id = (await host.Acme.PendingCalls.WaitAsync("blog").WaitAsync(Tests.Client.Daemon.Patience))[0].Id;
+
+        string page = await approver.GetStringAsync("ops/ui/pending");
+
+        Assert.Contains($"complete?id={id}", page);
+        Assert.Contains("&lt;img", page);
+        Assert.DoesNotContain("<img src=x", page);
+        Assert.DoesNotContain("complete?id=", await reader.GetStringAsync("ops/ui/pending"));
+        (await approver.PostAsync($"ops/ui/complete?id={id}", Form("", ""))).EnsureSuccessStatusCode();
+        HttpResponseMessage repeated = await approver.PostAsync($"ops/ui/fail?id={id}", Form("message", "no"));
+        Assert.Equal(HttpStatusCode.Conflict, repeated.StatusCode);
+        Assert.Contains("completed by ada", await repeated.Content.ReadAsStringAsync());
+        Assert.Equal(DashboardHost.Hostile.Length, await host.Acme.GetResultAsync<int>(call));
     }
 
     [Fact]

@@ -76,7 +76,14 @@ public sealed class DashboardHost : IAsyncLifetime
                 options.Vm.Output.Rate = options.Vm.Output.Burst = int.MaxValue;
                 options.Isolation.Default = TestIsolation.Default;
             })
-            .UseInMemoryStore();
+            .UseInMemoryStore()
+            .AddHostFunctions(host =>
+                host.Add(
+                    "publish",
+                    (string text) => text.Length,
+                    new Palladium.HostFunctionOptions { RequiresApproval = true }
+                )
+            );
         builder.Services.AddAkka("host", akka =>
             akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory()).WithIridium()
         );

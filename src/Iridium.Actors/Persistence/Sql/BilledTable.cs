@@ -39,6 +39,10 @@ internal sealed record BilledTable(string Name, string Size, string Owner = "t.i
         new("iridium_deployment", "400 + 2 * #name"),
         new("iridium_origin", "500 + 2 * #deployment"),
         new("iridium_watch", "100 + 3 * #key + 2 * #watched + 2 * #target + #function + #arguments"),
+        new(
+            "iridium_pending",
+            "400 + #call_key + #function + #decided_by + #message + #description + #arguments + #result"
+        ),
         new("iridium_job", "500 + #deployment + #goal + #error + #after_name + #selected", "t.name = @owner"),
         // A revoked token outlives its tenant, and must not count toward another one of the same name.
         new("iridium_token", "(1 - @is_revoked) * (500 + #name)", "t.name = @tenant"),

@@ -168,6 +168,18 @@ internal static class StoreMigrations
         CREATE INDEX iridium_watch_due ON iridium_watch (tenant, key) WHERE is_due = 1 AND suspension IS NULL;
         CREATE INDEX iridium_watch_suspension ON iridium_watch (suspension) WHERE suspension IS NOT NULL;
 
+        -- Pending calls, and with kind 2 the marks of host calls that run at most once. number is that of the host
+        -- call. A row is settled when its program no longer waits for it, and is then kept until purge_at.
+        CREATE TABLE iridium_pending (
+            instance BIGINT NOT NULL, number BIGINT NOT NULL, id {name} NOT NULL, tenant BIGINT NOT NULL,
+            kind BIGINT NOT NULL, status BIGINT NOT NULL, is_settled BIGINT NOT NULL DEFAULT 0, created_at BIGINT,
+            expires_at BIGINT, decided_at BIGINT, purge_at BIGINT, call_key {bytes}, function {bytes},
+            decided_by {bytes}, message {bytes}, description {bytes}, arguments {bytes}, result {bytes},
+            PRIMARY KEY (instance, number, id));
+        CREATE INDEX iridium_pending_id ON iridium_pending (tenant, id);
+        CREATE INDEX iridium_pending_open ON iridium_pending (tenant, created_at, id) WHERE status = 0;
+        CREATE INDEX iridium_pending_purge ON iridium_pending (purge_at) WHERE purge_at IS NOT NULL;
+
         -- The tenant is a name, because a revoked token outlives its tenant.
         CREATE TABLE iridium_token (
             id {name} NOT NULL PRIMARY KEY, name TEXT NOT NULL, roles BIGINT NOT NULL, tenant {name},

@@ -118,6 +118,10 @@ internal static class ProgramsModule
             """A host function did not return in time. It may or may not have taken effect."""
         class HostFailure(HostError):
             """A host function failed unexpectedly, and has no attempts left. Only the host's log has the details."""
+        class HostRejected(HostError):
+            """The call needed an approval, and was rejected. It has not run. The message is the approver's."""
+        class HostOutcomeUnknown(HostError):
+            """A host function that runs at most once was interrupted. It may or may not have taken effect."""
         class LimitExceeded(RuntimeError):
             """The program has too many tasks, timers, host calls in flight or unclaimed results. The message names the setting."""
         class Ended(Exception):
@@ -133,6 +137,12 @@ internal static class ProgramsModule
     /// <summary>A host function failed unexpectedly, and has no attempts left.</summary>
     public static ClassObject HostFailure { get; } = new("HostFailure", "iridium", HostError);
 
+    /// <summary>A call that needed an approval was rejected.</summary>
+    public static ClassObject HostRejected { get; } = new("HostRejected", "iridium", HostError);
+
+    /// <summary>A host function that runs at most once was interrupted.</summary>
+    public static ClassObject HostOutcomeUnknown { get; } = new("HostOutcomeUnknown", "iridium", HostError);
+
     /// <summary>The program has too many tasks, timers, host calls in flight or unclaimed results.</summary>
     public static ClassObject LimitExceeded { get; } =
         new("LimitExceeded", "iridium", Classes.Of(ErrorKind.RuntimeError));
@@ -147,6 +157,8 @@ internal static class ProgramsModule
                 { "HostError", HostError },
                 { "HostTimeout", HostTimeout },
                 { "HostFailure", HostFailure },
+                { "HostRejected", HostRejected },
+                { "HostOutcomeUnknown", HostOutcomeUnknown },
                 { "LimitExceeded", LimitExceeded },
                 { "Ended", Ended },
                 {

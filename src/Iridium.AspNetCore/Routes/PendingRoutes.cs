@@ -1,0 +1,125 @@
+using System.Text.Json;
+using Iridium.AspNetCore.Http;
+
+namespace Iridium.AspNetCore.Routes;
+
+/// <summary>The body that completes a pending call. An approval needs no result.</summary>
+internal sealed record PendingResult
+{
+    public JsonElement? Result { get; init; }
+}
+
+/// <summary>The body that fails a pending call.</summary>
+internal sealed record PendingFailure
+{
+    public string Message { get; init; } = "";
+}
+
+/// <summary>Lists and decides pending calls.</summary>
+internal static class PendingRoutes
+{
+    private const string Pending = "/pending/{id}";
+
+    private static readonly ApiParameter Program = new(
+        "program",
+        "string",
+        "Only the calls of this program, such as order/17."
+    );
+
+    public static ApiRoute[] All =>
+        [
+            new(
+                "listPendingCalls",
+                "GET",
+                "/pending",
+                IridiumRoles.Read | IridiumRoles.Approve,
+                "Lists the host calls that wait for an approval or a callback, the oldest first.",
+                ApiHandler.Json(ListAsync)
+            )
+            {
+                Parameters = [Program, Page.After, Page.Limit],
+            },
+            new(
+                "describePendingCall",
+                "GET",
+                Pending,
+                IridiumRoles.Read | IridiumRoles.Approve,
+                "Returns a pending call, with its decision if it has one.",
+                ApiHandler.Json(DescribeAsync)
+            ),
+            new(
+                "completePendingCall",
+                "POST",
+                $"{Pending}/complete",
+                IridiumRoles.Approve,
+                "Approves a call, or supplies the result of a callback. A repeat gets 409.",
+                ApiHandler.Json(CompleteAsync) with
+                {
+                    Body = typeof(PendingResult),
+                }
+            ),
+            new(
+                "failPendingCall",
+                "POST",
+                $"{Pending}/fail",
+                IridiumRoles.Approve,
+                "Rejects a call, or fails a callback. The program gets an exception with the message.",
+                ApiHandler.Json(FailAsync) with
+                {
+                    Body = typeof(PendingFailure),
+                }
+            ),
+        ];
+
+    private static Task<Page<PendingCall>> ListAsync(ApiRequest request)
+    {
+        var query = new PendingCallQuery { Program = request.Text(Program), After = request.Text(Page.After) };
+        return Page.TakeAsync(request, request.Client.PendingCalls.ListAsync(query, request.Cancellation), call =>
+            call.Id
+        );
+    }
+
+    private static async Task<PendingCall> DescribeAsync(ApiRequest request)
+    {
+        string id = request.Segment("id");
+        return await request.Client.PendingCalls.GetAsync(id, request.Cancellation)
+            ?? throw new PendingCallNotFoundException(
+                $"The tenant '{request.Client.Tenant}' has no pending call '{ApiRequest.Shorten(id)}'."
+            );
+    }
+
+    private static async Task<PendingCall> CompleteAsync(ApiRequest request)
+    {
+        PendingResult body = await request.ReadAsync(whenEmpty: new PendingResult());
+        return Audit(
+            request,
+            await request.Client.PendingCalls.CompleteAsync(
+                request.Segment("id"),
+                body.Result,
+                request.Caller.Name,
+                request.Cancellation
+            )
+        );
+    }
+
+    private static async Task<PendingCall> FailAsync(ApiRequest request)
+    {
+        PendingFailure body = await request.ReadAsync(whenEmpty: new PendingFailure());
+        return Audit(
+            request,
+            await request.Client.PendingCalls.FailAsync(
+                request.Segment("id"),
+                body.Message,
+                request.Caller.Name,
+                request.Cancellation
+            )
+        );
+    }
+
+    /// <remarks>The audit log never has the arguments of a call, and the description can contain them.</remarks>
+    private static PendingCall Audit(ApiRequest request, PendingCall decided)
+    {
+        request.AuditDetail = $"{decided.Function}() of {decided.Program}";
+        return decided;
+    }
+}

@@ -1,0 +1,108 @@
+using static Iridium.Dashboard.Pages.Parts;
+
+namespace Iridium.Dashboard.Pages;
+
+/// <summary>The pending calls of a tenant, with the forms that decide them.</summary>
+/// <remarks>The page is not live, so that no call moves under the pointer of someone who is about to approve.</remarks>
+internal static class PendingPage
+{
+    private const int PageSize = 25;
+
+    public static async Task<Html> RenderAsync(Visit visit)
+    {
+        var query = new PendingCallQuery { Program = visit.Text("program"), After = visit.Text("after") };
+        List<PendingCall> calls = await visit
+            .Client.PendingCalls.ListAsync(query, visit.Cancellation)
+            .Take(PageSize + 1)
+            .ToListAsync(visit.Cancellation);
+        Html empty = H($"No call is pending. Host calls that wait for an approval or a callback appear here.");
+        Html list =
+            calls.Count > 0
+                ? Each(calls.Take(PageSize), call => Render(visit, call))
+                : H($"""<section class="card">{Empty(empty)}</section>""");
+        Html first = When(
+            query.After is not null,
+            $"""<a class="button" href="{visit.Link("pending", ("program", query.Program))}">First page</a>"""
+        );
+        Html next = When(
+            calls.Count > PageSize,
+            $"""<a class="button" rel="next" href="{visit.Link("pending", ("program", query.Program), ("after", calls[PageSize - 1].Id))}">Next page</a>"""
+        );
+        return Layout.Render(
+            visit,
+            "Pending",
+            "pending",
+            H($"""<h1>Pending calls</h1>{list}<div class="row end">{first}{next}</div>""")
+        );
+    }
+
+    public static async Task<Html> CompleteAsync(Visit visit)
+    {
+        string text = visit.Field("result");
+        PendingCall call = await visit.Client.PendingCalls.CompleteAsync(
+            visit.Text("id") ?? "",
+            text.Length == 0 ? null : ProgramActions.JsonOrText(text),
+            visit.Caller.Name,
+            visit.Cancellation
+        );
+        return Confirm(visit, call, call.Kind == PendingCallKind.Approval ? "approved" : "completed");
+    }
+
+    public static async Task<Html> FailAsync(Visit visit)
+    {
+        PendingCall call = await visit.Client.PendingCalls.FailAsync(
+            visit.Text("id") ?? "",
+            visit.Field("message"),
+            visit.Caller.Name,
+            visit.Cancellation
+        );
+        return Confirm(visit, call, call.Kind == PendingCallKind.Approval ? "rejected" : "failed");
+    }
+
+    private static Html Confirm(Visit visit, PendingCall call, string outcome)
+    {
+        visit.AuditDetail = $"{call.Function}() of {call.Program}";
+        return Done(H($"The call was {outcome}."));
+    }
+
+    private static Html Render(Visit visit, PendingCall call) =>
+        Card(
+            $"{call.Function}()",
+            H(
+                $"""
+                <div class="pending"><p>{call.Description}</p>
+                <dl class="facts">
+                {Fact(
+                    "Program",
+                    H($"""<a href="{visit.Link("program", ("name", call.Program))}">{call.Program}</a>""")
+                )}
+                {Fact("Since", Time(call.CreatedAt))}{Fact("Expires", Time(call.ExpiresAt))}
+                </dl>
+                <pre>{ProgramActions.Indent(call.Arguments)}</pre>
+                {(visit.Can(IridiumRoles.Approve) ? Forms(visit, call) : None)}</div>
+                """
+            ),
+            Badge($"{call.Kind}", call.Kind == PendingCallKind.Approval ? "warn" : "info")
+        );
+
+    private static Html Forms(Visit visit, PendingCall call)
+    {
+        bool isApproval = call.Kind == PendingCallKind.Approval;
+        Html result = When(
+            !isApproval,
+            $"""<label class="grow">Result <input name="result" placeholder="JSON or text" autocomplete="off"></label>"""
+        );
+        return H(
+            $"""
+            <div class="decision">
+            <form class="call" method="post" action="{visit.Link("complete", ("id", call.Id))}" data-target="{call.Id}">
+            {result}<button class="primary">{(isApproval ? "Approve" : "Complete")}</button></form>
+            <form class="call" method="post" action="{visit.Link("fail", ("id", call.Id))}" data-target="{call.Id}">
+            <label class="grow">Reason <input name="message" maxlength="2000" autocomplete="off"></label>
+            <button class="danger">{(isApproval ? "Reject" : "Fail")}</button></form>
+            </div>
+            <div id="{call.Id}" aria-live="polite"></div>
+            """
+        );
+    }
+}
