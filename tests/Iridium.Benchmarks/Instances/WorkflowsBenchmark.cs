@@ -59,7 +59,13 @@ internal sealed class WorkflowsBenchmark : IBenchmark
         app.MapPost("/workflow/gather", () => MedianAsync(1, () => one.CallAsync<object?>("fan_out", [])));
         app.MapPost("/workflow/call", () => MedianAsync(2000, () => one.CallAsync<object?>("add", [])));
         app.MapPost("/workflow/query", () => MedianAsync(2000, () => one.QueryAsync<string>("status")));
-        app.MapPost("/workflow/pending", () => client.PendingCalls.ListAsync().CountAsync().AsTask());
+        app.MapPost("/workflow/pending", async () =>
+        {
+            int count = 0;
+            await foreach (PendingCall _ in client.PendingCalls.ListAsync())
+                count++;
+            return count;
+        });
         app.MapPost("/workflow/heap", () => GC.GetTotalMemory(forceFullCollection: true) / 1e6);
         app.MapPost("/workflow/wait", (string function, int count) =>
             Parallel.ForAsync(
