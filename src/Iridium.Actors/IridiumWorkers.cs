@@ -22,10 +22,11 @@ public static class IridiumWorkers
             options.Isolation,
             options.Vm,
             options.Node.MaxWorkerBytes,
-            NullLogger.Instance
+            NullLogger.Instance,
+            NodeEnvironment.Default
         );
         pool.SetSupervisor(start => _ = WorkerActor.RunAsync(start, pool, ActorRefs.Nobody));
-        WorkerKey key = new Tenant(ProgramId.DefaultTenant, options).WorkerFor(
+        WorkerKey key = new Tenant(ProgramId.DefaultTenant, options, NodeEnvironment.Default).WorkerFor(
             TenantIsolation.Dedicated,
             WorkerRole.Programs
         );

@@ -109,26 +109,48 @@ internal sealed class CallAdmission(string name, ClientContext context)
                 TimeSpan.FromSeconds(1)
             );
         }
-        if (!await backlog.Order.WaitAsync(timeout, cancellationToken).ConfigureAwait(false))
-            throw Overloaded(request.Program);
+        using var late = new CancellationTokenSource(timeout, context.Time);
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
         try
         {
-            NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
-            // An unnamed script must not depend on the store.
-            if (request.Program.Node is null && node.Session is { Store: null, Problem: null })
-                await node.Session.RefreshAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
-            Tenant tenant = request.Program.Node is null
-                ? await node.Tenants.GetAsync(name).ConfigureAwait(false)
-                : node.Tenants[name];
-            request.Permit = _shared.TryAcquire(permits)
-                ?? await WaitForReserveAsync(backlog, permits, timeout, cancellationToken).ConfigureAwait(false);
-            Submit(request, node, tenant);
-            return node;
+            await backlog.Order.WaitAsync(patience.Token).ConfigureAwait(false);
+            try
+            {
+                return await SubmitInTurnAsync(request, permits, backlog, patience.Token, cancellationToken)
+                    .ConfigureAwait(false);
+            }
+            finally
+            {
+                backlog.Order.Release();
+            }
         }
-        finally
+        catch (OperationCanceledException) when (patience.IsCancellationRequested)
         {
-            backlog.Order.Release();
+            cancellationToken.ThrowIfCancellationRequested();
+            throw Overloaded(request.Program);
         }
+    }
+
+    /// <param name="patience">Ends only the wait for permits.</param>
+    private async Task<NodeServices> SubmitInTurnAsync(
+        PendingRequest request,
+        int permits,
+        Backlog backlog,
+        CancellationToken patience,
+        CancellationToken cancellationToken
+    )
+    {
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        // An unnamed script must not depend on the store.
+        if (request.Program.Node is null && node.Session is { Store: null, Problem: null })
+            await node.Session.RefreshAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+        Tenant tenant = request.Program.Node is null
+            ? await node.Tenants.GetAsync(name).ConfigureAwait(false)
+            : node.Tenants[name];
+        request.Permit = _shared.TryAcquire(permits)
+            ?? await WaitForReserveAsync(backlog, permits, patience).ConfigureAwait(false);
+        Submit(request, node, tenant);
+        return node;
     }
 
     private void Submit(PendingRequest request, NodeServices node, Tenant tenant)
@@ -155,27 +177,19 @@ internal sealed class CallAdmission(string name, ClientContext context)
         node.Outbox.Submit(request);
     }
 
-    private async Task<IDisposable> WaitForReserveAsync(
-        Backlog backlog,
-        int permits,
-        TimeSpan timeout,
-        CancellationToken cancellationToken
-    )
+    private async Task<IDisposable> WaitForReserveAsync(Backlog backlog, int permits, CancellationToken patience)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(timeout);
         IDisposable? own = null;
         try
         {
-            own = await backlog.Share.AcquireAsync(permits, patience.Token).ConfigureAwait(false);
-            IDisposable reserved = await _reserve.AcquireAsync(permits, patience.Token).ConfigureAwait(false);
+            own = await backlog.Share.AcquireAsync(permits, patience).ConfigureAwait(false);
+            IDisposable reserved = await _reserve.AcquireAsync(permits, patience).ConfigureAwait(false);
             return new Leases(reserved, own, Enter(backlog.Program));
         }
         catch (OperationCanceledException)
         {
             own?.Dispose();
-            cancellationToken.ThrowIfCancellationRequested();
-            throw Overloaded(backlog.Program);
+            throw;
         }
     }
 

@@ -32,6 +32,9 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
 
     public HostFunctions Host => host;
 
+    /// <summary>Times the waits of clients.</summary>
+    public TimeProvider Time => accessor.Environment.Time;
+
     public Archives.LargeRecordGate LargeRecords { get; } = new();
 
     public CallAdmission AdmissionOf(string tenant)

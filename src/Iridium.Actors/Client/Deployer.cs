@@ -219,7 +219,7 @@ internal sealed class Deployer(
                                 $"This node stopped before all members had acknowledged the version of "
                                     + $"'{name}'. It is deployed."
                             );
-                        await Task.Delay(StoreSession.RetryInterval, cancellationToken).ConfigureAwait(false);
+                        await node.Session.PauseAsync(cancellationToken).ConfigureAwait(false);
                     }
                 })
             )

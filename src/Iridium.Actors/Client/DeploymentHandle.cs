@@ -208,14 +208,15 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
             await node.Session.DemandAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         IReadOnlyList<VersionUsage> versions = await store.CountInstancesAsync(tenant, name, 0).ConfigureAwait(false);
         long behind = versions.Where(used => used.Version < latest.Version).Sum(used => used.Instances);
-        JobRecord job = JobRecord.New(JobAction.Upgrade, tenant, name, instancesPerSecond, behind, node.Clock.Now);
+        long id = node.Environment.NewAscendingId();
+        JobRecord job = JobRecord.New(id, JobAction.Upgrade, tenant, name, instancesPerSecond, behind, node.Clock.Now);
         string goal = $"version {latest.Version} for {latest.Canary?.Percent ?? 100} %";
         int? maxJobs = node.Tenants[tenant].Limits.MaxConcurrentJobs;
         JobRecord started = await store
             .Jobs.StartAsync(job, goal, maxJobs)
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
-        node.Jobs.Tell(new JobActor.ReadJobs(), ActorRefs.NoSender);
+        node.Routes.LocalJobs.Tell(new JobActor.ReadJobs(), ActorRefs.NoSender);
         return started.Description;
     }
 

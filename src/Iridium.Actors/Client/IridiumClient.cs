@@ -245,13 +245,13 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         // The request is not cancelled, because the VM would be left without an owner.
         var child = await node
-            .Routes.LocalNode.Ask<NodeActor.Child>(
+            .Routes.LocalNode.Ask<ActiveProgram>(
                 new NodeActor.OpenSession(tenant),
                 context.Options.Limits.CallTimeout,
                 CancellationToken.None
             )
             .ConfigureAwait(false);
-        return new InteractiveSession(child.Actor, new ProgramHandle(child.Activation.Id, context));
+        return new InteractiveSession((IActorRef)child.Address, new ProgramHandle(child.Activation.Id, context));
     }
 
     public async Task<T> GetResultAsync<T>(CallId id, CancellationToken cancellationToken = default)

@@ -61,9 +61,9 @@ internal sealed class IridiumCluster : IIridiumCluster
             return $"The node has not joined its cluster yet. {node.Membership.JoinProblem ?? (session.IsConfigured ? session.Problem : null)}".TrimEnd();
         if (!session.IsConfigured)
             return null;
-        if ((session.Problem ?? session.Writes.Problem) is { } problem)
+        if ((session.Problem ?? session.Status.WriteProblem) is { } problem)
             return problem;
-        if (session.Store is null || (!session.HasLease && (!session.IsStandalone || session.IsDemanded)))
+        if (session.Store is null || (!session.HasLease && (!session.IsStandalone || session.Status.IsDemanded)))
             return "The node is opening its store.";
         return session.HasLease && !view.Self.Profile.AcceptsNamedPrograms ? "The node is drained." : null;
     }
@@ -76,7 +76,7 @@ internal sealed class IridiumCluster : IIridiumCluster
         {
             if (node.HasStopped)
                 throw new NodeUnavailableException("This node has shut down.");
-            await Task.Delay(ReadinessInterval, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(ReadinessInterval, node.Environment.Time, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -169,7 +169,7 @@ internal sealed class IridiumCluster : IIridiumCluster
         finally
         {
             if (wasStandalone)
-                node.Session.Resume();
+                await node.Session.ResumeAsync().ConfigureAwait(false);
             _joining.Release();
         }
     }

@@ -44,7 +44,7 @@ internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridi
             if (job.Status != JobStatus.Running)
                 return job;
             reported = job;
-            await Task.Delay(poll, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(poll, context.Time, cancellationToken).ConfigureAwait(false);
         }
     }
 

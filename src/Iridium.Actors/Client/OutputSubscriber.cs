@@ -175,6 +175,7 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
         while (offset < end && node.Session.Store is { } store)
         {
             IReadOnlyList<OutputChunk> page = await ReadPageAsync(
+                    node.Session,
                     store,
                     instance,
                     offset,
@@ -192,6 +193,7 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
 
     /// <param name="isFollowing">Whether to wait through an outage of the store, as the program does.</param>
     private static async Task<IReadOnlyList<OutputChunk>> ReadPageAsync(
+        StoreSession session,
         IProgramStore store,
         long instance,
         long offset,
@@ -210,7 +212,7 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
             }
             catch (StoreUnavailableException) when (isFollowing)
             {
-                await Task.Delay(StoreSession.RetryInterval, cancellationToken).ConfigureAwait(false);
+                await session.PauseAsync(cancellationToken).ConfigureAwait(false);
             }
         }
     }

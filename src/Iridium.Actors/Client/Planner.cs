@@ -117,7 +117,7 @@ internal sealed class Planner(
         Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
         CallAdmission.Check(owner);
         if (owner.FuelDelay is { Ticks: > 0 } delay)
-            await Task.Delay(delay, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(delay, context.Time, cancellationToken).ConfigureAwait(false);
         var granted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var memory = new MemoryBudget.Reservation(owner.Memory, isDurable: true, _ => granted.TrySetResult())
         {
@@ -129,7 +129,7 @@ internal sealed class Planner(
         {
             if (bytes is { } wanted && !node.Memory.TryAdmit(memory, wanted))
                 await granted
-                    .Task.WaitAsync(context.Options.Limits.CallTimeout, cancellationToken)
+                    .Task.WaitAsync(context.Options.Limits.CallTimeout, context.Time, cancellationToken)
                     .ConfigureAwait(false);
             isAdmitted = true;
             await trial().ConfigureAwait(false);
@@ -222,9 +222,7 @@ internal sealed class Planner(
                 : HistoryLoader.AddCodeAsync(node, program, copy);
             RecordedHistory history = await loading.WaitAsync(cancellationToken).ConfigureAwait(false);
             hasHistory = history.Stored.Entries.Count + history.Stored.Snapshots.Count > 0;
-            OfferedVersion offer = await UpgradeSource
-                .OfferAsync(node, program.Id, candidate.Code)
-                .ConfigureAwait(false);
+            OfferedVersion offer = await node.Upgrades.OfferAsync(program.Id, candidate.Code).ConfigureAwait(false);
             return new TryUpgrade(history, offer, options.ReplayCalls, node.Clock.Now);
         }
     }

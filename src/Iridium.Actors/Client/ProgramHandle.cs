@@ -188,13 +188,10 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         if (record.State.Status >= ProgramStatus.Completed)
             throw Failed.Ended(id, record.State.Status).ToException();
         (NodeServices self, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        if (
-            !self.Session.IsStandalone
-            && !Placement.CanHost(
-                target,
-                await self.Catalog.GetTemplateAsync(id.Tenant, record.Origin.Template.Hex).ConfigureAwait(false)
-            )
-        )
+        Template template = await self
+            .Catalog.GetTemplateAsync(id.Tenant, record.Origin.Template.Hex)
+            .ConfigureAwait(false);
+        if (!self.Session.IsStandalone && !PlacementPolicy.CanHost(target, template.HostFunctions))
             throw new NodeUnavailableException(
                 $"Node {node} cannot host '{id}': it is drained, has another store, or lacks a host function."
             );
@@ -381,7 +378,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         CancellationToken cancellationToken
     )
     {
-        long began = Stopwatch.GetTimestamp();
+        long began = context.Time.GetTimestamp();
         request.FailsWhenSuspended = true;
         NodeServices node = await context
             .AdmissionOf(id.Tenant)
@@ -392,8 +389,8 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             TimeSpan left =
                 timeout == Timeout.InfiniteTimeSpan
                     ? timeout
-                    : TimeSpan.FromTicks(Math.Max(0, (timeout - Stopwatch.GetElapsedTime(began)).Ticks));
-            return await request.Response.WaitAsync(left, cancellationToken).ConfigureAwait(false);
+                    : TimeSpan.FromTicks(Math.Max(0, (timeout - context.Time.GetElapsedTime(began)).Ticks));
+            return await request.Response.WaitAsync(left, context.Time, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception ended) when (ended is TimeoutException or OperationCanceledException)
         {

@@ -39,8 +39,7 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
                 ?.Template
                 ?? throw new InvalidDataException("The state belongs to none of its versions.");
             await RequireVersionAsync(restored, point).ConfigureAwait(false);
-            (ProgramRecord fenced, CatalogState earlier) = await FenceAsync(program.Instance, cancellationToken)
-                .ConfigureAwait(false);
+            ProgramRecord fenced = await FenceAsync(program.Instance, cancellationToken).ConfigureAwait(false);
             try
             {
                 await context
@@ -51,7 +50,7 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
             catch (Exception failure) when (failure is not StoreUnavailableException)
             {
                 await store
-                    .OverwriteAsync(fenced, fenced.State with { Detail = earlier.Detail, WakeAt = node.Clock.Now })
+                    .OverwriteAsync(fenced, fenced.State with { ReservedUntil = null, WakeAt = node.Clock.Now })
                     .ConfigureAwait(false);
                 throw;
             }
@@ -80,24 +79,22 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
     }
 
     /// <summary>Takes the program's row from its activation, if it has one, and keeps others from starting.</summary>
-    private async Task<(ProgramRecord Fenced, CatalogState Earlier)> FenceAsync(
-        long instance,
-        CancellationToken cancellationToken
-    )
+    private async Task<ProgramRecord> FenceAsync(long instance, CancellationToken cancellationToken)
     {
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
             if (await store.FindProgramAsync(id).ConfigureAwait(false) is not { } record || record.Instance != instance)
                 throw Interfered();
-            CatalogState state = ActivationFailure.Interrupted(record.State, node.Clock.Now + Exclusion) with
+            DateTimeOffset until = node.Clock.Now + Exclusion;
+            CatalogState state = ActivationFailure.Interrupted(record.State, until) with
             {
                 Owner = null,
-                Detail = Placement.RestoringDetail,
+                ReservedUntil = until,
             };
-            ProgramRecord fenced = record.WithNewEpoch() with { State = state };
+            ProgramRecord fenced = record.WithNewEpoch(node.Environment.Random) with { State = state };
             if (await store.ReplaceAsync(record, fenced).ConfigureAwait(false))
-                return (fenced, record.State);
+                return fenced;
         }
     }
 
@@ -132,7 +129,7 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
             await HistoryTables
                 .MarkLostAsync(store.Database, fenced.Instance, stored.LastSequence)
                 .ConfigureAwait(false);
-        ProgramRecord record = fenced.WithNewEpoch() with
+        ProgramRecord record = fenced.WithNewEpoch(node.Environment.Random) with
         {
             Origin = Activation.OriginOf(restored, restored.Hash, fenced.Origin.CreatedAt),
         };
@@ -145,6 +142,7 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
             {
                 Status = ProgramStatus.Passivated,
                 Detail = null,
+                ReservedUntil = null,
                 WakeAt = now,
                 EndedAt = null,
                 ExitCode = 0,

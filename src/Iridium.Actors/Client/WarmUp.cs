@@ -1,4 +1,3 @@
-using Iridium.Actors.Delivery;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
@@ -44,7 +43,7 @@ internal static class WarmUp
     {
         var template = new Template { Image = Template.HashOf([]), IsDurable = true };
         // No such program or deployment exists, so the commit is fenced and the call is not found.
-        ProgramRecord record = Activation.NewRecord(Id, template, template.Image, null, node.Clock.Now);
+        ProgramRecord record = Activation.NewRecord(Id, template, template.Image, null, node.Clock);
         await store.LoadAsync(record.Instance).ConfigureAwait(false);
         await store
             .CommitAsync(
@@ -53,13 +52,7 @@ internal static class WarmUp
             .ConfigureAwait(false);
         await node.Catalog.FindRolloutAsync(Id.Tenant, Id.Name).ConfigureAwait(false);
         if (node.Session.HasLease)
-            await node
-                .Outbox.SendAsync(
-                    new PendingRequest(Id, new Wake()) { FailsWhenBusy = true },
-                    TimeSpan.FromSeconds(3),
-                    CancellationToken.None
-                )
-                .ConfigureAwait(false);
+            await node.Outbox.WakeAsync(Id).ConfigureAwait(false);
         else
             await store.FindProgramAsync(Id).ConfigureAwait(false);
     }

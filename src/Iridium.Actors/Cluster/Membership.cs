@@ -42,6 +42,17 @@ internal sealed class Membership
         system.WhenTerminated.ContinueWith(_ => Events.Complete(), TaskScheduler.Default);
     }
 
+    /// <summary>Creates the membership of a node whose views come from elsewhere than Akka.Cluster.</summary>
+    /// <param name="actor">Makes the actor that calls <see cref="Attach"/> and <see cref="Update"/>.</param>
+    public Membership(ActorSystem system, Peer self, Func<Membership, Props> actor)
+    {
+        _system = system;
+        _view = new ClusterView(self);
+        HasClustering = true;
+        Alias = self.Profile.Alias;
+        Props = actor(this);
+    }
+
     public string Alias { get; }
 
     public bool HasClustering { get; }

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Iridium.Actors.Cluster;
 using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Delivery;
@@ -8,15 +9,27 @@ namespace Iridium.Actors.Delivery;
 /// programs over a pool of <see cref="OutboxActor"/>s by their names. It is thread-safe.
 /// </summary>
 /// <param name="node">This node's id, which is the sender of its clients' requests.</param>
-internal sealed class Outbox(long node, IReadOnlyList<IActorRef> pool)
+/// <param name="actors">The size of the pool.</param>
+internal sealed class Outbox(long node, int actors, NodeEnvironment environment)
 {
-    private readonly Lane[] _lanes = [.. pool.Select(actor => new Lane(actor))];
+    private static readonly TimeSpan WakeTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly Lane[] _lanes = new Lane[actors];
 
     private sealed class Lane(IActorRef actor)
     {
         public IActorRef Actor => actor;
 
         public long Number { get; set; }
+    }
+
+    /// <summary>Starts the actors as children of the guardian. Nothing may be submitted before.</summary>
+    public void Start(IActorRefFactory guardian, Routes routes, Membership membership)
+    {
+        NodeEnvironment outside = environment;
+        Props props = Props.Create(() => new OutboxActor(routes, membership, outside));
+        for (int index = 0; index < _lanes.Length; index++)
+            _lanes[index] = new Lane(guardian.ActorOf(props, $"outbox-{index}"));
     }
 
     public PendingRequest Submit(PendingRequest request)
@@ -26,7 +39,11 @@ internal sealed class Outbox(long node, IReadOnlyList<IActorRef> pool)
         lock (lane)
         {
             if (request.Owner is null)
-                (request.Sender, request.Number) = (node, ++lane.Number);
+            {
+                lane.Number++;
+                request.Sender = node;
+                request.Number = lane.Number;
+            }
             lane.Actor.Tell(request, ActorRefs.NoSender);
         }
         return request;
@@ -51,7 +68,9 @@ internal sealed class Outbox(long node, IReadOnlyList<IActorRef> pool)
         cancellationToken.ThrowIfCancellationRequested();
         try
         {
-            return await Submit(request).Response.WaitAsync(timeout, cancellationToken).ConfigureAwait(false);
+            return await Submit(request)
+                .Response.WaitAsync(timeout, environment.Time, cancellationToken)
+                .ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
@@ -85,6 +104,21 @@ internal sealed class Outbox(long node, IReadOnlyList<IActorRef> pool)
         TimeSpan timeout,
         CancellationToken cancellationToken
     ) => SendAsync(new ProgramId(tenant, "", alias), body, timeout, cancellationToken);
+
+    /// <summary>Makes one attempt to activate a program.</summary>
+    /// <returns><see cref="Done"/> if it is active, and <see cref="Busy"/> if another attempt may succeed.</returns>
+    public async Task<IResponse> WakeAsync(ProgramId program)
+    {
+        try
+        {
+            var request = new PendingRequest(program, new Wake()) { FailsWhenBusy = true };
+            return await SendAsync(request, WakeTimeout, CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (IridiumTimeoutException late)
+        {
+            return new Busy(late.Message);
+        }
+    }
 
     private Lane LaneOf(PendingRequest request) => _lanes[(uint)request.Program.Name.GetHashCode() % _lanes.Length];
 }

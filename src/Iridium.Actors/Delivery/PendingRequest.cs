@@ -3,7 +3,8 @@ using Iridium.Actors.Protocol;
 namespace Iridium.Actors.Delivery;
 
 /// <summary>
-/// A request from its submission to its final response. After submission only its <see cref="OutboxActor"/> changes it.
+/// A request from its submission to its final response. After submission only its <see cref="OutboxMachine"/> changes
+/// it.
 /// </summary>
 internal sealed class PendingRequest(ProgramId program, IRequest body)
 {
@@ -43,6 +44,8 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
 
     public Task<IResponse> Response => _completion.Task;
 
+    public bool IsCompleted => Response.IsCompleted;
+
     /// <summary>Why the recipient last said that it was busy.</summary>
     public string? BusyReason
     {
@@ -63,7 +66,7 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
     public bool HasReply { get; set; }
 
     /// <summary>
-    /// When it was first transmitted after its latest reply, in <see cref="Environment.TickCount64"/>.
+    /// When it was first transmitted after its latest reply, in milliseconds of the node's monotonic clock.
     /// </summary>
     public long? UnansweredSince { get; set; }
 
@@ -77,7 +80,7 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
 
     public int Attempt { get; set; }
 
-    /// <summary>When to transmit it again, in <see cref="Environment.TickCount64"/>.</summary>
+    /// <summary>When to transmit it again, in milliseconds of the node's monotonic clock.</summary>
     public long RetryAt { get; set; }
 
     public bool IsInFlight { get; set; }

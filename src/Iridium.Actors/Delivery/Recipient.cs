@@ -1,10 +1,9 @@
-using Akka.Actor;
 using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Delivery;
 
 /// <summary>
-/// What an <see cref="OutboxActor"/> knows of one program: where it is active, and its pending requests.
+/// What an <see cref="OutboxMachine"/> knows of one program: where it is active, and its pending requests.
 /// </summary>
 internal sealed class Recipient
 {
@@ -14,7 +13,7 @@ internal sealed class Recipient
     private int _requests;
 
     /// <summary>The program's VmActor, if it has replied.</summary>
-    public IActorRef? Activation { get; set; }
+    public object? Activation { get; set; }
 
     public bool IsIdle => _requests == 0;
 

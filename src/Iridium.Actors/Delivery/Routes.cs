@@ -4,7 +4,8 @@ using Iridium.Actors.Cluster;
 namespace Iridium.Actors.Delivery;
 
 /// <summary>Where requests enter: the parent of the programs' entities, and the NodeActors.</summary>
-internal sealed class Routes(ActorSystem system, Membership membership)
+/// <param name="remoteNodeOf">Returns the NodeActor of another member.</param>
+internal sealed class Routes(ActorSystem system, Membership membership, Func<Peer, ICanTell> remoteNodeOf)
 {
     public const string NodeActorName = "node";
 
@@ -17,6 +18,9 @@ internal sealed class Routes(ActorSystem system, Membership membership)
 
     /// <summary>The parent of entities on this node that do not depend on sharding.</summary>
     public IActorRef LocalEntities { get; set; } = ActorRefs.Nobody;
+
+    /// <summary>This node's JobActor, if it has a store.</summary>
+    public IActorRef LocalJobs { get; set; } = ActorRefs.Nobody;
 
     /// <summary>
     /// The shard region, or <see cref="LocalEntities"/> on a node without a cluster; null while the node is joining.
@@ -32,7 +36,5 @@ internal sealed class Routes(ActorSystem system, Membership membership)
     }
 
     public ICanTell NodeOf(Peer peer) =>
-        peer.Profile.Id == membership.View.Self.Profile.Id
-            ? LocalNode
-            : system.ActorSelection(Membership.GuardianAt(peer.Address) / NodeActorName);
+        peer.Profile.Id == membership.View.Self.Profile.Id ? LocalNode : remoteNodeOf(peer);
 }

@@ -4,7 +4,6 @@ using Iridium.Actors.Cluster;
 using Iridium.Actors.Delivery;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Node;
-using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
 using Iridium.Actors.Sharding;
 
@@ -16,13 +15,18 @@ namespace Iridium.Actors.Hosting;
 internal sealed class GuardianActor : ReceiveActor
 {
     private readonly NodeServices _node;
+    private readonly ClusterBinding _cluster;
     private readonly NodeAccessor _accessor;
+    private readonly Props _entities;
     private IActorRef _membership = ActorRefs.Nobody;
     private bool _hasShards;
 
-    public GuardianActor(NodeServices node, NodeAccessor accessor)
+    public GuardianActor(NodeServices node, ClusterBinding cluster, NodeAccessor accessor)
     {
-        (_node, _accessor) = (node, accessor);
+        _node = node;
+        _cluster = cluster;
+        _accessor = accessor;
+        _entities = ProgramEntity.Props(node.Routes, node.Environment);
         Receive<IMembershipMessage>(message => _membership.Forward(message));
         Receive<ClusterView>(view => OnClusterChanged(view.IsMember));
         Receive<ShardsStarted>(started => _node.Routes.Entities = started.Region);
@@ -39,33 +43,21 @@ internal sealed class GuardianActor : ReceiveActor
 
     protected override void PreStart()
     {
-        (NodeServices node, Routes routes) = (_node, _node.Routes);
+        NodeServices node = _node;
+        Routes routes = node.Routes;
         _membership = Context.ActorOf(node.Membership.Props, "membership");
-        node.Outbox = new Outbox(
-            node.Id,
-            [
-                .. Enumerable
-                    .Range(0, Math.Clamp(Environment.ProcessorCount / 2, 1, 8))
-                    .Select(index =>
-                        Context.ActorOf(Props.Create(() => new OutboxActor(routes, node.Membership)), $"outbox-{index}")
-                    ),
-            ]
-        );
-        node.Reader.Outbox = node.Outbox;
-        node.Watches = new WatchDelivery(node.Session, node.Outbox, node.Options.Limits.CallTimeout);
-        routes.LocalNode = Context.ActorOf(Props.Create(() => new NodeActor(node)), Routes.NodeActorName);
-        node.Session.DropActivations = programs =>
-            routes.LocalNode.Ask(new NodeActor.Drop(programs), Timeout.InfiniteTimeSpan);
+        node.Outbox.Start(Context, routes, node.Membership);
+        routes.LocalNode = Context.ActorOf(NodeProps(node), Routes.NodeActorName);
+        node.Session.Start(Context, routes.LocalNode, node.Clock);
         if (node.Membership.HasClustering)
             Context.ActorOf(Props.Create(() => new LargeBodyActor()), LargeBodies.ActorName);
-        routes.LocalEntities = Context.ActorOf(Props.Create(() => new LocalRegion(routes)), "programs");
+        routes.LocalEntities = Context.ActorOf(Props.Create(() => new LocalRegion(_entities)), "programs");
         if (node.Session.IsStandalone)
             routes.Entities = routes.LocalEntities;
         if (node.Session.IsConfigured)
         {
-            Context.ActorOf(Props.Create(() => new StoreActor(node.Session)), "store");
-            Context.ActorOf(Props.Create(() => new SchedulerActor(node)), "scheduler");
-            node.Jobs = Context.ActorOf(Props.Create(() => new JobActor(node)), "jobs");
+            Context.ActorOf(SchedulerProps(node), "scheduler");
+            routes.LocalJobs = Context.ActorOf(JobProps(node), "jobs");
         }
         Context.System.EventStream.Subscribe<ClusterView>(Self);
         OnClusterChanged(!node.Session.IsStandalone);
@@ -74,11 +66,66 @@ internal sealed class GuardianActor : ReceiveActor
 
     protected override void PostStop() => _node.HasStopped = true;
 
+    private static Props NodeProps(NodeServices node)
+    {
+        var parts = new NodeActor.Parts(
+            node.Membership,
+            node.Session,
+            node.Routes,
+            new ProgramPlacer(
+                node.Session,
+                node.Membership,
+                node.Tenants,
+                node.Hosts,
+                node.Catalog,
+                node.Upgrades,
+                node.Memory,
+                node.Clock,
+                node.Logger
+            ),
+            new ScriptSpawner(
+                node.Membership,
+                node.Tenants,
+                node.Catalog,
+                node.Workers,
+                node.Memory,
+                node.Clock,
+                node.Options.Node.DataFolder
+            ),
+            new StoreReconciler(node.Session, node.Catalog, node.Tenants, node.Upgrades, node.Outbox, node.Logger),
+            node.Reader,
+            new NodeResources(node.Membership, node.Tenants, node.Memory, node.Workers, node.Clock),
+            node.Environment,
+            activation => VmActor.Props(activation, node)
+        );
+        return Props.Create(() => new NodeActor(parts, node.Options.Node.MaxEndedScripts));
+    }
+
+    private static Props SchedulerProps(NodeServices node) =>
+        Props.Create(() =>
+            new SchedulerActor(node.Session, node.Membership, node.Outbox, node.Watches, node.Clock, node.Logger)
+        );
+
+    private static Props JobProps(NodeServices node)
+    {
+        var steps = new JobSteps(
+            node.Session,
+            node.Tenants,
+            node.Outbox,
+            node.Watches,
+            node.Clock,
+            node.Options.Limits,
+            node.Logger
+        );
+        return Props.Create(() => new JobActor(steps, node.Session, node.Membership, node.Environment));
+    }
+
     private void OnClusterChanged(bool isClustered)
     {
         if (!isClustered || _hasShards)
             return;
-        (_hasShards, _node.Routes.Entities) = (true, null);
+        _hasShards = true;
+        _node.Routes.Entities = null;
         StartShards();
     }
 
@@ -90,10 +137,6 @@ internal sealed class GuardianActor : ReceiveActor
             StartShards();
     }
 
-    private void StartShards()
-    {
-        ActorSystem system = Context.System;
-        Task.Run(() => ProgramShards.StartAsync(system, _node.Routes, _node.Options.Node.Role))
-            .PipeTo(Self, success: region => new ShardsStarted(region));
-    }
+    private void StartShards() =>
+        _cluster.StartShards(_entities).PipeTo(Self, success: region => new ShardsStarted(region));
 }

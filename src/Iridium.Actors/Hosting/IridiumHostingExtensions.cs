@@ -48,7 +48,7 @@ public static class IridiumHostingExtensions
         services.TryAddEnumerable(
             ServiceDescriptor.Singleton<IValidateOptions<IridiumOptions>, IridiumOptionsValidator>()
         );
-        services.TryAddSingleton(provider => new NodeAccessor(OptionsOf(provider)));
+        services.TryAddSingleton(provider => new NodeAccessor(OptionsOf(provider), NodeEnvironment.Default));
         services.TryAddSingleton(provider => new HttpModule(
             OptionsOf(provider).Modules.Http,
             new SecretSource(provider.GetRequiredService<NodeAccessor>(), OptionsOf(provider).Secrets),

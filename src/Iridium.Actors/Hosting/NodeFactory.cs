@@ -6,6 +6,7 @@ using Iridium.Actors.HostModules;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
+using Iridium.Actors.Sharding;
 using Iridium.Actors.Workers;
 using Iridium.Palladium;
 using Microsoft.Extensions.DependencyInjection;
@@ -15,6 +16,19 @@ namespace Iridium.Actors.Hosting;
 
 /// <param name="Store">Null if the options name none. The node disposes it when it shuts down.</param>
 internal sealed record ConfiguredStore(IProgramStore? Store);
+
+/// <summary>How a node reaches the other members: through Akka.Cluster, or through the simulator's network.</summary>
+/// <param name="AwaitsCluster">Whether the node joins a cluster by itself.</param>
+/// <param name="Outboxes">The number of its <see cref="OutboxActor"/>s.</param>
+/// <param name="NodeOf">Returns the NodeActor of another member.</param>
+/// <param name="StartShards">Returns the region that passes requests to the given entities, on any node.</param>
+internal sealed record ClusterBinding(
+    Membership Membership,
+    bool AwaitsCluster,
+    int Outboxes,
+    Func<Peer, ICanTell> NodeOf,
+    Func<Props, Task<IActorRef>> StartShards
+);
 
 /// <summary>Assembles a node in an actor system, and arranges its graceful shutdown.</summary>
 internal sealed class NodeFactory(
@@ -41,22 +55,60 @@ internal sealed class NodeFactory(
     public void Start(ActorSystem system)
     {
         var membership = new Membership(system, options.Node, host.Names);
-        var clock = new ClusterClock(services.GetService<TimeProvider>() ?? TimeProvider.System);
         IProgramStore? store = services.GetRequiredService<ConfiguredStore>().Store;
         StoreMembership? registration = StoreMembershipExtensions.IsEnabled(system)
             ? Register(system, membership, store)
             : null;
-        var session = new StoreSession(
-            store,
-            system,
+        var cluster = new ClusterBinding(
             membership,
-            clock,
-            logger,
-            awaitsCluster: membership.HasClustering && (registration is not null || JoinsByItself(system))
+            AwaitsCluster: membership.HasClustering && (registration is not null || JoinsByItself(system)),
+            Outboxes: Math.Clamp(Environment.ProcessorCount / 2, 1, 8),
+            peer => system.ActorSelection(Membership.GuardianAt(peer.Address) / Routes.NodeActorName),
+            entities => Task.Run(() => ProgramShards.StartAsync(system, entities, options.Node.Role))
         );
+        NodeServices node = Start(system, cluster);
+        system.RegisterOnTermination(node.Workers.Dispose);
+        AddShutdownTasks(system, node, registration);
+        if (options.Isolation.Confinement == Confinement.Required)
+            RequireConfinement(node);
+        registration?.Start();
+    }
+
+    /// <summary>Builds the node's services, each from those that it needs, and starts its actors.</summary>
+    public NodeServices Start(ActorSystem system, ClusterBinding cluster)
+    {
+        Membership membership = cluster.Membership;
+        NodeEnvironment environment = accessor.Environment;
+        long id = membership.View.Self.Profile.Id;
+        long budget = options.Node.EffectiveMemoryBudgetBytes;
+        IProgramStore? store = services.GetRequiredService<ConfiguredStore>().Store;
+        var lease = new LeaseOptions(
+            id,
+            store?.Description ?? "",
+            cluster.AwaitsCluster,
+            !membership.HasClustering,
+            logger
+        );
+        var session = new StoreSession(store, lease, membership, environment);
+        var clock = new ClusterClock(services.GetService<TimeProvider>(), environment);
+        var outbox = new Outbox(id, cluster.Outboxes, environment);
         var catalog = new ProgramCatalog(session);
-        var reader = new StoreReader(session, membership, catalog, options);
-        catalog.Tenants = new TenantRegistry(system, session, reader, options);
+        var reader = new StoreReader(session, membership, catalog, outbox, options, environment.Time);
+        var tenants = new TenantRegistry(system, session, reader, options, environment);
+        catalog.Tenants = tenants;
+        var hosts = new TenantHosts(
+            host,
+            [.. services.GetServices<ITenantHostFunctions>()],
+            services.GetRequiredService<HttpModule>().AddTo,
+            options.Limits.HostCallTimeout,
+            logger
+        );
+        var notifier = new PendingCallNotifier(
+            new Lazy<IPendingCallSubscriber[]>(() => [.. services.GetServices<IPendingCallSubscriber>()]),
+            options.Limits.HostCallTimeout,
+            clock.Provider,
+            logger
+        );
         var node = new NodeServices
         {
             Options = options,
@@ -65,40 +117,34 @@ internal sealed class NodeFactory(
             Membership = membership,
             Session = session,
             Host = host,
-            Hosts = new TenantHosts(
-                host,
-                [.. services.GetServices<ITenantHostFunctions>()],
-                services.GetRequiredService<HttpModule>().AddTo,
-                options.Limits.HostCallTimeout,
-                logger
-            ),
+            Hosts = hosts,
             Catalog = catalog,
             Reader = reader,
-            Tenants = catalog.Tenants,
-            Routes = new Routes(system, membership),
-            Memory = new MemoryBudget(options.Node.EffectiveMemoryBudgetBytes, options.Node.MaxActivePrograms),
-            Workers = new WorkerPool(options.Isolation, options.Vm, options.Node.MaxWorkerBytes, logger),
+            Tenants = tenants,
+            Routes = new Routes(system, membership, cluster.NodeOf),
+            Outbox = outbox,
+            Watches = new WatchDelivery(session, outbox, options.Limits.CallTimeout, environment.Time),
+            Upgrades = new UpgradeSource(session, catalog, tenants, hosts, host),
+            Memory = new MemoryBudget(budget, options.Node.MaxActivePrograms, () => environment.Milliseconds),
+            Workers = new WorkerPool(options.Isolation, options.Vm, options.Node.MaxWorkerBytes, logger, environment),
             ProgramLogger = services.GetService<ILoggerFactory>()?.CreateLogger(ProgramLog.Category) ?? logger,
             OutputSinks = [.. services.GetServices<IProgramOutputSink>()],
-            Ledger = new LedgerServices(
-                session,
-                clock,
-                options.Store,
-                new PendingCallNotifier(
-                    new Lazy<IPendingCallSubscriber[]>(() => [.. services.GetServices<IPendingCallSubscriber>()]),
-                    options.Limits.HostCallTimeout,
-                    clock.Provider,
-                    logger
-                ),
-                membership.View.Self.Profile.Id
-            ),
+            Ledger = new LedgerServices(session, clock, options.Store, notifier, id),
         };
-        system.ActorOf(Props.Create(() => new GuardianActor(node, accessor)), Membership.GuardianName);
-        system.RegisterOnTermination(node.Workers.Dispose);
-        AddShutdownTasks(system, node, registration);
-        if (options.Isolation.Confinement == Confinement.Required)
-            RequireConfinement(node);
-        registration?.Start();
+        system.ActorOf(Props.Create(() => new GuardianActor(node, cluster, accessor)), Membership.GuardianName);
+        return node;
+    }
+
+    /// <summary>Hands a node's programs and its lease back to the store, because the node stops.</summary>
+    public static async Task VacateAsync(NodeServices node)
+    {
+        await node
+            .Routes.LocalNode.Ask(new NodeActor.Vacate(IsStopping: true), Timeout.InfiniteTimeSpan)
+            .ConfigureAwait(false);
+        // The last node's shard region would wait in vain for another one to take its requests.
+        if (node.Membership.View.Nodes.Length == 1)
+            node.Routes.Entities = null;
+        await node.Session.SuspendAsync().ConfigureAwait(false);
     }
 
     /// <summary>Starts a worker, which is the only way to learn whether this system confines one.</summary>
@@ -147,13 +193,7 @@ internal sealed class NodeFactory(
         var vacated = new Lazy<Task<Akka.Done>>(async () =>
         {
             await accessor.Started.ConfigureAwait(false);
-            await node
-                .Routes.LocalNode.Ask(new NodeActor.Vacate(IsStopping: true), Timeout.InfiniteTimeSpan)
-                .ConfigureAwait(false);
-            // The last node's shard region would wait in vain for another one to take its requests.
-            if (node.Membership.View.Nodes.Length == 1)
-                node.Routes.Entities = null;
-            await node.Session.SuspendAsync().ConfigureAwait(false);
+            await VacateAsync(node).ConfigureAwait(false);
             return Akka.Done.Instance;
         });
         var closed = new Lazy<Task<Akka.Done>>(async () =>

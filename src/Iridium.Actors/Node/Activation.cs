@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Security.Cryptography;
 using Iridium.Actors.Persistence;
 
 namespace Iridium.Actors.Node;
@@ -11,6 +9,8 @@ namespace Iridium.Actors.Node;
 /// <param name="Image">Null for an interactive session.</param>
 internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Template, Blob? Image, Tenant Tenant)
 {
+    private const long NotCommitting = -1;
+
     private static readonly TimeSpan SlowCommit = TimeSpan.FromSeconds(2);
 
     private volatile ProgramDescription _description = Describe(Record, Template) with
@@ -20,8 +20,7 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
     private long _fuel = Record.State.Fuel;
     private long _calls = Record.State.Calls;
     private volatile int _pending;
-    private long _commitStarted;
-    private OfferedVersion? _upgrade;
+    private long _commitStarted = NotCommitting;
 
     private (string Stored, GrantCheck Check)? _grants;
 
@@ -33,7 +32,7 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
     public long Number { get; set; }
 
     /// <summary>For a new program, the key of its random numbers.</summary>
-    public byte[] Secret { get; init; } = IsNew ? RandomNumberGenerator.GetBytes(16) : [];
+    public byte[] Secret { get; init; } = [];
 
     /// <summary>What the program may use now. Only its VmActor reads this.</summary>
     public GrantCheck Grants
@@ -56,7 +55,7 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
     public Blob? Image { get; set; } = Image;
 
     /// <summary>The latest version that the program has been offered.</summary>
-    public OfferedVersion? Upgrade => Volatile.Read(ref _upgrade);
+    public OfferedVersion? Upgrade { get; private set; }
 
     /// <summary>
     /// What to commit before the program runs, because its previous activation did not close gracefully.
@@ -74,10 +73,9 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
                 Calls = Volatile.Read(ref _calls),
                 Pending = _pending,
             };
-            return
-                Volatile.Read(ref _commitStarted) is not 0 and var started
-                && Stopwatch.GetElapsedTime(started) is var waited
-                && waited > SlowCommit
+            long started = Volatile.Read(ref _commitStarted);
+            var waited = TimeSpan.FromMilliseconds(Tenant.Environment.Milliseconds - started);
+            return started != NotCommitting && waited > SlowCommit
                 ? current with
                 {
                     Status = ProgramStatus.Stalled,
@@ -104,8 +102,8 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
 
     public bool IsCommitting
     {
-        get => _commitStarted != 0;
-        set => Volatile.Write(ref _commitStarted, value ? Stopwatch.GetTimestamp() : 0);
+        get => _commitStarted != NotCommitting;
+        set => Volatile.Write(ref _commitStarted, value ? Tenant.Environment.Milliseconds : NotCommitting);
     }
 
     /// <summary>Updates the parts of the description that every call changes, without allocating a new one.</summary>
@@ -116,16 +114,30 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
         _pending = pending;
     }
 
-    /// <summary>It is thread-safe, and ignores an offer that a later version has overtaken.</summary>
+    /// <summary>
+    /// Ignores an offer that a later version has overtaken. Once it has started, only its VmActor calls this.
+    /// </summary>
     public void Offer(OfferedVersion? offer)
     {
-        while (
-            Upgrade is var known
-            && offer?.Version >= (known?.Version ?? 0)
-            && !ReferenceEquals(Interlocked.CompareExchange(ref _upgrade, offer, known), known)
-        )
-            continue;
+        if (offer?.Version >= (Upgrade?.Version ?? 0))
+            Upgrade = offer;
     }
+
+    /// <summary>Returns the first activation of a program.</summary>
+    /// <param name="templateHash">Empty if the program is not stored.</param>
+    public static Activation OfNewProgram(
+        ProgramId id,
+        Template template,
+        string templateHash,
+        Blob? image,
+        Tenant tenant,
+        ClusterClock clock,
+        string? preferredNode = null
+    ) =>
+        new(NewRecord(id, template, templateHash, preferredNode, clock), IsNew: true, template, image, tenant)
+        {
+            Secret = clock.Environment.NewSecret(16),
+        };
 
     public static UpgradeRejection? RejectionOf(ProgramRecord record) =>
         record.State.Rejection is { } reason
@@ -148,12 +160,12 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
         Template template,
         string templateHash,
         string? preferredNode,
-        DateTimeOffset now
+        ClusterClock clock
     ) =>
         new(
-            AscendingId.Next(),
+            clock.Environment.NewAscendingId(),
             id,
-            OriginOf(template, templateHash, now),
+            OriginOf(template, templateHash, clock.Now),
             Epoch: 0,
             new CatalogState { Status = ProgramStatus.Passivated },
             preferredNode

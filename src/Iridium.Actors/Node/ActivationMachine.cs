@@ -1029,7 +1029,7 @@ internal sealed class ActivationMachine
             return false;
         bool needsNoMemory = IsDurable || program is { End: not null, NextWakeUp: null };
         // The scheduler would activate a program again at once for a timer that is nearly due.
-        bool isTimerNear = program.NextWakeUp <= _host.Now + 2 * SchedulerActor.ReadAhead;
+        bool isTimerNear = program.NextWakeUp <= _host.Now + 2 * SchedulerMachine.ReadAhead;
         return needsNoMemory && !isTimerNear && !_subscriptions!.HasSubscribers(_host.Milliseconds);
     }
 

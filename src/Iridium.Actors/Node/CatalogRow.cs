@@ -33,6 +33,7 @@ internal sealed class CatalogRow(
     {
         Owner = owner,
         WakeAt = null,
+        ReservedUntil = null,
         Detail = null,
         Crashes = activation.Crashes,
     };

@@ -310,7 +310,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
     private async Task ReleaseAfterAsync(Task running, RateLimitLease? permit)
     {
         await running
-            .WaitAsync(node.Options.Limits.HostCallTimeout)
+            .WaitAsync(node.Options.Limits.HostCallTimeout, node.Environment.Time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         permit?.Dispose();
     }
@@ -355,7 +355,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
                     )
                 )
             {
-                await Task.Delay(StoreSession.RetryInterval, stopped).ConfigureAwait(false);
+                await node.Session.PauseAsync(stopped).ConfigureAwait(false);
             }
             catch (IridiumException failure) when (failure is not NodeUnavailableException)
             {
@@ -426,7 +426,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
             if (
                 known.TryGetValue(key, out StoredModule? stored)
                 && stored.Generation == generation
-                && Environment.TickCount64 - stored.StoredAt < TimeSpan.MillisecondsPerHour
+                && node.Environment.Milliseconds - stored.StoredAt < TimeSpan.MillisecondsPerHour
             )
                 return stored.Creation;
         }
@@ -451,7 +451,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
             Lineage = template.Deployment.Length > 0 ? template.Lineage : null,
         };
         lock (known)
-            known[key] = new StoredModule(creation, Environment.TickCount64, generation);
+            known[key] = new StoredModule(creation, node.Environment.Milliseconds, generation);
         return creation;
     }
 

@@ -7,8 +7,8 @@ namespace Iridium.Actors.Node;
 /// to make room, and pauses or delays the others meanwhile. When nothing more can be freed, one program at a time may
 /// exceed the budget, so that all make progress. It is thread-safe.
 /// </summary>
-/// <param name="milliseconds">A monotonic clock; null for the system's.</param>
-internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>? milliseconds = null)
+/// <param name="milliseconds">A monotonic clock.</param>
+internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long> milliseconds)
 {
     /// <summary>What an active program takes apart from its heap: its decoded state, actor and queues.</summary>
     public const long BaseBytes = 48 << 10;
@@ -119,7 +119,7 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
 
     public int Programs => _admitted.Count;
 
-    private long Now => milliseconds?.Invoke() ?? Environment.TickCount64;
+    private long Now => milliseconds();
 
     /// <summary>Returns whether programs that cannot be passivated leave no room for another.</summary>
     public bool IsExhausted(Account tenant) =>

@@ -3,11 +3,13 @@ namespace Iridium.Actors.Node;
 /// <summary>
 /// Lets services that are created before the actor system, such as a client in a hosted service, wait for the node.
 /// </summary>
-internal sealed class NodeAccessor(IridiumOptions options)
+internal sealed class NodeAccessor(IridiumOptions options, NodeEnvironment environment)
 {
     private readonly TaskCompletionSource<NodeServices> _started = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
+
+    public NodeEnvironment Environment => environment;
 
     /// <summary>The node; null if it has not started.</summary>
     public NodeServices? Current => _started.Task.IsCompletedSuccessfully ? _started.Task.Result : null;
@@ -23,7 +25,9 @@ internal sealed class NodeAccessor(IridiumOptions options)
         try
         {
             NodeServices node = Current
-                ?? await _started.Task.WaitAsync(options.Limits.CallTimeout, cancellationToken).ConfigureAwait(false);
+                ?? await _started
+                    .Task.WaitAsync(options.Limits.CallTimeout, environment.Time, cancellationToken)
+                    .ConfigureAwait(false);
             return node.HasStopped ? throw new NodeUnavailableException("This node has shut down.") : node;
         }
         catch (TimeoutException)

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Akka.Actor;
 using Iridium.Actors.Cluster;
 using Iridium.Actors.Delivery;
 using Iridium.Actors.Persistence;
@@ -42,7 +41,7 @@ internal sealed class NodeServices
     public RuntimeOptions RuntimeOptions => field ??= Options.ForRuntime();
 
     public ActivationSettings ActivationSettings =>
-        new(Id, Alias, Environment.ProcessId, Options, RuntimeOptions, Memory.BudgetBytes, Logger);
+        new(Id, Alias, System.Environment.ProcessId, Options, RuntimeOptions, Memory.BudgetBytes, Logger);
 
     public required IReadOnlyList<IProgramOutputSink> OutputSinks { get; init; }
 
@@ -50,14 +49,13 @@ internal sealed class NodeServices
 
     public required Routes Routes { get; init; }
 
-    /// <summary>Set by the guardian before any other actor starts.</summary>
-    public Outbox Outbox { get; set; } = null!;
+    public required Outbox Outbox { get; init; }
 
-    /// <inheritdoc cref="Outbox"/>
-    public WatchDelivery Watches { get; set; } = null!;
+    public required WatchDelivery Watches { get; init; }
 
-    /// <summary>The <see cref="JobActor"/>, if the node has a store. It is set by the guardian.</summary>
-    public IActorRef Jobs { get; set; } = ActorRefs.Nobody;
+    public required UpgradeSource Upgrades { get; init; }
+
+    public NodeEnvironment Environment => Clock.Environment;
 
     /// <summary>Held by the one suspect that is on probation; see <see cref="Quarantine"/>.</summary>
     public SemaphoreSlim Probation { get; } = new(1);

@@ -148,7 +148,7 @@ internal sealed class ProgramEffects(Activation activation, NodeServices node, I
     private void Print(OutputChunk chunk)
     {
         OutputOptions limits = node.Options.Vm.Output;
-        _outputRate ??= new TokenBucket(limits.Rate, limits.Burst);
+        _outputRate ??= new TokenBucket(limits.Rate, limits.Burst, activation.Tenant.Environment.Time);
         _outputRate.Spend(chunk.Text.Length);
         foreach (IProgramOutputSink sink in node.OutputSinks)
         {

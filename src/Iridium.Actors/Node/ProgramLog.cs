@@ -8,7 +8,7 @@ namespace Iridium.Actors.Node;
 /// Limits the rate at which one tenant's programs write to the node's log, with <c>logging</c> or by failing. It is
 /// thread-safe.
 /// </summary>
-internal sealed class ProgramLog
+internal sealed class ProgramLog(TimeProvider time)
 {
     public const string Category = $"{Telemetry.Name}.Programs";
 
@@ -17,8 +17,8 @@ internal sealed class ProgramLog
     /// <summary>A record counts once more for each this many characters.</summary>
     private const int RecordCharacters = 1000;
 
-    private readonly TokenBucket _records = new(MaxRecordsPerSecond, MaxRecordsPerSecond);
-    private readonly TokenBucket _notices = new(0.1, 1);
+    private readonly TokenBucket _records = new(MaxRecordsPerSecond, MaxRecordsPerSecond, time);
+    private readonly TokenBucket _notices = new(0.1, 1, time);
     private long _dropped;
 
     public void Write(ILogger logger, ProgramId program, StepEffect.Log log)

@@ -41,7 +41,7 @@ internal sealed class ProgramStorage(Activation activation, NodeServices node)
             }
             catch (StoreUnavailableException)
             {
-                await Task.Delay(StoreSession.RetryInterval, stopped).ConfigureAwait(false);
+                await node.Session.PauseAsync(stopped).ConfigureAwait(false);
             }
         }
     }

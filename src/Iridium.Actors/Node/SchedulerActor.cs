@@ -4,253 +4,168 @@ using Iridium.Actors.Cluster;
 using Iridium.Actors.Delivery;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Protocol;
+using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Node;
 
 /// <summary>
-/// Does the cluster's background work: it activates passivated programs for their timers, recovers the programs of
-/// nodes that have failed or lost their leases, delivers watches, and applies retention. Only the oldest node with a
-/// lease does this work. Everything is idempotent, so an overlap does no harm.
+/// Does the cluster's background work. It passes each message to its <see cref="SchedulerMachine"/>, which makes all
+/// decisions, and performs the effects that the machine asks for.
 /// </summary>
 /// <remarks>
 /// It is not a cluster singleton, because the oldest member may have no store, and a node without a cluster needs it
 /// too.
 /// </remarks>
-internal sealed class SchedulerActor : ReceiveActor, IWithTimers
+internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
 {
-    /// <summary>Programs are activated this long before their timers, which then fire on time.</summary>
-    public static readonly TimeSpan ReadAhead = TimeSpan.FromSeconds(3);
+    private const int ReleasePage = 500;
 
-    private const int Page = 500;
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
 
-    private const long SweepMilliseconds = 2000;
+    private readonly StoreSession _session;
+    private readonly Membership _membership;
+    private readonly Outbox _outbox;
+    private readonly WatchDelivery _watches;
+    private readonly ClusterClock _clock;
+    private readonly ILogger _logger;
+    private readonly SchedulerMachine _machine;
 
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
-
-    private static readonly TimeSpan WakeTimeout = TimeSpan.FromSeconds(5);
-
-    private readonly NodeServices _node;
-    private readonly DueQueue _due = new();
-    private long _sweepAt = Environment.TickCount64 + SweepMilliseconds;
-    private bool _isSurveying;
-    private bool _isMaintaining;
-    private bool _isSweeping;
-
-    public SchedulerActor(NodeServices node)
+    public SchedulerActor(
+        StoreSession session,
+        Membership membership,
+        Outbox outbox,
+        WatchDelivery watches,
+        ClusterClock clock,
+        ILogger logger
+    )
     {
-        _node = node;
-        Receive<Tick>(_ => OnTick());
-        Receive<ClusterView>(_ => OnTick());
-        Receive<StoreSession.LeaseChanged>(_ => OnTick());
-        Receive<Surveyed>(OnSurveyed);
-        Receive<PageRead>(OnPage);
-        Receive<Woken>(OnWoken);
-        Receive<Maintained>(OnMaintained);
-        Receive<Swept>(OnSwept);
+        _session = session;
+        _membership = membership;
+        _outbox = outbox;
+        _watches = watches;
+        _clock = clock;
+        _logger = logger;
+        _machine = new SchedulerMachine(this);
+        Receive<Tick>(_ => _machine.OnTick());
+        Receive<ClusterView>(_ => _machine.OnTick());
+        Receive<LeaseChanged>(_ => _machine.OnTick());
+        Receive<Surveyed>(surveyed => _machine.OnSurveyed(surveyed.Earliest, surveyed.Tenants));
+        Receive<PageRead>(page => _machine.OnPage(page.Read, page.Programs));
+        Receive<Woken>(woken => _machine.OnWoken(woken.Program, woken.IsActive));
+        Receive<Released>(released => _machine.OnReleased(released.Programs, released.IsDead));
+        Receive<WorkFound>(found => _machine.OnWorkFound(found.Nodes, found.HasDueWork));
+        Receive<Maintained>(_ => _machine.OnMaintained());
+        Receive<Swept>(swept => _machine.OnSwept(swept.HasMore));
     }
 
     private sealed record Tick;
 
-    /// <param name="Earliest">The first due programs of all tenants.</param>
-    /// <param name="Tenants">The tenants that have due programs, if there are more than those.</param>
     private sealed record Surveyed(IReadOnlyList<DueProgram> Earliest, IReadOnlyList<string> Tenants);
 
     private sealed record PageRead(DueQueue.Read Read, IReadOnlyList<DueProgram> Programs);
 
     private sealed record Woken(DueProgram Program, bool IsActive);
 
-    private sealed record Maintained(bool HasMore);
+    private sealed record Released(int Programs, bool IsDead);
+
+    private sealed record WorkFound(IReadOnlyList<NodeRecord> Nodes, bool HasDueWork);
+
+    private sealed record Maintained;
 
     private sealed record Swept(bool HasMore);
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private bool IsResponsible => _node.Membership.View.Coordinator?.Profile.Id == _node.Id;
+    long ISchedulerHost.Milliseconds => _clock.Environment.Milliseconds;
+
+    ClusterView ISchedulerHost.View => _membership.View;
+
+    StoreStatus ISchedulerHost.Store => _session.Status;
+
+    private DateTimeOffset Horizon => _clock.Now + SchedulerMachine.ReadAhead;
 
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe<ClusterView>(Self);
-        Context.System.EventStream.Subscribe<StoreSession.LeaseChanged>(Self);
-        Timers.StartPeriodicTimer(nameof(Tick), new Tick(), Interval);
+        Context.System.EventStream.Subscribe<LeaseChanged>(Self);
+        Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TickInterval);
     }
 
-    private void OnTick()
-    {
-        if (_node.Session.Store is not { } store)
-            return;
-        // Timers, recovery and the sweep never wait for each other.
-        if (IsResponsible)
+    /// <remarks>Normally one page has all due programs. Only a backlog is read tenant by tenant.</remarks>
+    void ISchedulerHost.Survey() => Run(new Surveyed([], []), async store =>
         {
-            Survey(store);
-            bool deliversWatches = Environment.TickCount64 >= _sweepAt;
-            Maintain(() => ReleaseAsync(store, deliversWatches));
-            SweepIfDue(store);
-        }
-        else if (
-            _node.Session is { IsStandalone: true, HasLease: false, IsDemanded: false }
-            && Environment.TickCount64 >= _sweepAt
-        )
+            DateTimeOffset until = Horizon;
+            var earliest = await store.ListDueProgramsAsync(until, null, DueQueue.Page).ConfigureAwait(false);
+            return earliest.Count < DueQueue.Page
+                ? new Surveyed(earliest, [])
+                : new Surveyed(earliest, await store.ListTenantsWithDueProgramsAsync(until).ConfigureAwait(false));
+        });
+
+    void ISchedulerHost.ReadPage(DueQueue.Read read) =>
+        Run(new PageRead(read, []), async store => new PageRead(
+            read,
+            await store.ListDueProgramsAsync(Horizon, read.After, DueQueue.Page, read.Tenant).ConfigureAwait(false)
+        ));
+
+    void ISchedulerHost.Wake(DueProgram program) =>
+        _outbox.WakeAsync(program.Id).PipeTo(Self, success: response => new Woken(program, response is Done));
+
+    void ISchedulerHost.Release(NodeRecord node, bool isDead) => Run(new Maintained(), async store =>
         {
-            _sweepAt = Environment.TickCount64 + SweepMilliseconds;
-            Maintain(() => DemandLeaseForUnfinishedWorkAsync(store));
-        }
-    }
+            Task<int> release = isDead
+                ? store.ReleaseNodeAsync(node.Id, _clock.Now, ReleasePage)
+                : store.ReleaseRevokedAsync(node.Id, _clock.Now, ReleasePage);
+            int programs = await release.ConfigureAwait(false);
+            if (isDead && programs > 0)
+                _logger.Recovering(programs, node.Alias);
+            return new Released(programs, isDead);
+        });
 
-    private void Maintain(Func<Task<bool>> work)
-    {
-        if (_isMaintaining)
-            return;
-        _isMaintaining = true;
-        Run(work, hasMore => new Maintained(hasMore));
-    }
+    void ISchedulerHost.RefreshLeases() => _session.RefreshAsync().PipeTo(Self, success: () => new Maintained());
 
-    private void SweepIfDue(IProgramStore store)
-    {
-        if (Environment.TickCount64 < _sweepAt)
-            return;
-        _sweepAt = Environment.TickCount64 + SweepMilliseconds;
-        if (_isSweeping)
-            return;
-        _isSweeping = true;
-        Run(() => store.SweepAsync(_node.Clock.Now), hasMore => new Swept(hasMore));
-    }
+    void ISchedulerHost.DeliverWatches() => Run(new Maintained(), async _ =>
+        {
+            await _watches.NudgeAllAsync().ConfigureAwait(false);
+            return new Maintained();
+        });
 
-    private void OnSwept(Swept swept)
-    {
-        _isSweeping = false;
-        if (swept.HasMore)
-            _sweepAt = 0;
-    }
+    void ISchedulerHost.FindWork() => Run(new Maintained(), async store =>
+        {
+            if (!await _session.PeekAsync().ConfigureAwait(false))
+                return new Maintained();
+            IReadOnlyList<DueProgram> due = await store.ListDueProgramsAsync(Horizon, null, 1).ConfigureAwait(false);
+            IReadOnlyList<JobRecord> jobs = await store.Jobs.ListRunningAsync().ConfigureAwait(false);
+            IReadOnlyList<string> watches = await store.ListTenantsWithDueWatchesAsync().ConfigureAwait(false);
+            bool hasDueWork = due.Count > 0 || watches.Count > 0 || jobs.Any(job => !job.IsDeletion);
+            return new WorkFound(_session.Status.Nodes, hasDueWork);
+        });
 
-    /// <param name="report">Makes the message that says whether there is more to do.</param>
-    private void Run(Func<Task<bool>> work, Func<bool, object> report)
+    void ISchedulerHost.DemandLease() => _session.DemandAsync().PipeTo(Self, success: () => new Maintained());
+
+    void ISchedulerHost.Sweep() =>
+        Run(new Swept(HasMore: false), async store => new Swept(
+            await store.SweepAsync(_clock.Now).ConfigureAwait(false)
+        ));
+
+    /// <summary>Runs an operation on the store, and sends its result to this actor.</summary>
+    /// <param name="ifFailed">The message to send instead if it fails.</param>
+    private void Run(object ifFailed, Func<IProgramStore, Task<object>> operation)
     {
-        Task.Run(work)
-            .PipeTo(Self, success: report, failure: failure =>
+        RunAsync().PipeTo(Self);
+
+        async Task<object> RunAsync()
+        {
+            try
+            {
+                return await operation(await _session.GetAsync().ConfigureAwait(false)).ConfigureAwait(false);
+            }
+            catch (Exception failure)
             {
                 // The store's session reports outages.
-                if (
-                    failure.GetBaseException() is not (StoreUnavailableException or ObjectDisposedException)
-                    && failure is not StoreUnavailableException
-                )
-                    _node.Logger.OperationFailed(failure, "The scheduler's maintenance");
-                return report(false);
-            });
-    }
-
-    private void OnMaintained(Maintained maintained)
-    {
-        _isMaintaining = false;
-        if (maintained.HasMore)
-            OnTick();
-    }
-
-    private void Survey(IProgramStore store)
-    {
-        if (_isSurveying)
-            return;
-        _isSurveying = true;
-        SurveyAsync(store, _node.Clock.Now + ReadAhead).PipeTo(Self, failure: _ => new Surveyed([], []));
-    }
-
-    /// <summary>Normally one page has all due programs. Only a backlog is read tenant by tenant.</summary>
-    private static async Task<Surveyed> SurveyAsync(IProgramStore store, DateTimeOffset until)
-    {
-        IReadOnlyList<DueProgram> earliest = await store
-            .ListDueProgramsAsync(until, null, DueQueue.Page)
-            .ConfigureAwait(false);
-        return earliest.Count < DueQueue.Page
-            ? new Surveyed(earliest, [])
-            : new Surveyed(earliest, await store.ListTenantsWithDueProgramsAsync(until).ConfigureAwait(false));
-    }
-
-    private void OnSurveyed(Surveyed surveyed)
-    {
-        _isSurveying = false;
-        _due.Add(surveyed.Earliest, Environment.TickCount64);
-        _due.StartPasses(surveyed.Tenants);
-        WakeDue();
-    }
-
-    private void OnPage(PageRead page)
-    {
-        _due.AddPage(page.Read, page.Programs, Environment.TickCount64);
-        WakeDue();
-    }
-
-    private void OnWoken(Woken woken)
-    {
-        _due.Woken(woken.Program, woken.IsActive, Environment.TickCount64);
-        WakeDue();
-    }
-
-    private void WakeDue()
-    {
-        while (_due.TakeProgram() is { } program)
-        {
-            _node
-                .Outbox.SendAsync(
-                    new PendingRequest(program.Id, new Wake()) { FailsWhenBusy = true },
-                    WakeTimeout,
-                    CancellationToken.None
-                )
-                .PipeTo(
-                    Self,
-                    success: response => new Woken(program, response is Done),
-                    failure: _ => new Woken(program, IsActive: false)
-                );
+                if (failure is not (StoreUnavailableException or ObjectDisposedException))
+                    _logger.OperationFailed(failure, "The scheduler's maintenance");
+                return ifFailed;
+            }
         }
-        while (_node.Session.Store is { } store && _due.TakeRead() is { } read)
-        {
-            store
-                .ListDueProgramsAsync(_node.Clock.Now + ReadAhead, read.After, DueQueue.Page, read.Tenant)
-                .PipeTo(Self, success: page => new PageRead(read, page), failure: _ => new PageRead(read, []));
-        }
-    }
-
-    /// <returns>Whether there is more to do at once.</returns>
-    private async Task<bool> ReleaseAsync(IProgramStore store, bool deliversWatches)
-    {
-        bool hasMore = false;
-        ClusterView view = _node.Membership.View;
-        foreach (
-            NodeRecord dead in _node.Session.Nodes.Where(node => view.IsComplete && LeasePolicy.IsDead(node, view))
-        )
-        {
-            int released = await store.ReleaseNodeAsync(dead.Id, _node.Clock.Now, Page).ConfigureAwait(false);
-            if (released > 0)
-                _node.Logger.Recovering(released, dead.Alias);
-            else
-                await _node.Session.RefreshAsync().ConfigureAwait(false);
-            hasMore |= released > 0;
-        }
-        foreach (NodeRecord revoked in _node.Session.Nodes.Where(node => node.IsRevoked))
-        {
-            int released = await store.ReleaseRevokedAsync(revoked.Id, _node.Clock.Now, Page).ConfigureAwait(false);
-            hasMore |= released > 0;
-        }
-        if (hasMore || deliversWatches)
-            await _node.Watches.NudgeAllAsync().ConfigureAwait(false);
-        return hasMore;
-    }
-
-    /// <summary>
-    /// A node without a cluster leaves the store to others, until it holds programs that must run and that no node
-    /// runs.
-    /// </summary>
-    private async Task<bool> DemandLeaseForUnfinishedWorkAsync(IProgramStore store)
-    {
-        IReadOnlyList<NodeRecord> nodes = await _node.Session.PeekAsync().ConfigureAwait(false);
-        if (nodes.Any(node => !LeasePolicy.IsDead(node, _node.Membership.View)))
-            return false;
-        if (
-            nodes.Count > 0
-            || (await store.ListDueProgramsAsync(_node.Clock.Now + ReadAhead, null, 1).ConfigureAwait(false)).Count > 0
-            || (await store.ListTenantsWithDueWatchesAsync().ConfigureAwait(false)).Count > 0
-            || (await store.Jobs.ListRunningAsync().ConfigureAwait(false)).Any(job => !job.IsDeletion)
-        )
-            await _node.Session.DemandAsync().ConfigureAwait(false);
-        return false;
     }
 }

@@ -13,7 +13,9 @@ internal sealed class StoreReader(
     StoreSession session,
     Membership membership,
     ProgramCatalog catalog,
-    IridiumOptions options
+    Outbox outbox,
+    IridiumOptions options,
+    TimeProvider time
 )
 {
     /// <summary>
@@ -21,9 +23,6 @@ internal sealed class StoreReader(
     /// sent to another node.
     /// </summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
-
-    /// <summary>Set by the guardian before any other actor starts.</summary>
-    public Outbox Outbox { get; set; } = null!;
 
     /// <summary>Whether another node has the store.</summary>
     public bool HasPeer => FindPeer() is not null;
@@ -47,7 +46,7 @@ internal sealed class StoreReader(
         if (session.ReachableStore is not null)
         {
             own = ReadOwnAsync(tenant, read);
-            Task patient = own.WaitAsync(Patience, cancellationToken);
+            Task patient = own.WaitAsync(Patience, time, cancellationToken);
             await patient.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (own.IsCompleted && own.Exception?.InnerException is not StoreUnavailableException)
                 return await own.ConfigureAwait(false);
@@ -100,7 +99,7 @@ internal sealed class StoreReader(
             return null;
         try
         {
-            IResponse response = await Outbox
+            IResponse response = await outbox
                 .SendToNodeAsync(peer.Profile.Alias, tenant, read, options.Node.ListTimeout, cancellationToken)
                 .ConfigureAwait(false);
             return response is Failed ? null : response;

@@ -21,9 +21,11 @@ internal sealed class Tenant
     private long _unrecordedCalls;
     private long _unrecordedFuel;
 
-    public Tenant(string name, IridiumOptions options)
+    public Tenant(string name, IridiumOptions options, NodeEnvironment environment)
     {
         Name = name;
+        Environment = environment;
+        Log = new ProgramLog(environment.Time);
         _options = options;
         _budgetBytes = options.Node.EffectiveMemoryBudgetBytes;
         Limits = EffectiveLimitsOf(name, _configured, options);
@@ -34,6 +36,9 @@ internal sealed class Tenant
     }
 
     public string Name { get; }
+
+    /// <summary>Has the clock by which its rates are measured.</summary>
+    public NodeEnvironment Environment { get; }
 
     /// <inheritdoc cref="TenantDescription.EffectiveLimits"/>
     public TenantLimits Limits { get; private set; }
@@ -87,7 +92,7 @@ internal sealed class Tenant
 
     public TenantHosts.Supplied Supplied { get; } = new();
 
-    public ProgramLog Log { get; } = new();
+    public ProgramLog Log { get; }
 
     public MemoryBudget.Account Memory { get; } = new();
 
@@ -130,16 +135,13 @@ internal sealed class Tenant
     /// <summary>The store's revision at which the limits were read; null if they never were.</summary>
     public long? Revision { get; set; }
 
-    /// <summary>When they were read, in <see cref="Environment.TickCount64"/>.</summary>
+    /// <summary>When they were read, in milliseconds of the node's monotonic clock.</summary>
     public long LoadedAt { get; set; }
 
     /// <summary>
     /// Whether it has had a program on this node. Activations keep this object, so it must never be replaced then.
     /// </summary>
     public bool HasHosted { get; set; }
-
-    /// <summary>Counts the changes of its deployments that this node was told of. Only the NodeActor uses it.</summary>
-    public long Announcements { get; set; }
 
     /// <summary>Whether the store knew it when it was last read.</summary>
     public bool IsStored { get; private set; }
@@ -247,9 +249,11 @@ internal sealed class Tenant
         Limits = EffectiveLimitsOf(Name, configured, _options);
         if (configured.MaxConcurrentHostCalls != _configured.MaxConcurrentHostCalls)
             HostCalls = NewLimiter();
-        CallRate = Limits.MaxCallsPerSecond is { } calls ? new TokenBucket(calls, calls) : null;
-        FuelRate = Limits.MaxFuelPerSecond is { } fuel ? new TokenBucket(fuel, fuel) : null;
-        CpuRate = FuelRate is null ? null : new TokenBucket(Math.Max(0.1, FuelRate.Rate * SecondsPerFuel), burst: 10);
+        CallRate = Limits.MaxCallsPerSecond is { } calls ? new TokenBucket(calls, calls, Environment.Time) : null;
+        FuelRate = Limits.MaxFuelPerSecond is { } fuel ? new TokenBucket(fuel, fuel, Environment.Time) : null;
+        CpuRate = FuelRate is null
+            ? null
+            : new TokenBucket(Math.Max(0.1, FuelRate.Rate * SecondsPerFuel), burst: 10, Environment.Time);
         Memory.Limit = Limits.MaxMemoryBytes ?? long.MaxValue;
         ProgramLimits = ProgramLimitsOf(configured);
         _configured = configured;

@@ -43,7 +43,7 @@ internal sealed class TenantHosts(
                 supplied.HasHttp = needsHttp;
                 supplied.Functions = Task.Run(() => LoadAsync(tenant, needsHttp));
             }
-            else if (supplied.Functions.IsCompleted && Environment.TickCount64 >= supplied.ExpiresAt)
+            else if (supplied.Functions.IsCompleted && tenant.Environment.Milliseconds >= supplied.ExpiresAt)
             {
                 // Calls continue with the functions that the tenant has, and never wait for a routine refresh.
                 supplied.ExpiresAt = long.MaxValue;
@@ -100,7 +100,7 @@ internal sealed class TenantHosts(
     private async Task<HostFunctions> LoadAsync(Tenant tenant, bool needsHttp)
     {
         HostFunctions host = Copy(needsHttp);
-        using var patience = new CancellationTokenSource(timeout);
+        using var patience = new CancellationTokenSource(timeout, tenant.Environment.Time);
         try
         {
             foreach (ITenantHostFunctions supplier in suppliers)
@@ -109,13 +109,13 @@ internal sealed class TenantHosts(
                     .WaitAsync(patience.Token)
                     .ConfigureAwait(false);
             tenant.Supplied.Latest = host;
-            tenant.Supplied.ExpiresAt = Environment.TickCount64 + MaxAgeMilliseconds;
+            tenant.Supplied.ExpiresAt = tenant.Environment.Milliseconds + MaxAgeMilliseconds;
             return host;
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             logger.OperationFailed(failure, $"Supplying the host functions of tenant {tenant.Name}");
-            tenant.Supplied.ExpiresAt = Environment.TickCount64 + RetryMilliseconds;
+            tenant.Supplied.ExpiresAt = tenant.Environment.Milliseconds + RetryMilliseconds;
             return tenant.Supplied.Latest ?? Copy(needsHttp);
         }
     }
@@ -141,7 +141,7 @@ internal sealed class TenantHosts(
 
         public bool HasHttp { get; set; }
 
-        /// <summary>When to load them again, in <see cref="Environment.TickCount64"/>.</summary>
+        /// <summary>When to load them again, in milliseconds of the node's monotonic clock.</summary>
         public long ExpiresAt { get; set; }
 
         public void Invalidate()

@@ -13,7 +13,8 @@ internal sealed class TenantRegistry(
     ActorSystem system,
     StoreSession session,
     StoreReader reader,
-    IridiumOptions options
+    IridiumOptions options,
+    NodeEnvironment environment
 )
 {
     /// <summary>How old a tenant may be if it has a limit on stored bytes, or was read through another node.</summary>
@@ -75,7 +76,8 @@ internal sealed class TenantRegistry(
             var found = (TenantFound)
                 await reader.ReadAsync(tenant.Name, new FindTenant(), CancellationToken.None).ConfigureAwait(false);
             bool hasChanged = tenant.Update(found.Tenant);
-            (tenant.Revision, tenant.LoadedAt) = (revision, Environment.TickCount64);
+            tenant.Revision = revision;
+            tenant.LoadedAt = environment.Milliseconds;
             if (hasChanged)
                 system.EventStream.Publish(new Changed(tenant));
         }
@@ -103,7 +105,7 @@ internal sealed class TenantRegistry(
 
     private Tenant Add(string name)
     {
-        Tenant tenant = _tenants.GetOrAdd(name, static (key, settings) => new Tenant(key, settings), options);
+        Tenant tenant = _tenants.GetOrAdd(name, key => new Tenant(key, options, environment));
         _recent.Enqueue(tenant);
         if (
             _recent.Count > MaxRecentNames
@@ -119,5 +121,5 @@ internal sealed class TenantRegistry(
             ? reader.HasPeer && (tenant.Revision != RemoteRevision || IsOld(tenant))
             : tenant.Revision != session.Revision || (tenant.Limits.MaxStoredBytes is not null && IsOld(tenant));
 
-    private static bool IsOld(Tenant tenant) => Environment.TickCount64 - tenant.LoadedAt > MaxAgeMilliseconds;
+    private bool IsOld(Tenant tenant) => environment.Milliseconds - tenant.LoadedAt > MaxAgeMilliseconds;
 }

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Iridium.Actors.Node;
 
 /// <summary>
@@ -7,12 +5,12 @@ namespace Iridium.Actors.Node;
 /// The limiters of System.Threading.RateLimiting need the cost in advance. It is thread-safe.
 /// </summary>
 /// <param name="rate">Tokens per second.</param>
-internal sealed class TokenBucket(double rate, double burst)
+internal sealed class TokenBucket(double rate, double burst, TimeProvider time)
 {
     private readonly Lock _lock = new();
     private readonly double _burst = burst;
     private double _tokens = burst;
-    private long _updated = Stopwatch.GetTimestamp();
+    private long _updated = time.GetTimestamp();
 
     public double Rate => rate;
 
@@ -45,10 +43,8 @@ internal sealed class TokenBucket(double rate, double burst)
 
     private void Refill()
     {
-        long now = Stopwatch.GetTimestamp();
-        (_tokens, _updated) = (
-            Math.Min(_burst, _tokens + Stopwatch.GetElapsedTime(_updated, now).TotalSeconds * rate),
-            now
-        );
+        long now = time.GetTimestamp();
+        _tokens = Math.Min(_burst, _tokens + time.GetElapsedTime(_updated, now).TotalSeconds * rate);
+        _updated = now;
     }
 }

@@ -1,41 +1,43 @@
 using Iridium.Actors.Persistence;
+using Iridium.Palladium;
 
 namespace Iridium.Actors.Node;
 
-/// <summary>Finds the version that a program should be upgraded to.</summary>
-internal static class UpgradeSource
+/// <summary>Finds the version that a program should be upgraded to. It is thread-safe.</summary>
+internal sealed class UpgradeSource(
+    StoreSession session,
+    ProgramCatalog catalog,
+    TenantRegistry tenants,
+    TenantHosts hosts,
+    HostFunctions ofNode
+)
 {
     /// <summary>Watches beyond this number are not checked against the new version.</summary>
     private const int MaxWatches = 10_000;
 
     /// <param name="version">The version that the program is on.</param>
     /// <returns>Null if the program is up to date, or has no deployment.</returns>
-    public static async ValueTask<OfferedVersion?> FindAsync(
-        NodeServices node,
-        ProgramId id,
-        string deployment,
-        int version
-    )
+    public async ValueTask<OfferedVersion?> FindAsync(ProgramId id, string deployment, int version)
     {
         if (
             deployment.Length == 0
-            || await node.Catalog.FindRolloutAsync(id.Tenant, deployment).ConfigureAwait(false) is not { } rollout
+            || await catalog.FindRolloutAsync(id.Tenant, deployment).ConfigureAwait(false) is not { } rollout
             || rollout.For(id).Version <= version
         )
             return null;
-        StoredVersion target = await node
-            .Catalog.GetVersionAsync(id.Tenant, rollout.For(id).Template.Hex)
+        StoredVersion target = await catalog
+            .GetVersionAsync(id.Tenant, rollout.For(id).Template.Hex)
             .ConfigureAwait(false);
-        return await OfferAsync(node, id, target).ConfigureAwait(false);
+        return await OfferAsync(id, target).ConfigureAwait(false);
     }
 
-    public static async Task<OfferedVersion> OfferAsync(NodeServices node, ProgramId id, StoredVersion target)
+    public async Task<OfferedVersion> OfferAsync(ProgramId id, StoredVersion target)
     {
-        IProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
+        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
         IReadOnlyList<WatchRecord> watches = await store.ListWatchesAsync(id, MaxWatches).ConfigureAwait(false);
-        Tenant tenant = await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false);
-        IEnumerable<string> required = await node
-            .Hosts.ListRequiredAsync(tenant, target.Template.HostFunctions)
+        Tenant tenant = await tenants.GetAsync(id.Tenant).ConfigureAwait(false);
+        IEnumerable<string> required = await hosts
+            .ListRequiredAsync(tenant, target.Template.HostFunctions)
             .ConfigureAwait(false);
         return new OfferedVersion(
             target,
@@ -46,43 +48,7 @@ internal static class UpgradeSource
                     Arguments = watch.Arguments.ToByteString(),
                 }),
             ],
-            required.Except(node.Host.Names).FirstOrDefault()
+            required.Except(ofNode.Names).FirstOrDefault()
         );
-    }
-
-    /// <summary>
-    /// Offers active programs the versions of their deployments. When the task completes, their next requests wait for
-    /// the upgrade.
-    /// </summary>
-    public static async Task OfferAsync(NodeServices node, IReadOnlyList<NodeActor.Child> programs)
-    {
-        node.Catalog.InvalidateDeployments();
-        foreach (
-            IGrouping<(string Tenant, string Name), NodeActor.Child> deployment in programs.GroupBy(child =>
-                (child.Activation.Id.Tenant, child.Activation.Template.Deployment)
-            )
-        )
-        {
-            // One read fills the cache for all.
-            if (
-                await node.Catalog.FindRolloutAsync(deployment.Key.Tenant, deployment.Key.Name).ConfigureAwait(false)
-                is null
-            )
-                continue;
-            await Parallel
-                .ForEachAsync(deployment, async (child, _) =>
-                {
-                    Activation activation = child.Activation;
-                    if (
-                        await FindAsync(node, activation.Id, deployment.Key.Name, activation.Template.Version)
-                            .ConfigureAwait(false)
-                        is not { } offer
-                    )
-                        return;
-                    activation.Offer(offer);
-                    child.Actor.Tell(new VmActor.Continue(), Akka.Actor.ActorRefs.NoSender);
-                })
-                .ConfigureAwait(false);
-        }
     }
 }

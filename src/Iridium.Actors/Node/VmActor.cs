@@ -45,30 +45,19 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
         _seat = new WorkerSeat(activation, node.Workers, _self);
         _memory = new MemoryBudget.Reservation(activation.Tenant.Memory, activation.Template.IsDurable, notice =>
             _self.Tell(
-                notice == MemoryBudget.Notice.Granted ? new Continue() : new Passivate(Passivation.Pressure),
+                notice == MemoryBudget.Notice.Granted
+                    ? new ActivationCommand.Continue()
+                    : new ActivationCommand.Passivate(Passivation.Pressure),
                 ActorRefs.NoSender
             )
         );
-        _machine = new ActivationMachine(activation, activation.Record.WithNewEpoch(), node.ActivationSettings, this);
+        _machine = new ActivationMachine(
+            activation,
+            activation.Record.WithNewEpoch(node.Environment.Random),
+            node.ActivationSettings,
+            this
+        );
     }
-
-    /// <summary>The sender is the program's entity, which gets the reply <see cref="Activated"/>.</summary>
-    public sealed record Attach;
-
-    public sealed record Passivate(Passivation Reason);
-
-    /// <inheritdoc cref="ActivationMachine.OnDiscard"/>
-    public sealed record Discard(ProgramStatus Status);
-
-    /// <inheritdoc cref="ActivationMachine.OnDrop"/>
-    public sealed record Drop(Forfeiture Programs);
-
-    /// <summary>The program's memory, limits or version may have changed.</summary>
-    public sealed record Continue;
-
-    /// <summary>Tells the NodeActor that the activation has ended. A retired script stays, for its output.</summary>
-    /// <param name="IsInDoubt">Whether the program's row may name this node as its owner, now or later.</param>
-    public sealed record Ended(Activation Activation, bool IsRetired, bool IsInDoubt = false);
 
     private sealed record Loaded(StoredProgram? Program);
 
@@ -93,7 +82,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     DateTimeOffset IActivationHost.Now => _node.Clock.Now;
 
-    long IActivationHost.Milliseconds => Environment.TickCount64;
+    long IActivationHost.Milliseconds => _node.Environment.Milliseconds;
 
     long IActivationHost.Generation => _node.Session.Generation;
 
@@ -142,7 +131,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
                 OnCommitted(committed);
                 break;
             case CommitFailed failed:
-                _node.Session.Writes.NoteFailedCommit();
+                _node.Session.NoteFailedCommit();
                 _machine.OnCommitFailed(failed.Cause);
                 break;
             case StepInput input:
@@ -151,10 +140,14 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
             case ActivationTimer timer:
                 _machine.OnTimer(timer);
                 break;
-            case Attach:
+            case ActivationCommand.Attach:
                 _machine.OnAttach(Sender);
                 break;
-            case Continue:
+            case ActivationCommand.Continue:
+                OnContinue();
+                break;
+            case ActivationCommand.Offer offer:
+                _activation.Offer(offer.Version);
                 OnContinue();
                 break;
             case Loaded loaded:
@@ -174,13 +167,13 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
             case WorkerLost lost:
                 _machine.OnWorkerLost(lost);
                 break;
-            case Passivate passivate:
+            case ActivationCommand.Passivate passivate:
                 _machine.OnPassivate(passivate.Reason);
                 break;
-            case Discard discard:
+            case ActivationCommand.Discard discard:
                 _machine.OnDiscard(discard.Status);
                 break;
-            case Drop drop:
+            case ActivationCommand.Drop drop:
                 _machine.OnDrop(drop.Programs);
                 break;
             case Release release:
@@ -296,7 +289,13 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
             probation.Token.Register(() => turn.Release());
         }
         // A worker decides when its program has passed, and must not be able to keep the turn.
-        probation.CancelAfter(3 * Quarantine.MaxProbation);
+        ITimer limit = _node.Environment.Time.CreateTimer(
+            _ => probation.Cancel(),
+            state: null,
+            3 * Quarantine.MaxProbation,
+            Timeout.InfiniteTimeSpan
+        );
+        probation.Token.Register(limit.Dispose);
     }
 
     void IActivationHost.Send(Step step, bool isAlone)
@@ -427,7 +426,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     void IActivationHost.End(bool isRetired, bool isInDoubt)
     {
-        Context.Parent.Tell(new Ended(_activation, isRetired, isInDoubt));
+        Context.Parent.Tell(new ActivationEnded(_activation.Id, _self, isRetired, isInDoubt));
         if (!isRetired)
             Timers.StartSingleTimer(nameof(Linger), PoisonPill.Instance, Linger);
     }

@@ -13,7 +13,7 @@ namespace Iridium.Actors.Node;
 /// A pass reads one tenant's watches, so no tenant waits for another's. It leaves large arguments in the store. Those
 /// are read for one watch of a tenant at a time, and the tenants take turns, which bounds the memory that they take.
 /// </remarks>
-internal sealed class WatchDelivery(StoreSession session, Outbox outbox, TimeSpan timeout)
+internal sealed class WatchDelivery(StoreSession session, Outbox outbox, TimeSpan timeout, TimeProvider time)
 {
     private const int Page = 200;
 
@@ -59,7 +59,7 @@ internal sealed class WatchDelivery(StoreSession session, Outbox outbox, TimeSpa
                     .ListDueWatchesAsync(tenant, after, Page)
                     .ConfigureAwait(false);
                 Task deliveries = Task.WhenAll(page.Select(watch => Start(lane, watch, store)));
-                await deliveries.WaitAsync(Patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await deliveries.WaitAsync(Patience, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 if (page.Count < Page)
                     return;
                 after = page[^1].Key;
@@ -120,7 +120,7 @@ internal sealed class WatchDelivery(StoreSession session, Outbox outbox, TimeSpa
         {
             // The pause keeps watches that cannot be delivered from being read at full speed again and again.
             if (!await TrySendLargeAsync(key, store).ConfigureAwait(false))
-                await Task.Delay(Patience).ConfigureAwait(false);
+                await Task.Delay(Patience, time).ConfigureAwait(false);
         }
         finally
         {

@@ -52,7 +52,7 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, IActorR
             _worker!.Release(Interlocked.Exchange(ref _answerBytes, 0));
     }
 
-    public void Evict() => actor.Tell(new VmActor.Passivate(Passivation.Ordinary), ActorRefs.NoSender);
+    public void Evict() => actor.Tell(new ActivationCommand.Passivate(Passivation.Ordinary), ActorRefs.NoSender);
 
     public void OnLost(WorkerLost lost) => actor.Tell(lost, ActorRefs.NoSender);
 

@@ -14,7 +14,7 @@ internal static class CatalogTable
         p.status, p.owner,
         p.wake_at, p.ended_at, p.exit_code, p.restarts, p.calls, p.fuel, p.memory_bytes, p.failures, p.crashes,
         p.detail, p.last_failure,
-        p.held_version, p.rejection, p.preferred_node, p.sender, p.suspension,
+        p.held_version, p.rejection, p.reserved_until, p.preferred_node, p.sender, p.suspension,
         CASE WHEN p.suspension IS NOT NULL THEN (SELECT i.id FROM iridium_import i WHERE i.id = p.suspension) END
         """;
 
@@ -68,11 +68,11 @@ internal static class CatalogTable
             UPDATE iridium_program SET epoch = $2, status = $3, owner = $4, wake_at = $5, ended_at = $6, exit_code = $7,
                 restarts = $8, calls = $9,
                 fuel = $10, memory_bytes = $11, failures = $12, crashes = $13, detail = $14, last_failure = $15,
-                held_version = $16, rejection = $17,
+                held_version = $16, rejection = $17, reserved_until = $18,
                 {StoredBytes.MarkBilled}
             WHERE instance = $1
             """,
-            StateArguments(commit)
+            [.. StateArguments(commit), commit.State!.ReservedUntil]
         );
 
     /// <summary>
@@ -131,6 +131,7 @@ internal static class CatalogTable
                 LastFailure = ColumnCodec.DecodeFailure(row.BytesOrNull()),
                 HeldVersion = row.Int(),
                 Rejection = row.BytesOrNull() is { } rejection ? ColumnCodec.DecodeText(rejection) : null,
+                ReservedUntil = row.TimeOrNull(),
             },
             row.TextOrNull()
         )

@@ -7,7 +7,9 @@ internal static class CatalogWrites
     /// </summary>
     /// <returns>False if the row has changed since it was read.</returns>
     public static async Task<bool> OverwriteAsync(this IProgramStore store, ProgramRecord record, CatalogState state) =>
-        await store.ReplaceAsync(record, record.WithNewEpoch() with { State = state }).ConfigureAwait(false);
+        await store
+            .ReplaceAsync(record, record.WithNewEpoch(store.Database.Environment.Random) with { State = state })
+            .ConfigureAwait(false);
 
     /// <summary>Like <see cref="OverwriteAsync"/>, for a caller that continues with the new row's epoch.</summary>
     public static async Task<bool> ReplaceAsync(this IProgramStore store, ProgramRecord record, ProgramRecord next) =>

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Iridium.Actors.Persistence.Sql;
 using Microsoft.Extensions.Logging;
 
@@ -48,7 +47,7 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
 
     private Task<CommitOutcome> Enqueue(ProgramCommit commit)
     {
-        var pending = new PendingCommit(commit);
+        var pending = new PendingCommit(commit) { QueuedAt = database.Environment.Elapsed };
         lock (_gate)
             _queue.Add(pending);
         StartBatches();
@@ -130,7 +129,7 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
     private List<PendingCommit> TakeTimedOut()
     {
         lock (_gate)
-            return _queue.Remove(commit => Stopwatch.GetElapsedTime(commit.QueuedAt) > database.Timeout / 6);
+            return _queue.Remove(commit => database.Environment.Elapsed - commit.QueuedAt > database.Timeout / 6);
     }
 
     /// <summary>Returns whether the database has rejected a statement, or no statement could be built.</summary>

@@ -44,7 +44,8 @@ internal sealed class DeletionJobs(SqlDatabase database)
                 name
             )
             .ConfigureAwait(false);
-        JobRecord job = JobRecord.New(JobAction.DeleteDeployment, tenant, name, rate, count[0], now);
+        long id = database.Environment.NewAscendingId();
+        JobRecord job = JobRecord.New(id, JobAction.DeleteDeployment, tenant, name, rate, count[0], now);
         return await database
             .DeleteAsync(transaction => HideDeploymentAsync(transaction, job, maxJobs))
             .ConfigureAwait(false);
@@ -57,6 +58,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
     {
         TenantDescription? found = await TenantTable.FindAsync(database, tenant).ConfigureAwait(false);
         JobRecord job = JobRecord.New(
+            database.Environment.NewAscendingId(),
             JobAction.DeleteTenant,
             tenant,
             deployment: null,

@@ -28,8 +28,10 @@ internal sealed record JobRecord(long Id, JobDescription Description)
     /// <summary>The tenant that sees the job; null for the deletion of a tenant, which only operators see.</summary>
     public string? Owner => Description.Action == JobAction.DeleteTenant ? null : Description.Tenant;
 
-    /// <summary>Returns a running job whose id ascends with time.</summary>
+    /// <summary>Returns a running job.</summary>
+    /// <param name="id">From <see cref="NodeEnvironment.NewAscendingId"/>.</param>
     public static JobRecord New(
+        long id,
         JobAction action,
         string tenant,
         string? deployment,
@@ -38,7 +40,6 @@ internal sealed record JobRecord(long Id, JobDescription Description)
         DateTimeOffset now
     )
     {
-        long id = AscendingId.Next();
         var description = new JobDescription
         {
             Id = FormatId(id),

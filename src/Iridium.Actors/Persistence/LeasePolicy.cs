@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Globalization;
 using Iridium.Actors.Cluster;
 
 namespace Iridium.Actors.Persistence;
@@ -20,12 +18,6 @@ internal static class LeasePolicy
     /// </summary>
     public static readonly TimeSpan MaxExtensionAge = Duration - 2 * RenewInterval;
 
-    /// <summary>Identifies the machine, or container, in which a process id has its meaning.</summary>
-    private static readonly string Machine =
-        $"{Environment.MachineName}/{(OperatingSystem.IsLinux() ? new FileInfo("/proc/self/ns/pid").LinkTarget : "")}";
-
-    public static string CurrentProcess { get; } = $"{Machine}/{Environment.ProcessId}";
-
     /// <summary>
     /// Returns whether a registered node has ended. A member never has, even if its lease is revoked.
     /// </summary>
@@ -39,7 +31,7 @@ internal static class LeasePolicy
         );
         return isReplaced
             || view.Removed.Contains(node.Id)
-            || HasExited(node.Process)
+            || node.HasExited
             || (node.Age > Duration && !view.MemberAddresses.Contains(node.Address));
     }
 
@@ -54,27 +46,6 @@ internal static class LeasePolicy
             .Any(node =>
                 view.Find(node.Id) is { } peer ? peer.IsReachable : view.MemberAddresses.Contains(node.Address)
             );
-
-    /// <summary>
-    /// Returns whether a process is known to have ended, which only a process on the same machine can be.
-    /// </summary>
-    public static bool HasExited(string process)
-    {
-        if (
-            !process.StartsWith($"{Machine}/", StringComparison.Ordinal)
-            || !int.TryParse(process.AsSpan(Machine.Length + 1), CultureInfo.InvariantCulture, out int id)
-        )
-            return false;
-        try
-        {
-            Process.GetProcessById(id).Dispose();
-            return false;
-        }
-        catch (ArgumentException)
-        {
-            return true;
-        }
-    }
 
     private static bool IsHolder(NodeRecord node, ClusterView view) => node.Age <= Duration && !IsDead(node, view);
 }

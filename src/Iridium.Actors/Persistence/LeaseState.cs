@@ -50,39 +50,29 @@ internal enum Forfeiture
 /// <param name="self">The id of this node.</param>
 internal sealed class LeaseState(long self)
 {
-    /// <summary>
-    /// A longer time between two replies of the store counts as an outage, even if nothing has failed.
-    /// </summary>
-    private static readonly TimeSpan MaxGap = LeasePolicy.Duration / 2;
-
     /// <summary>For each node, its latest renewal and when this node first saw that, since the latest outage.</summary>
     private Dictionary<long, (DateTimeOffset RenewedAt, TimeSpan SeenAt)> _sightings = [];
 
     private TimeSpan _grantedAt;
     private TimeSpan _forfeitedAt;
-    private TimeSpan? _repliedAt;
-    private TimeSpan? _outageEndedAt;
-    private bool _hasFailed;
     private Forfeiture _forfeited;
     private Forfeiture _untaken;
 
     public LeaseStatus Status { get; private set; }
 
+    public OutageDiscount Discount { get; private set; } = new(self);
+
     /// <summary>Notes that an attempt to reach the store has failed.</summary>
-    public void NoteFailure() => _hasFailed = true;
+    public void NoteFailure() => Discount = Discount with { HasFailed = true };
 
     /// <summary>
     /// Notes the leases that the store has reported. If this node's was taken from it, it is forfeited.
     /// </summary>
     public void Observe(IReadOnlyList<NodeRecord> nodes, TimeSpan now)
     {
-        if (IsAfterOutage(now))
-        {
-            _outageEndedAt = now;
+        if (Discount.IsInOutage(now))
             _sightings.Clear();
-        }
-        _hasFailed = false;
-        _repliedAt = now;
+        Discount = Discount.AfterReply(now);
         _sightings = nodes.ToDictionary(node => node.Id, node => (node.RenewedAt, SeenSince(node) ?? now));
         if (Status == LeaseStatus.None)
             return;
@@ -91,13 +81,6 @@ internal sealed class LeaseState(long self)
             Forfeit(Forfeiture.All, now);
         else if (own.IsRevoked)
             Forfeit(Forfeiture.Durable, now);
-    }
-
-    /// <summary>Returns the leases with their ages limited to the time since the latest outage.</summary>
-    public IReadOnlyList<NodeRecord> DiscountOutage(IReadOnlyList<NodeRecord> nodes, TimeSpan now)
-    {
-        TimeSpan limit = IsAfterOutage(now) ? TimeSpan.Zero : now - _outageEndedAt ?? TimeSpan.MaxValue;
-        return [.. nodes.Select(node => node.Id != self && node.Age > limit ? node with { Age = limit } : node)];
     }
 
     /// <param name="began">
@@ -122,7 +105,7 @@ internal sealed class LeaseState(long self)
     /// <summary>Notes that the node stops reading the leases for a while, which is not an outage.</summary>
     public void StopObserving()
     {
-        _repliedAt = null;
+        Discount = Discount with { RepliedAt = null };
         _sightings.Clear();
     }
 
@@ -171,12 +154,11 @@ internal sealed class LeaseState(long self)
             ]
             : [];
 
-    private bool HasLapsed(NodeRecord node) => !node.IsRevoked && _repliedAt - SeenSince(node) > LeasePolicy.Duration;
+    private bool HasLapsed(NodeRecord node) =>
+        !node.IsRevoked && Discount.RepliedAt - SeenSince(node) > LeasePolicy.Duration;
 
     private bool ReportsRevocation(Peer peer) =>
         peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true } && peer.Profile.RevokedNodes.Contains(self);
-
-    private bool IsAfterOutage(TimeSpan now) => _hasFailed || now - _repliedAt > MaxGap;
 
     private TimeSpan? SeenSince(NodeRecord node) =>
         _sightings.TryGetValue(node.Id, out var sighting) && sighting.RenewedAt == node.RenewedAt

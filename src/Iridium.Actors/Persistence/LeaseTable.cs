@@ -273,6 +273,7 @@ internal static class LeaseTable
                 node with
                 {
                     Age = (now - node.RenewedAt).Duration(),
+                    HasExited = LocalProcesses.HasExited(node.Process),
                 }
             );
             return new LeaseRenewal(grant?.Changes == 1, nodes, now, revision);

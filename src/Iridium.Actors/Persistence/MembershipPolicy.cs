@@ -102,7 +102,7 @@ internal static class MembershipPolicy
     /// </remarks>
     private static bool IsDead(NodeRecord node, MemberSituation situation) =>
         situation.Removed.Contains(node.Id)
-        || LeasePolicy.HasExited(node.Process)
+        || LocalProcesses.HasExited(node.Process)
         || (
             situation.Observed > Grace
             && node.Age > (situation.Listening.Contains(node.Id) ? MaxSilence : LeasePolicy.Duration)

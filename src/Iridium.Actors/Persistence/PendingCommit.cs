@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Iridium.Actors.Persistence.Sql;
 
 namespace Iridium.Actors.Persistence;
@@ -47,7 +46,8 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
     /// <summary>About how much it writes.</summary>
     public long Bytes { get; }
 
-    public long QueuedAt { get; } = Stopwatch.GetTimestamp();
+    /// <summary>When it was queued, on the node's monotonic clock.</summary>
+    public TimeSpan QueuedAt { get; init; }
 
     public long Instance => Commit.Program.Instance;
 

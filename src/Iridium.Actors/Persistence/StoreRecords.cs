@@ -24,7 +24,7 @@ internal sealed record ProgramRecord(
     /// Returns the row with an epoch for a new activation. The epoch is random, because a counter would repeat after
     /// the store has gone back in time.
     /// </summary>
-    public ProgramRecord WithNewEpoch() => this with { Epoch = Random.Shared.NextInt64(1L << 62) };
+    public ProgramRecord WithNewEpoch(Random random) => this with { Epoch = random.NextInt64(1L << 62) };
 
     /// <summary>The <see cref="Sender"/> that an imported program had at its source; null for other programs.</summary>
     public long? ImportedSender { get; init; }
@@ -71,6 +71,12 @@ internal sealed record CatalogState
 
     /// <summary>When the scheduler must activate the program. Set only without an owner.</summary>
     public DateTimeOffset? WakeAt { get; init; }
+
+    /// <summary>
+    /// No node activates the program before this time, because a restore has taken it. By then, the restore has ended
+    /// or failed.
+    /// </summary>
+    public DateTimeOffset? ReservedUntil { get; init; }
 
     public DateTimeOffset? EndedAt { get; init; }
 
@@ -284,6 +290,9 @@ internal sealed record NodeRecord(long Id, string Alias, string Address, string 
     /// <summary>When it renewed its lease, by the database's clock.</summary>
     public DateTimeOffset RenewedAt { get; init; }
 
+    /// <summary>Whether its process was known to have ended when the row was read.</summary>
+    public bool HasExited { get; init; }
+
     /// <summary>Whether another member has ended its lease, in order to take its durable programs.</summary>
     public bool IsRevoked { get; init; }
 
@@ -293,7 +302,7 @@ internal sealed record NodeRecord(long Id, string Alias, string Address, string 
     public IReadOnlyList<string> HostFunctions { get; init; } = [];
 
     public static NodeRecord Of(Cluster.Peer self) =>
-        new(self.Profile.Id, self.Profile.Alias, self.Address.ToString(), LeasePolicy.CurrentProcess)
+        new(self.Profile.Id, self.Profile.Alias, self.Address.ToString(), LocalProcesses.Current)
         {
             HostFunctions = self.Profile.HostFunctions,
         };

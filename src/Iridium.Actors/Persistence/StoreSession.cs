@@ -1,112 +1,86 @@
-using System.Collections.Immutable;
-using System.Data.Common;
-using System.Diagnostics;
-using System.Net.Sockets;
 using Akka.Actor;
 using Iridium.Actors.Cluster;
-using Iridium.Actors.Diagnostics;
-using Iridium.Actors.Protocol;
-using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Persistence;
 
 /// <summary>
-/// This node's use of its store: whether it is open, whether it is the cluster's, and the node's lease on it. It is
-/// thread-safe.
+/// This node's use of its store: the thread-safe front of the <see cref="StoreActor"/>, which alone changes its
+/// <see cref="StoreStatus"/>.
 /// </summary>
 /// <param name="store">Null if none is configured.</param>
-/// <param name="awaitsCluster">
-/// Whether the node joins a cluster by itself, and so must not use the store on its own.
-/// </param>
 internal sealed class StoreSession(
     IProgramStore? store,
-    ActorSystem system,
+    LeaseOptions options,
     Membership membership,
-    ClusterClock clock,
-    ILogger logger,
-    bool awaitsCluster
+    NodeEnvironment environment
 )
 {
     private const string NotConfigured =
         "This node has no store, which named programs need. "
         + "Call UseSqlite, UsePostgreSql or UseInMemoryStore, or set iridium.store.location.";
 
-    private const string NotRenewed = "The node has not been able to renew its lease on the store.";
-
     /// <summary>How long to wait before an operation that failed in an outage is tried again.</summary>
     public static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(500);
 
-    private const int ReleasePage = 500;
+    private readonly CancellationTokenSource _actorStopped = new();
+    private volatile StoreStatus _status = LeaseMachine.InitialStatus(options) with
+    {
+        Problem = store is null ? NotConfigured : null,
+        IsProblemLasting = store is null,
+    };
+    private IActorRef? _actor;
 
-    private readonly SemaphoreSlim _turn = new(1);
-    private readonly Lock _leaseLock = new();
-    private readonly LeaseState _lease = new(membership.View.Self.Profile.Id);
-    private readonly long _startedAt = Stopwatch.GetTimestamp();
-    private readonly HashSet<long> _reportedMismatches = [];
-    private volatile Task _dropping = Task.CompletedTask;
-    private volatile LeaseStatus _status;
-    private string? _problem = store is null ? NotConfigured : null;
-    private string? _mismatch;
-    private string? _reported;
-    private string? _lostTo;
-    private long _deniedSince;
-    private long _refreshes;
-    private bool _hasReportedOutage;
-    private volatile bool _isOpen;
-    private volatile bool _isDemanded = !membership.HasClustering;
-    private volatile bool _isSuspended;
-    private volatile bool _isDraining;
-    private volatile bool _isClosed;
-
-    /// <summary>Published on the event stream when the status of the node's lease has changed.</summary>
-    public sealed record LeaseChanged(LeaseStatus Status);
-
-    /// <summary>Ends activations without a commit. The guardian sets it before the first refresh.</summary>
-    public Func<Forfeiture, Task> DropActivations { get; set; } = null!;
-
-    public WriteProbe Writes { get; } = new();
-
-    /// <summary>Whether a node without a cluster wants the lease.</summary>
-    public bool IsDemanded => _isDemanded;
+    /// <summary>The status as of now. Use it where several of its properties must agree.</summary>
+    public StoreStatus Status => _status with { IsStandalone = IsStandalone };
 
     public bool IsConfigured => store is not null;
 
+    /// <summary>Whether the node has closed the store, because it stops.</summary>
+    public bool IsClosed { get; private set; }
+
     /// <summary>The store, if it is open and is the cluster's.</summary>
-    public IProgramStore? Store => _isOpen && _mismatch is null ? store : null;
+    public IProgramStore? Store => _status.IsUsable ? store : null;
 
     /// <summary>
     /// The <see cref="Store"/>, unless another node should be asked because this one is cut off from it.
     /// </summary>
     public IProgramStore? ReachableStore => IsCutOff ? null : Store;
 
-    /// <summary>Whether the node may activate programs.</summary>
-    public bool HasLease => _status == LeaseStatus.Held;
+    /// <inheritdoc cref="StoreStatus.HasLease"/>
+    public bool HasLease => _status.HasLease;
 
-    /// <summary>Whether the node had a lease, and has failed to renew it.</summary>
-    public bool IsCutOff => _status is LeaseStatus.Expired or LeaseStatus.Forfeited;
+    /// <inheritdoc cref="StoreStatus.IsCutOff"/>
+    public bool IsCutOff => _status.IsCutOff;
 
-    /// <summary>Why the node cannot use the store at the moment; null if it can.</summary>
-    public string? Problem => _problem ?? (IsCutOff ? NotRenewed : null);
+    /// <inheritdoc cref="StoreStatus.IsStandalone"/>
+    public bool IsStandalone => _status.IsStandalone && !membership.View.IsMember;
 
-    /// <summary>
-    /// Whether <see cref="Problem"/> needs an operator, so that callers should be told rather than wait.
-    /// </summary>
-    public bool IsProblemLasting =>
-        store is null
-        || _mismatch is not null
-        || (
-            _deniedSince != 0
-            && Stopwatch.GetElapsedTime(_deniedSince) > LeasePolicy.Duration + LeasePolicy.RenewInterval
-        );
+    /// <inheritdoc cref="StoreStatus.Problem"/>
+    public string? Problem => _status.Problem;
 
-    /// <summary>The registered nodes, as of the latest renewal. Their ages do not include an outage.</summary>
-    public IReadOnlyList<NodeRecord> Nodes { get; private set; } = [];
+    /// <inheritdoc cref="StoreStatus.IsProblemLasting"/>
+    public bool IsProblemLasting => _status.IsProblemLasting;
 
     /// <inheritdoc cref="LeaseRenewal.Revision"/>
-    public long Revision { get; private set; }
+    public long Revision => _status.Revision;
 
     /// <inheritdoc cref="IProgramStore.Generation"/>
     public long Generation => store?.Generation ?? 0;
+
+    /// <summary>Starts the actor as a child of the guardian. Nothing may use the session before.</summary>
+    /// <param name="nodeActor">Receives <see cref="DropActivations"/>.</param>
+    public void Start(IActorRefFactory guardian, IActorRef nodeActor, ClusterClock clock)
+    {
+        if (store is not { } configured)
+            return;
+        LeaseOptions lease = options;
+        Membership members = membership;
+        NodeEnvironment outside = environment;
+        _actor = guardian.ActorOf(
+            Props.Create(() => new StoreActor(this, configured, lease, members, nodeActor, clock, outside)),
+            "store"
+        );
+    }
 
     /// <exception cref="StoreUnavailableException">
     /// There is no store, it cannot be opened, or it is not the cluster's.
@@ -118,131 +92,42 @@ internal sealed class StoreSession(
         return Store ?? throw new StoreUnavailableException(Problem ?? "The store is not open.");
     }
 
-    /// <summary>
-    /// Has a node without a cluster take the lease, which it does only when it has a named program to run.
-    /// </summary>
-    public Task DemandAsync()
-    {
-        _isDemanded = true;
-        return RefreshAsync();
-    }
+    /// <summary>Waits for <see cref="RetryInterval"/>.</summary>
+    public Task PauseAsync(CancellationToken cancellationToken) =>
+        Task.Delay(RetryInterval, environment.Time, cancellationToken);
 
-    /// <summary>Reads the registered nodes without taking a lease.</summary>
-    public async Task<IReadOnlyList<NodeRecord>> PeekAsync()
-    {
-        await _turn.WaitAsync().ConfigureAwait(false);
-        try
-        {
-            Observe(await store!.ReadLeasesAsync().ConfigureAwait(false));
-            return Nodes;
-        }
-        catch (StoreUnavailableException)
-        {
-            UpdateLease(lease => lease.NoteFailure());
-            throw;
-        }
-        finally
-        {
-            _turn.Release();
-        }
-    }
+    /// <inheritdoc cref="LeaseMachine.Demand"/>
+    public Task DemandAsync() => SendAsync(new StoreActor.Demand());
 
-    /// <summary>Lets the lease expire, or be forfeited. It does not wait for a renewal, which may hang.</summary>
-    public void CheckLease() => UpdateLease(_ => { });
+    /// <summary>Waits for a <see cref="LeaseRound.Refresh"/>. Failures become <see cref="Problem"/>.</summary>
+    public Task RefreshAsync() => SendAsync(new StoreActor.RunRound(LeaseRound.Refresh));
 
-    /// <summary>Checks whether the store takes commits, if that is in doubt.</summary>
-    public Task ProbeAsync() => Store is { } open ? Writes.RunAsync(open, Self.Id) : Task.CompletedTask;
+    /// <summary>Reads <see cref="StoreStatus.Nodes"/> without taking a lease.</summary>
+    /// <returns>False if the store has failed.</returns>
+    public Task<bool> PeekAsync() => SendAsync(new StoreActor.RunRound(LeaseRound.Peek));
 
     /// <summary>
-    /// Opens the store if necessary, and takes or renews the lease. Failures become <see cref="Problem"/>.
+    /// Gives up the lease until <see cref="ResumeAsync"/>. Programs that the node still owns are recovered elsewhere,
+    /// or lost.
     /// </summary>
-    public async Task RefreshAsync()
-    {
-        if (store is null)
-            return;
-        long seen = Volatile.Read(ref _refreshes);
-        await _turn.WaitAsync().ConfigureAwait(false);
-        try
-        {
-            // A refresh that started after this one was asked for has done its work.
-            if (_refreshes > seen)
-                return;
-            Volatile.Write(ref _refreshes, seen + 1);
-            // A counter that appears only with its first event shows no increase.
-            Sql.StoreMetrics.Rewinds.Add(0);
-            if (!_isOpen)
-                await OpenAsync(store).ConfigureAwait(false);
-            if (store.HasGoneBack)
-                await AcceptRewindAsync(store).ConfigureAwait(false);
-            await NoteDeploymentsAsync(store).ConfigureAwait(false);
-            SetProblem(FindMismatch() ?? (WantsLease() ? await RenewAsync(store).ConfigureAwait(false) : null));
-            if (_mismatch is not null)
-                ReturnLease();
-        }
-        catch (Exception failure) when (failure is StoreUnavailableException or InvalidDataException)
-        {
-            UpdateLease(lease => lease.NoteFailure());
-            SetProblem(failure.Message, IsOutage(failure.InnerException));
-        }
-        finally
-        {
-            _turn.Release();
-        }
-    }
+    public Task SuspendAsync() => SendAsync(new StoreActor.RunRound(LeaseRound.Return));
+
+    /// <inheritdoc cref="LeaseMachine.Resume"/>
+    public Task ResumeAsync() => SendAsync(new StoreActor.Resume());
+
+    /// <inheritdoc cref="LeaseMachine.Drain"/>
+    public Task DrainAsync() => SendAsync(new StoreActor.Drain());
+
+    /// <inheritdoc cref="LeaseMachine.OnCommitFailed"/>
+    public void NoteFailedCommit() => _actor?.Tell(new StoreActor.CommitFailed(), ActorRefs.NoSender);
 
     /// <summary>Returns whether a node that the catalog names, and that is not a member, has ended.</summary>
     public async ValueTask<bool> IsDeadAsync(long node)
     {
-        ClusterView view = membership.View;
-        if (
-            view.Removed.Contains(node)
-            || (Nodes.FirstOrDefault(known => known.Id == node) is { } record && LeasePolicy.IsDead(record, view))
-        )
+        if (membership.View.Removed.Contains(node) || IsDead(node) == true)
             return true;
         await RefreshAsync().ConfigureAwait(false);
-        return Problem is null
-            && (
-                Nodes.FirstOrDefault(known => known.Id == node) is not { } fresh
-                || LeasePolicy.IsDead(fresh, membership.View)
-            );
-    }
-
-    /// <summary>Stops or resumes advertising that this node accepts named programs.</summary>
-    public void SetDraining(bool isDraining)
-    {
-        _isDraining = isDraining;
-        CheckLease();
-    }
-
-    /// <summary>
-    /// Gives up the lease until <see cref="Resume"/>. Programs that the node still owns are recovered elsewhere, or
-    /// lost.
-    /// </summary>
-    public async Task SuspendAsync()
-    {
-        _isSuspended = true;
-        await _turn.WaitAsync().ConfigureAwait(false);
-        try
-        {
-            bool isRegistered = _status != LeaseStatus.None;
-            ReturnLease();
-            if (!isRegistered)
-                return;
-            while (
-                await store!
-                    .ReleaseNodeAsync(membership.View.Self.Profile.Id, clock.Now, ReleasePage)
-                    .ConfigureAwait(false) > 0
-            )
-                continue;
-        }
-        catch (StoreUnavailableException)
-        {
-            // The lease expires by itself.
-        }
-        finally
-        {
-            _turn.Release();
-        }
+        return Problem is null && IsDead(node) != false;
     }
 
     /// <summary>
@@ -250,243 +135,29 @@ internal sealed class StoreSession(
     /// </summary>
     public ValueTask CloseAsync()
     {
-        _isClosed = true;
+        IsClosed = true;
         return store?.DisposeAsync() ?? ValueTask.CompletedTask;
     }
 
-    public void Resume()
+    /// <summary>Only the actor calls this.</summary>
+    /// <returns>The previous status.</returns>
+    public StoreStatus Publish(StoreStatus status) => Interlocked.Exchange(ref _status, status);
+
+    /// <summary>Ends all waits, now and later. Only the actor calls this.</summary>
+    public void NoteActorStopped() => _actorStopped.Cancel();
+
+    /// <returns>Null if the node is not registered.</returns>
+    private bool? IsDead(long node) =>
+        _status.Nodes.FirstOrDefault(known => known.Id == node) is { } record
+            ? LeasePolicy.IsDead(record, membership.View)
+            : null;
+
+    private async Task<bool> SendAsync(StoreActor.Command command)
     {
-        (_isSuspended, _isDemanded) = (false, false);
-        SetDraining(false);
-        _ = RefreshAsync();
-    }
-
-    /// <summary>Whether the node runs on its own: it is not a member, and is not about to become one.</summary>
-    public bool IsStandalone => !awaitsCluster && !_isSuspended && !membership.View.IsMember;
-
-    private NodeRecord Self => NodeRecord.Of(membership.View.Self);
-
-    private TimeSpan Now => Stopwatch.GetElapsedTime(_startedAt);
-
-    private bool WantsLease() =>
-        !_isSuspended
-        && (
-            _status != LeaseStatus.None
-            || (IsStandalone ? _isDemanded : membership.View is { IsUp: true, IsComplete: true, AliasHolder: null })
-        );
-
-    private async Task OpenAsync(IProgramStore opened)
-    {
-        string id = await opened.OpenAsync().ConfigureAwait(false);
-        bool hasDeployments = await opened.HasDeploymentsAsync().ConfigureAwait(false);
-        membership.UpdateProfile(profile => profile with { StoreId = id, StoreHasDeployments = hasDeployments });
-        _isOpen = true;
-    }
-
-    /// <summary>
-    /// Continues from a store that has gone back in time, once no activation remembers its lost history.
-    /// </summary>
-    private async Task AcceptRewindAsync(IProgramStore rewound)
-    {
-        CheckLease();
-        await _dropping.ConfigureAwait(false);
-        await rewound.AcceptRewindAsync().ConfigureAwait(false);
-        logger.StoreWentBack(rewound.Description);
-        Sql.StoreMetrics.Rewinds.Add(1);
-    }
-
-    private async Task NoteDeploymentsAsync(IProgramStore opened)
-    {
-        if (
-            membership.View is { IsMember: true, Self.Profile.StoreHasDeployments: false }
-            && await opened.HasDeploymentsAsync().ConfigureAwait(false)
-        )
-            membership.UpdateProfile(profile => profile with { StoreHasDeployments = true });
-    }
-
-    /// <remarks>
-    /// A store that lost to one with deployments does not win merely because the other's nodes are gone: this node
-    /// would then report the cluster's programs as missing. It needs a node that never saw the other store, or a better
-    /// claim when those nodes return.
-    /// </remarks>
-    private string? FindMismatch()
-    {
-        ClusterView view = membership.View;
-        (string? own, NodeProfile[] nodes) = (view.Self.Profile.StoreId, [.. view.Nodes.Select(node => node.Profile)]);
-        foreach (
-            NodeProfile other in nodes.Where(node =>
-                node.StoreId is not null && node.StoreId != own && _reportedMismatches.Add(node.Id)
-            )
-        )
-            logger.StoreMismatch(other.Alias);
-        NodeProfile[] winners = StoreElection.Elect(nodes);
-        if (winners is [var winner, ..] && winner.StoreId != own)
-        {
-            if (StoreElection.HasDeployments(winners))
-                _lostTo = winner.StoreId;
-            _mismatch =
-                $"This node's store ({store!.Description}) is not the store of node {winner.Alias}, so its "
-                + $"programs are unavailable. "
-                + "Calls are forwarded to the other nodes. "
-                + "Set the same iridium.store.location on all nodes, and restart those that had another.";
-        }
-        else if (
-            _lostTo is null
-            || nodes.Any(node => node.StoreId == _lostTo)
-            || winners.Any(node => !node.IsStoreRejected)
-        )
-        {
-            (_mismatch, _lostTo) = (null, null);
-        }
-        membership.UpdateProfile(profile => profile with { IsStoreRejected = _mismatch is not null });
-        return _mismatch;
-    }
-
-    /// <returns>Why the lease was denied; otherwise null.</returns>
-    private async Task<string?> RenewAsync(IProgramStore renewed)
-    {
-        TimeSpan began = Now;
-        LeaseRenewal renewal = await (
-            _status is LeaseStatus.Held or LeaseStatus.Expired
-                ? renewed.ExtendLeaseAsync(Self.Id, LeasePolicy.MaxExtensionAge)
-                : renewed.ReadLeasesAsync()
-        ).ConfigureAwait(false);
-        clock.Synchronize(renewal.Now, Now - began);
-        Observe(renewal);
-        NodeRecord? rival = null;
-        if (!renewal.IsGranted)
-        {
-            await _dropping.ConfigureAwait(false);
-            began = Now;
-            (renewal, rival) = await AcquireAsync(renewed).ConfigureAwait(false);
-            Observe(renewal);
-        }
-        if (rival is not null)
-            return Deny(rival);
-        _deniedSince = 0;
-        if (!renewal.IsGranted)
-            return NotRenewed;
-        UpdateLease(lease => lease.Grant(began));
-        await RevokeLapsedAsync(renewed).ConfigureAwait(false);
-        return null;
-    }
-
-    /// <summary>
-    /// Takes a lease that is new, forfeited, or too old to be extended without a look at the other nodes.
-    /// </summary>
-    private async Task<(LeaseRenewal Renewal, NodeRecord? Rival)> AcquireAsync(IProgramStore acquired)
-    {
-        ClusterView view = membership.View;
-        NodeRecord? rival = null;
-        Task<LeaseRenewal> renewal =
-            !LeasePolicy.IsHeldByOwnCluster(Nodes, view) ? acquired.RenewLeaseAsync(Self, IsFree)
-            : _status is LeaseStatus.Held or LeaseStatus.Expired ? acquired.ExtendLeaseAsync(Self.Id, TimeSpan.MaxValue)
-            : acquired.RenewLeaseAsync(Self, isAllowed: null);
-        return (await renewal.ConfigureAwait(false), rival);
-
-        bool IsFree(IReadOnlyList<NodeRecord> nodes)
-        {
-            lock (_leaseLock)
-                rival = LeasePolicy.FindRival(_lease.DiscountOutage(nodes, Now), view);
-            return rival is null;
-        }
-    }
-
-    private string Deny(NodeRecord rival)
-    {
-        if (_deniedSince == 0)
-            _deniedSince = Stopwatch.GetTimestamp();
-        UpdateLease(lease => lease.Release());
-        return $"The store ({store!.Description}) is in use by another cluster, that of node {rival.Alias} at "
-            + $"{rival.Address}. Join it, or set another iridium.store.location.";
-    }
-
-    private async Task RevokeLapsedAsync(IProgramStore renewed)
-    {
-        IReadOnlyList<NodeRecord> lapsed;
-        lock (_leaseLock)
-            lapsed = _lease.FindLapsed(Nodes, membership.View);
-        foreach (NodeRecord node in lapsed)
-        {
-            // A renewal that is stuck in the store has locked its node's row, which is not an outage for this node.
-            Task<bool> revocation = renewed.RevokeLeaseAsync(node);
-            await ((Task)revocation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (revocation is not { IsCompletedSuccessfully: true, Result: true })
-                continue;
-            logger.LeaseRevoked(node.Alias);
-            UpdateLease(_ => Nodes = [.. Nodes.Select(one => one.Id == node.Id ? one with { IsRevoked = true } : one)]);
-        }
-    }
-
-    private void Observe(LeaseRenewal renewal)
-    {
-        Revision = renewal.Revision;
-        UpdateLease(lease =>
-        {
-            lease.Observe(renewal.Nodes, Now);
-            Nodes = lease.DiscountOutage(renewal.Nodes, Now);
-        });
-    }
-
-    private void ReturnLease() =>
-        UpdateLease(lease =>
-        {
-            lease.Release();
-            lease.StopObserving();
-        });
-
-    /// <summary>Gives the lease's state machine an input and the current time, and performs the effects.</summary>
-    private void UpdateLease(Action<LeaseState> input)
-    {
-        lock (_leaseLock)
-        {
-            input(_lease);
-            if (store is { HasGoneBack: true } && _lease.Status != LeaseStatus.None)
-                _lease.Forfeit(Forfeiture.All, Now);
-            _lease.Advance(membership.View, Now);
-            LeaseStatus before = _status;
-            _status = _lease.Status;
-            // The node stops activating programs before it drops those that it has.
-            Advertise();
-            if (_lease.TakeForfeiture() is var forfeited and not Forfeiture.None)
-            {
-                logger.LeaseForfeited();
-                _dropping = DropActivations(forfeited);
-            }
-            if (_status != before)
-                system.EventStream.Publish(new LeaseChanged(_status));
-        }
-    }
-
-    private void Advertise()
-    {
-        ImmutableArray<long> revoked = [.. Nodes.Where(node => node.IsRevoked).Select(node => node.Id)];
-        membership.UpdateProfile(profile =>
-            profile with
-            {
-                AcceptsNamedPrograms = HasLease && !_isDraining,
-                RevokedNodes = revoked.SequenceEqual(profile.RevokedNodes) ? profile.RevokedNodes : revoked,
-            }
-        );
-    }
-
-    private static bool IsOutage(Exception? cause) =>
-        cause is DbException { IsTransient: true } or TimeoutException or OperationCanceledException or SocketException;
-
-    /// <param name="isOutage">
-    /// Whether the store does not answer. Each attempt can then fail in other words, and only the first is reported.
-    /// </param>
-    private void SetProblem(string? problem, bool isOutage = false)
-    {
-        _problem = problem;
-        // The lease of a cluster that was killed takes a few seconds to expire, which is not worth a warning.
-        string? reported = _deniedSince != 0 && !IsProblemLasting ? null : problem;
-        if (reported == _reported || (isOutage && _hasReportedOutage) || _isClosed)
-            return;
-        _reported = reported;
-        _hasReportedOutage = isOutage && reported is not null;
-        membership.SetStoreProblem(reported);
-        if (reported is not null)
-            logger.StoreProblem(reported);
+        if (_actor is null)
+            return false;
+        _actor.Tell(command, ActorRefs.NoSender);
+        using (_actorStopped.Token.Register(() => command.Done.TrySetResult(false)))
+            return await command.Done.Task.ConfigureAwait(false);
     }
 }

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Cluster.Sharding;
-using Iridium.Actors.Delivery;
 using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Sharding;
@@ -14,13 +13,16 @@ internal sealed class LocalRegion : ReceiveActor
     private readonly Dictionary<ProgramId, IActorRef> _entities = [];
     private readonly Dictionary<IActorRef, ProgramId> _programs = [];
 
-    public LocalRegion(Routes routes)
+    public LocalRegion(Props entities)
     {
-        Props props = ProgramEntity.Props(routes);
         Receive<Request>(request =>
         {
             if (!_entities.TryGetValue(request.Program, out IActorRef? entity))
-                _programs[_entities[request.Program] = entity = Context.ActorOf(props)] = request.Program;
+            {
+                entity = Context.ActorOf(entities);
+                _entities.Add(request.Program, entity);
+                _programs.Add(entity, request.Program);
+            }
             entity.Forward(request);
         });
         Receive<Passivate>(passivate =>

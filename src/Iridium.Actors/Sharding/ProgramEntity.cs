@@ -20,14 +20,20 @@ internal sealed class ProgramEntity : UntypedActor
     private const long ActivationMilliseconds = 100;
 
     private readonly Routes _routes;
+    private readonly NodeEnvironment _environment;
     private readonly List<(Request Request, IActorRef Sender)> _buffer = [];
     private IActorRef? _vm;
     private Activate? _activating;
     private long _activatingSince;
 
-    private ProgramEntity(Routes routes) => _routes = routes;
+    private ProgramEntity(Routes routes, NodeEnvironment environment)
+    {
+        _routes = routes;
+        _environment = environment;
+    }
 
-    public static Props Props(Routes routes) => Akka.Actor.Props.CreateBy(new Producer(routes));
+    public static Props Props(Routes routes, NodeEnvironment environment) =>
+        Akka.Actor.Props.CreateBy(new Producer(routes, environment));
 
     protected override void OnReceive(object message)
     {
@@ -77,23 +83,22 @@ internal sealed class ProgramEntity : UntypedActor
             _buffer.Add((request, Sender));
         if (
             _activating is null
-            || (request.Attempt > 1 && Environment.TickCount64 - _activatingSince > ActivationMilliseconds)
+            || (request.Attempt > 1 && _environment.Milliseconds - _activatingSince > ActivationMilliseconds)
         )
             Activate(_activating);
     }
 
     private void Activate(Activate? again = null)
     {
-        (_activating, _activatingSince) = (
-            again ?? new Activate(_buffer[0].Request.Program, _buffer[0].Request.Creation),
-            Environment.TickCount64
-        );
+        _activating = again ?? new Activate(_buffer[0].Request.Program, _buffer[0].Request.Creation);
+        _activatingSince = _environment.Milliseconds;
         _routes.LocalNode.Tell(_activating, Self);
     }
 
     private void OnActivated()
     {
-        (_vm, _activating) = (Context.Watch(Sender), null);
+        _vm = Context.Watch(Sender);
+        _activating = null;
         foreach ((Request request, IActorRef sender) in _buffer.OrderBy(one => one.Request.Number))
             _vm.Tell(request, sender);
         _buffer.Clear();
@@ -145,11 +150,11 @@ internal sealed class ProgramEntity : UntypedActor
             sender.Tell(request.ReplyWith(new Resend()), ActorRefs.NoSender);
     }
 
-    private sealed class Producer(Routes routes) : IIndirectActorProducer
+    private sealed class Producer(Routes routes, NodeEnvironment environment) : IIndirectActorProducer
     {
         public Type ActorType => typeof(ProgramEntity);
 
-        public ActorBase Produce() => new ProgramEntity(routes);
+        public ActorBase Produce() => new ProgramEntity(routes, environment);
 
         public void Release(ActorBase actor) { }
     }

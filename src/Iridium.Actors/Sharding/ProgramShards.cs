@@ -3,7 +3,6 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Cluster.Sharding;
 using Akka.Configuration;
-using Iridium.Actors.Delivery;
 using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Sharding;
@@ -35,7 +34,7 @@ internal static class ProgramShards
     );
 
     /// <param name="role">The role of the members that run Iridium; empty for all.</param>
-    public static Task<IActorRef> StartAsync(ActorSystem system, Routes routes, string role)
+    public static Task<IActorRef> StartAsync(ActorSystem system, Props entities, string role)
     {
         // This comes first, because it adds the defaults to the configuration.
         ClusterSharding sharding = ClusterSharding.Get(system);
@@ -46,10 +45,9 @@ internal static class ProgramShards
         );
         if (role.Length > 0)
             settings = settings.WithRole(role);
-        Props props = ProgramEntity.Props(routes);
         return sharding.StartAsync(
             Name,
-            _ => props,
+            _ => entities,
             settings,
             new ByProgram(),
             new YoungestFirst(sharding.DefaultShardAllocationStrategy(settings)),

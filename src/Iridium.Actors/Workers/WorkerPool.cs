@@ -22,7 +22,13 @@ internal interface IWorkerUser
 /// least recently used. A worker never serves a second key. It is thread-safe.
 /// </summary>
 /// <param name="maxBytes">The real memory that all workers together may use.</param>
-internal sealed class WorkerPool(IsolationOptions options, VmOptions vm, long maxBytes, ILogger logger) : IDisposable
+internal sealed class WorkerPool(
+    IsolationOptions options,
+    VmOptions vm,
+    long maxBytes,
+    ILogger logger,
+    NodeEnvironment environment
+) : IDisposable
 {
     private const long TrimAfterMilliseconds = 10_000;
 
@@ -82,7 +88,7 @@ internal sealed class WorkerPool(IsolationOptions options, VmOptions vm, long ma
                 _current[key] = entry;
             }
             entry.Users.Add(user);
-            entry.UsedAt = Environment.TickCount64;
+            entry.UsedAt = environment.Milliseconds;
             return entry.Worker;
         }
     }
@@ -117,7 +123,7 @@ internal sealed class WorkerPool(IsolationOptions options, VmOptions vm, long ma
             return;
         lock (_lock)
         {
-            long now = Environment.TickCount64;
+            long now = environment.Milliseconds;
             if (worker.Key is { } key)
                 _deaths[key] = _deaths.GetValueOrDefault(key).Add(now);
             else
@@ -182,7 +188,7 @@ internal sealed class WorkerPool(IsolationOptions options, VmOptions vm, long ma
     /// <summary>Trims and stops workers, and starts a spare. Call it regularly.</summary>
     public void Maintain()
     {
-        long now = Environment.TickCount64;
+        long now = environment.Milliseconds;
         lock (_lock)
         {
             Entry[] assigned =
@@ -235,7 +241,7 @@ internal sealed class WorkerPool(IsolationOptions options, VmOptions vm, long ma
     private Entry Assign(WorkerKey key)
     {
         Entry entry;
-        TimeSpan delay = _deaths.GetValueOrDefault(key).DelayAt(Environment.TickCount64);
+        TimeSpan delay = _deaths.GetValueOrDefault(key).DelayAt(environment.Milliseconds);
         if (!key.IsProcess)
         {
             entry = Add(DirectTransport.Start(vm.Threads, vm.Jit), settings: null);
@@ -285,7 +291,7 @@ internal sealed class WorkerPool(IsolationOptions options, VmOptions vm, long ma
 
     private Entry Add(Worker worker, WorkerSettings? settings)
     {
-        var entry = new Entry(worker, settings);
+        var entry = new Entry(worker, settings, environment.Milliseconds);
         _all.Add(worker, entry);
         worker.Lost.ContinueWith(lost => Remove(entry, lost.Result), TaskScheduler.Default);
         if (_isDisposed)
@@ -382,7 +388,7 @@ internal sealed class WorkerPool(IsolationOptions options, VmOptions vm, long ma
     }
 
     /// <param name="settings">Null in the node's own process.</param>
-    private sealed class Entry(Worker worker, WorkerSettings? settings)
+    private sealed class Entry(Worker worker, WorkerSettings? settings, long now)
     {
         public Worker Worker => worker;
 
@@ -390,9 +396,9 @@ internal sealed class WorkerPool(IsolationOptions options, VmOptions vm, long ma
 
         public HashSet<IWorkerUser> Users { get; } = [];
 
-        public long StartedAt { get; } = Environment.TickCount64;
+        public long StartedAt { get; } = now;
 
-        public long UsedAt { get; set; } = Environment.TickCount64;
+        public long UsedAt { get; set; } = now;
 
         /// <summary>The number of requests that it had had when it was last looked at.</summary>
         public long Requests { get; set; }

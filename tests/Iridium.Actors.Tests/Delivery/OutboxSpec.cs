@@ -11,15 +11,16 @@ namespace Iridium.Actors.Tests.Delivery;
 public sealed class OutboxSpec : TestKit
 {
     private readonly Outbox _outbox;
-    private readonly IActorRef _actor;
+    private readonly ActorSelection _actor;
     private readonly Routes _routes;
 
     public OutboxSpec()
     {
         var membership = new Membership(Sys, new NodeOptions { Alias = "a" }, []);
-        _routes = new Routes(Sys, membership) { Entities = TestActor, LocalEntities = TestActor };
-        _actor = Sys.ActorOf(Props.Create(() => new OutboxActor(_routes, membership)));
-        _outbox = new Outbox(1, [_actor]);
+        _routes = new Routes(Sys, membership, _ => TestActor) { Entities = TestActor, LocalEntities = TestActor };
+        _outbox = new Outbox(node: 1, actors: 1, NodeEnvironment.Default);
+        _outbox.Start(Sys, _routes, membership);
+        _actor = Sys.ActorSelection("/user/outbox-0");
     }
 
     [Fact]

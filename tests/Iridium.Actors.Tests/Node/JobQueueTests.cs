@@ -71,7 +71,15 @@ public sealed class JobQueueTests
 
         _queue.Update([
             .. hanging,
-            JobRecord.New(JobAction.DeleteDeployment, "t0", "d", null, 0, default) with
+            JobRecord.New(
+                NodeEnvironment.Default.NewAscendingId(),
+                JobAction.DeleteDeployment,
+                "t0",
+                "d",
+                null,
+                0,
+                default
+            ) with
             {
                 Id = 51,
             },
@@ -112,7 +120,7 @@ public sealed class JobQueueTests
     }
 
     private static JobRecord Job(long id, string tenant, int? rate = null) =>
-        JobRecord.New(JobAction.Upgrade, tenant, "d", rate, 0, default) with
+        JobRecord.New(NodeEnvironment.Default.NewAscendingId(), JobAction.Upgrade, tenant, "d", rate, 0, default) with
         {
             Id = id,
         };

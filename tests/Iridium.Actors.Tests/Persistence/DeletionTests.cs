@@ -179,7 +179,13 @@ public sealed class DeletionTests : StoreTest
     {
         long[] ids =
         [
-            .. Enumerable.Range(0, 100).Select(_ => JobRecord.New(JobAction.Upgrade, Tenant, "d", 1, 0, Now).Id),
+            .. Enumerable
+                .Range(0, 100)
+                .Select(_ =>
+                    JobRecord
+                        .New(NodeEnvironment.Default.NewAscendingId(), JobAction.Upgrade, Tenant, "d", 1, 0, Now)
+                        .Id
+                ),
         ];
 
         Assert.Equal(ids.Order(), ids);
@@ -204,7 +210,8 @@ public sealed class DeletionTests : StoreTest
 
         Assert.Equal([latest.Id, running.Id], (await Store.Jobs.ListAsync(Tenant)).Select(job => job.Id).Order());
 
-        static JobRecord Upgrade(string deployment) => JobRecord.New(JobAction.Upgrade, Tenant, deployment, 1, 0, Now);
+        static JobRecord Upgrade(string deployment) =>
+            JobRecord.New(NodeEnvironment.Default.NewAscendingId(), JobAction.Upgrade, Tenant, deployment, 1, 0, Now);
     }
 
     [Fact]

@@ -48,11 +48,12 @@ public sealed class LeasePolicyTests
     [Fact]
     public void A_node_on_this_machine_is_dead_when_its_process_has_exited()
     {
-        string machine = LeasePolicy.CurrentProcess[..LeasePolicy.CurrentProcess.LastIndexOf('/')];
+        string machine = LocalProcesses.Current[..LocalProcesses.Current.LastIndexOf('/')];
 
-        Assert.False(LeasePolicy.IsDead(Other with { Process = LeasePolicy.CurrentProcess }, Alone));
-        Assert.True(LeasePolicy.IsDead(Other with { Process = $"{machine}/{int.MaxValue}" }, Alone));
-        Assert.False(LeasePolicy.IsDead(Other with { Process = $"elsewhere/1/{int.MaxValue}" }, Alone));
+        Assert.False(LocalProcesses.HasExited(LocalProcesses.Current));
+        Assert.True(LocalProcesses.HasExited($"{machine}/{int.MaxValue}"));
+        Assert.False(LocalProcesses.HasExited($"elsewhere/1/{int.MaxValue}"));
+        Assert.True(LeasePolicy.IsDead(Other with { HasExited = true }, Alone));
     }
 
     [Fact]

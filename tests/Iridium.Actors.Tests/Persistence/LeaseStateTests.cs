@@ -107,14 +107,14 @@ public sealed class LeaseStateTests
     public void After_an_outage_another_cluster_has_a_whole_lease_to_return()
     {
         var alone = new ClusterView(Self);
-        Assert.Null(LeasePolicy.FindRival(_lease.DiscountOutage([Silent], At(0)), alone));
+        Assert.Null(LeasePolicy.FindRival(_lease.Discount.Apply([Silent], At(0)), alone));
         _lease.NoteFailure();
 
         int free = Seconds(1, 20)
             .First(second =>
             {
                 _lease.Observe([Silent], At(second));
-                return LeasePolicy.FindRival(_lease.DiscountOutage([Silent], At(second)), alone) is null;
+                return LeasePolicy.FindRival(_lease.Discount.Apply([Silent], At(second)), alone) is null;
             });
 
         Assert.Equal(8, free);

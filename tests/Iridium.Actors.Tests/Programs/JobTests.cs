@@ -129,6 +129,7 @@ public sealed class JobTests : IAsyncLifetime
         faults.Before = operation => operation.Commit is null ? Task.CompletedTask : new TaskCompletionSource().Task;
         node.Services.Options.Limits.CallTimeout = TimeSpan.FromMilliseconds(300);
         JobRecord started = JobRecord.New(
+            NodeEnvironment.Default.NewAscendingId(),
             JobAction.Upgrade,
             ProgramId.DefaultTenant,
             "sleeper",

@@ -19,7 +19,7 @@ public sealed class SharedResourceTests
     [Fact]
     public void A_tenant_that_claims_all_memory_and_does_not_leave_holds_up_no_other()
     {
-        var budget = new MemoryBudget(1000 * Megabyte, maxPrograms: 100);
+        var budget = new MemoryBudget(1000 * Megabyte, maxPrograms: 100, () => Environment.TickCount64);
         var liar = new MemoryBudget.Reservation(new() { Limit = 250 * Megabyte }, isDurable: true, _ => { });
         var other = new MemoryBudget.Reservation(new() { Limit = 250 * Megabyte }, isDurable: true, _ => { });
         budget.TryAdmit(liar, 0);
@@ -36,7 +36,7 @@ public sealed class SharedResourceTests
     [Fact]
     public void A_program_that_wants_more_than_its_tenant_may_have_displaces_no_other_tenant()
     {
-        var budget = new MemoryBudget(1000 * Megabyte, maxPrograms: 100);
+        var budget = new MemoryBudget(1000 * Megabyte, maxPrograms: 100, () => Environment.TickCount64);
         List<MemoryBudget.Notice> notices = [];
         var other = new MemoryBudget.Reservation(new() { Limit = 250 * Megabyte }, isDurable: true, notices.Add);
         var liar = new MemoryBudget.Reservation(new() { Limit = 250 * Megabyte }, isDurable: true, _ => { });

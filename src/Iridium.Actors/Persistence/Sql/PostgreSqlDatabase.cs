@@ -19,7 +19,7 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
     private readonly PostgreSqlMonitor _monitor;
     private volatile NpgsqlDataSource _source;
     private volatile bool _isDisposed;
-    private long _vacuumedAt = Environment.TickCount64;
+    private long _vacuumedAt = NodeEnvironment.Default.Milliseconds;
 
     public PostgreSqlDatabase(StoreLocation location, ILogger logger)
         : base(location, logger)
@@ -100,7 +100,7 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
     /// </summary>
     protected override async Task<bool> VacuumAsync()
     {
-        long now = Environment.TickCount64;
+        long now = Environment.Milliseconds;
         if (now - _vacuumedAt < Timeout.TotalMilliseconds)
             return false;
         _vacuumedAt = now;

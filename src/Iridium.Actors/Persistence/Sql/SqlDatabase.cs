@@ -22,6 +22,9 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
 
     public StoreLocation Location => location;
 
+    /// <summary>The source of the ids and epochs that this process writes.</summary>
+    public NodeEnvironment Environment { get; init; } = NodeEnvironment.Default;
+
     /// <summary>The number of batches of commits that can usefully be in flight at once.</summary>
     public virtual int Lanes => 1;
 

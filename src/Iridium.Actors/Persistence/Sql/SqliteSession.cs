@@ -61,6 +61,8 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
             (long)raw.sqlite3_stmt_status(statement.Handle, raw.SQLITE_STMTSTATUS_VM_STEP, 0)
         );
 
+    public SqliteConnection Connection => _connection;
+
     /// <summary>Whether the latest transaction has called <see cref="AllowReserve"/>.</summary>
     public bool IsReserveAllowed { get; private set; }
 

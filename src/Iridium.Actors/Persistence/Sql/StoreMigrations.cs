@@ -98,7 +98,7 @@ internal static class StoreMigrations
             memory_bytes BIGINT NOT NULL, failures BIGINT NOT NULL, preferred_node TEXT,
             billed_bytes BIGINT NOT NULL, billed_sequence BIGINT NOT NULL, unbilled_bytes BIGINT NOT NULL DEFAULT 0,
             output_end BIGINT NOT NULL DEFAULT 0, oldest_at BIGINT, held_version BIGINT NOT NULL,
-            proven_sequence BIGINT NOT NULL DEFAULT 0, sender BIGINT, suspension BIGINT,
+            proven_sequence BIGINT NOT NULL DEFAULT 0, sender BIGINT, suspension BIGINT, reserved_until BIGINT,
             crashes {bytes}, detail {bytes}, last_failure {bytes}, rejection {bytes});
         CREATE UNIQUE INDEX iridium_program_name ON iridium_program (tenant, name);
         CREATE INDEX iridium_program_origin ON iridium_program (origin, status, name);

@@ -1,0 +1,36 @@
+using Iridium.Actors.Cluster;
+using Iridium.Actors.Protocol;
+
+namespace Iridium.Actors.Delivery;
+
+/// <summary>
+/// The world of an <see cref="OutboxMachine"/>. No method blocks or calls the machine back, and any message that it
+/// sends can be lost.
+/// </summary>
+internal interface IOutboxHost
+{
+    /// <summary>A monotonic clock, in milliseconds.</summary>
+    long Milliseconds { get; }
+
+    ClusterView View { get; }
+
+    /// <summary>Whether <see cref="SendToEntity"/> can be used. It cannot while the node is joining.</summary>
+    bool HasEntities { get; }
+
+    /// <param name="activation">The sender of an earlier reply.</param>
+    void SendToActivation(object activation, Request request);
+
+    /// <param name="bypassesSharding">Whether to use an entity on this node.</param>
+    void SendToEntity(Request request, bool bypassesSharding);
+
+    void SendToNode(Peer node, Request request);
+
+    /// <summary>Calls <see cref="OutboxMachine.OnReply"/> for a request that cannot be sent.</summary>
+    void Answer(Reply reply);
+
+    /// <summary>Calls <see cref="OutboxMachine.OnReply"/> with the whole reply, or with <see cref="Resend"/>.</summary>
+    void Fetch(Reply reply, LargeBody body, object sender);
+
+    /// <summary>Calls <see cref="OutboxMachine.OnTick"/> after a delay.</summary>
+    void ScheduleTick(TimeSpan delay);
+}

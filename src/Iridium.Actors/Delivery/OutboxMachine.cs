@@ -1,0 +1,442 @@
+using Iridium.Actors.Cluster;
+using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Protocol;
+
+namespace Iridium.Actors.Delivery;
+
+/// <summary>
+/// Decides when and where requests are transmitted, until each has a final response. It has no I/O, clock or threads:
+/// its methods are its inputs, and its <see cref="IOutboxHost"/> performs its effects.
+/// </summary>
+/// <remarks>
+/// A call is not lost, because it stays here until its recipient has committed it. It does not run twice, because every
+/// copy has the same sender and number, which the recipient's journal records. Calls keep their order, because each
+/// names the one that the recipient must accept first; see <see cref="Channel"/>.
+/// <para>
+/// A request goes to the program's entity until the program's VmActor has replied, and directly to that from then on.
+/// </para>
+/// </remarks>
+/// <param name="firstCorrelation">A random number, so that a reply to an earlier process matches no request.</param>
+internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
+{
+    private const int MaxCachedRoutes = 20_000;
+
+    private const int TickMilliseconds = 25;
+
+    /// <summary>How long to wait for a response before a request is presumed lost.</summary>
+    private const int RetryMilliseconds = 1000;
+
+    /// <summary>
+    /// How often that wait doubles while a request gets no response. The recipient is then more likely stalled than
+    /// gone, and copies would only add to its load.
+    /// </summary>
+    private const int MaxDoublings = 2;
+
+    /// <summary>After this time without a response, a request bypasses the shard region.</summary>
+    /// <remarks>
+    /// Sharding only spreads programs, so no call may depend on it. A region that learns a shard's home while that node
+    /// is being removed can miss its termination, and then sends the shard's requests there for ever.
+    /// </remarks>
+    private const int BypassMilliseconds = 3000;
+
+    /// <summary>How often a request is repeated at once after <see cref="Resend"/>, before it backs off.</summary>
+    private const int ImmediateResends = 3;
+
+    /// <summary>The wait shortly after a node was removed, when shards are moving and losses are likely.</summary>
+    private const int FailoverRetryMilliseconds = 150;
+
+    private const int FailoverMilliseconds = 3000;
+
+    /// <summary>How often an accepted request is repeated, in case its activation has ended without notice.</summary>
+    private const int ReminderMilliseconds = 3000;
+
+    private readonly Dictionary<long, PendingRequest> _pending = [];
+    private readonly Dictionary<ProgramId, Recipient> _recipients = [];
+    private int _maxRecipients = MaxCachedRoutes;
+    private ClusterView _view = host.View;
+    private long _correlations = firstCorrelation;
+    private long _failoverUntil;
+    private bool _isTicking;
+
+    private long Now => host.Milliseconds;
+
+    private bool IsFailingOver => Now < _failoverUntil;
+
+    /// <summary>The actor has stopped.</summary>
+    public void Stop()
+    {
+        foreach (PendingRequest request in _pending.Values)
+            request.Complete(
+                new Failed(
+                    FailureKind.NodeUnavailable,
+                    "This node is shutting down. The outcome of the request is unknown."
+                )
+            );
+    }
+
+    public void OnSubmit(PendingRequest request)
+    {
+        if (!_recipients.TryGetValue(request.Program, out Recipient? recipient))
+        {
+            if (_recipients.Count >= _maxRecipients)
+                RemoveIdleRecipients();
+            recipient = new Recipient();
+            _recipients.Add(request.Program, recipient);
+        }
+        if (recipient.FindOriginal(request) is { } original)
+        {
+            Coverage.Reach(RareBranch.RetryMerged);
+            original.Merge(request);
+            return;
+        }
+        Correlate(request);
+        recipient.Add(request);
+        if (!_isTicking)
+            ScheduleTick();
+        if (request.Channel is { } channel)
+            Pump(channel);
+        else
+            Transmit(request);
+    }
+
+    public void OnReply(Reply reply, object sender)
+    {
+        if (!_pending.TryGetValue(reply.Correlation, out PendingRequest? request))
+            return;
+        if (reply.Instance != 0)
+            request.Recipient!.Activation = sender;
+        request.HasReply = true;
+        request.UnansweredSince = null;
+        request.Timeouts = 0;
+        switch (reply.Body)
+        {
+            case LargeBody large:
+                request.RetryAt = Now + RetryMilliseconds + TransferMilliseconds(large.Length);
+                host.Fetch(reply, large, sender);
+                break;
+            case Accepted when request.AwaitsResult:
+                OnAccepted(request, reply.Instance);
+                break;
+            case Busy { IsSuspended: true } busy when request.FailsWhenSuspended:
+                Finish(request, request.SuspendedFailure(busy));
+                break;
+            case Busy busy when !request.FailsWhenBusy:
+                if (request.IsInFlight && reply.Attempt == request.Attempt)
+                    OnBusy(request, busy.Reason);
+                break;
+            case Resend:
+                if (reply.Instance == 0)
+                    request.Recipient!.Activation = null;
+                if (request.IsInFlight && reply.Attempt == request.Attempt)
+                    OnResend(request);
+                break;
+            case Failed { Kind: FailureKind.CallNotFound }
+                when request.Body is GetResult get && request.Recipient!.IsUndelivered(CallKey.Parse(get.Key)):
+                Coverage.Reach(RareBranch.ResultAskedBeforeDelivery);
+                if (get.Waits)
+                    OnBusy(request, "the call has not been delivered yet");
+                else
+                    Finish(request, new Accepted());
+                break;
+            case Failed { Kind: FailureKind.CallNotFound }
+                when request.Body is CancelCall cancel && request.Recipient!.IsUndelivered(CallKey.Parse(cancel.Key)):
+                OnBusy(request, "the call has not been delivered yet");
+                break;
+            // The client has made a call, not asked for a result, so it must learn that it can repeat the call.
+            case Failed { Kind: FailureKind.CallNotFound }
+                when request is { Body: Invoke, IsAccepted: true, Owner: null }:
+                Coverage.Reach(RareBranch.AcceptedCallLost);
+                Finish(
+                    request,
+                    new Failed(
+                        FailureKind.StoreUnavailable,
+                        $"The call was accepted, but '{request.Program}' no longer knows it. The store has probably "
+                            + "gone back in time, and lost the call. If so, repeat it."
+                    )
+                );
+                break;
+            // The rejection of a one-way call would go unnoticed, so it waits for the operator.
+            case Failed { Kind: FailureKind.Faulted or FailureKind.StoreUnavailable or FailureKind.Quota } failure
+                when request is { Body: Invoke { Mode: CallMode.OneWay }, FailsWhenBusy: false }:
+                Coverage.Reach(RareBranch.OneWayCallHeldBack);
+                OnBusy(request, failure.Message);
+                break;
+            case Failed { Kind: FailureKind.Faulted or FailureKind.StoreUnavailable } failure
+                when request is { Body: Invoke, Attempt: > 1 }:
+                Finish(
+                    request,
+                    failure with
+                    {
+                        Message = $"{failure.Message} The call may have been accepted; its id is {request.CallId}.",
+                    }
+                );
+                break;
+            default:
+                Finish(request, reply.Body);
+                break;
+        }
+    }
+
+    private void OnAccepted(PendingRequest request, long instance)
+    {
+        Channel? channel = request.Channel;
+        channel?.Accepted(request);
+        request.IsAccepted = true;
+        request.Instance = instance;
+        request.RetryAt = Now + ReminderMilliseconds;
+        request.BusyReason = null;
+        request.Resends = 0;
+        // The channel may have been rewound since the transmission that was accepted.
+        request.IsInFlight = true;
+        if (channel is not null)
+            Pump(channel);
+    }
+
+    private void OnResend(PendingRequest request)
+    {
+        request.Resends++;
+        if (request.Resends <= ImmediateResends)
+        {
+            Retransmit([request]);
+            return;
+        }
+        Coverage.Reach(RareBranch.ResendBackedOff);
+        BackOff(request, request.Resends - ImmediateResends);
+    }
+
+    private void OnBusy(PendingRequest request, string reason)
+    {
+        request.BusyReason = reason;
+        BackOff(request, request.Attempt);
+    }
+
+    /// <summary>Pauses a request and the rest of its channel, twice as long after each failure.</summary>
+    private void BackOff(PendingRequest request, int failures)
+    {
+        long retryAt = Now + Math.Min(10 << Math.Min(failures, 10), IsFailingOver ? FailoverRetryMilliseconds : 500);
+        request.RetryAt = retryAt;
+        if (request.InUnaccepted is null)
+            return;
+        Channel channel = request.Channel!;
+        channel.Rewind(pause: true);
+        channel.FirstUnaccepted!.RetryAt = retryAt;
+        channel.FirstUnaccepted.HasReply = true;
+    }
+
+    public void OnDetach(PendingRequest request)
+    {
+        if (request.Original is { } original)
+        {
+            original.Dismiss(request);
+            FinishIfAbandoned(original);
+            return;
+        }
+        if (!_pending.ContainsKey(request.Correlation) || request.Body is not Invoke { Mode: CallMode.Call } invoke)
+            return;
+        // The result of a call with an idempotency key is retained anyway, so its recipient need not be told.
+        if (invoke.IdempotencyKey is not null)
+        {
+            request.IsDetached = true;
+            FinishIfAbandoned(request);
+            return;
+        }
+        // A new correlation ignores the responses to the call, which would not prove that its result is retained.
+        _pending.Remove(request.Correlation);
+        Correlate(request);
+        request.Body = invoke with { Mode = CallMode.Send, Arguments = request.IsAccepted ? [] : invoke.Arguments };
+        if (request.IsInFlight)
+            Transmit(request);
+    }
+
+    private void FinishIfAbandoned(PendingRequest request)
+    {
+        if (request is { IsAccepted: true, AwaitsResult: false })
+            Finish(request, new Accepted());
+    }
+
+    public void OnDeactivated(ProgramId program)
+    {
+        if (!_recipients.TryGetValue(program, out Recipient? recipient))
+            return;
+        recipient.Activation = null;
+        if (recipient.IsIdle)
+            _recipients.Remove(program);
+        else
+            Retransmit([.. recipient.Requests]);
+    }
+
+    public void OnTick()
+    {
+        long now = Now;
+        PendingRequest[] timedOut =
+        [
+            .. _pending.Values.Where(request => request.RetryAt <= now && request.InUnaccepted?.Previous is null),
+        ];
+        foreach (PendingRequest request in timedOut)
+        {
+            request.Recipient!.Activation = null;
+            if (request.HasReply || IsFailingOver)
+                continue;
+            Coverage.Reach(RareBranch.RequestTimedOut);
+            request.Timeouts++;
+        }
+        Retransmit(timedOut);
+        _isTicking = false;
+        if (_pending.Count > 0)
+            ScheduleTick();
+    }
+
+    public void OnClusterChanged(ClusterView view)
+    {
+        bool hasLostNode = _view.Nodes.Any(node => view.Find(node.Profile.Id) is null);
+        _view = view;
+        if (!hasLostNode)
+            return;
+        _failoverUntil = Now + FailoverMilliseconds;
+        foreach (Recipient recipient in _recipients.Values)
+            recipient.Activation = null;
+        Retransmit([.. _pending.Values]);
+    }
+
+    /// <summary>The node has joined its cluster, or has left it.</summary>
+    public void OnRoutesChanged() => Retransmit([.. _pending.Values]);
+
+    public void OnWithdraw(PendingRequest request) => Finish(request, new Busy("the request was withdrawn"));
+
+    private void Correlate(PendingRequest request)
+    {
+        _correlations++;
+        request.Correlation = _correlations;
+        _pending.Add(request.Correlation, request);
+    }
+
+    private void Retransmit(PendingRequest[] requests)
+    {
+        HashSet<Channel> rewound = [];
+        foreach (PendingRequest request in requests)
+        {
+            if (request.InUnaccepted is null)
+                Transmit(request);
+            else if (request.Channel is { } channel && rewound.Add(channel))
+            {
+                channel.Rewind(pause: false);
+                Pump(channel);
+            }
+        }
+    }
+
+    private void Pump(Channel channel)
+    {
+        while (channel.TakeNext() is { } request)
+            Transmit(request);
+    }
+
+    private void Transmit(PendingRequest request)
+    {
+        if (request.IsCompleted)
+            return;
+        Invariant.Require(!request.IsOrdered || request.Number > 0, "A call has a number that identifies its copies.");
+        // A call that has been accepted needs only its result.
+        IRequest body = request is { IsAccepted: true, Body: Invoke { Mode: CallMode.Call } }
+            ? new GetResult(request.Key.ToString(), Waits: true)
+            : request.Body;
+        int patience = IsFailingOver
+            ? FailoverRetryMilliseconds
+            : RetryMilliseconds << Math.Min(request.Timeouts, MaxDoublings);
+        request.IsInFlight = true;
+        request.HasReply = false;
+        request.UnansweredSince ??= Now;
+        request.Attempt++;
+        request.RetryAt = Now + patience + TransferMilliseconds(SizeOf(body));
+        var envelope = new Request(request.Program, body)
+        {
+            Correlation = request.Correlation,
+            Attempt = request.Attempt,
+            Sender = request.Sender,
+            Number = request.Number,
+            Generation = request.Generation,
+            Previous = Channel.PreviousOf(request),
+            Acknowledged = request.Owner is null ? request.Channel?.Oldest ?? 0 : request.Acknowledged,
+            Instance = request.IsOrdered ? request.Instance : 0,
+            Creation = request.IsAccepted ? null : request.Creation,
+        };
+        if (request.Recipient!.Activation is { } activation)
+            host.SendToActivation(activation, envelope);
+        else if (request.Program.Node is { } alias)
+            SendToNode(alias, request, envelope);
+        else
+            SendToEntity(request, envelope);
+    }
+
+    private void SendToNode(string alias, PendingRequest request, Request envelope)
+    {
+        ClusterView view = host.View;
+        Peer? node = alias == view.Self.Profile.Alias ? view.Self : view.Find(alias);
+        if (node is { IsReachable: true })
+        {
+            host.SendToNode(node, envelope);
+            return;
+        }
+        request.BusyReason = $"node {alias} is unreachable";
+        bool mayHaveArrived = request.Body is not INodeRequest || request.Attempt > 1;
+        if (node is not null && mayHaveArrived)
+            return;
+        string problem = node is null ? $"There is no node {alias} in the cluster." : $"Node {alias} is unreachable.";
+        host.Answer(envelope.ReplyWith(new Failed(FailureKind.NodeUnavailable, problem)));
+    }
+
+    private void SendToEntity(PendingRequest request, Request envelope)
+    {
+        if (!host.HasEntities)
+        {
+            request.BusyReason = "this node has not joined its cluster yet";
+            request.UnansweredSince = null;
+            return;
+        }
+        bool bypassesSharding = Now - request.UnansweredSince >= BypassMilliseconds;
+        if (bypassesSharding)
+            Coverage.Reach(RareBranch.ShardRegionBypassed);
+        host.SendToEntity(envelope, bypassesSharding);
+    }
+
+    private void Finish(PendingRequest request, IResponse response)
+    {
+        if (!_pending.Remove(request.Correlation))
+            return;
+        Recipient recipient = request.Recipient!;
+        recipient.Remove(request);
+        request.Complete(response);
+        if (recipient is { IsIdle: true, Activation: null })
+            _recipients.Remove(request.Program);
+        else if (request.Channel is { } channel)
+            Pump(channel);
+    }
+
+    private void RemoveIdleRecipients()
+    {
+        foreach ((ProgramId program, Recipient recipient) in _recipients)
+        {
+            if (recipient.IsIdle)
+                _recipients.Remove(program);
+        }
+        _maxRecipients = Math.Max(MaxCachedRoutes, 2 * _recipients.Count);
+    }
+
+    private void ScheduleTick()
+    {
+        _isTicking = true;
+        host.ScheduleTick(TimeSpan.FromMilliseconds(TickMilliseconds));
+    }
+
+    /// <summary>Allows for at least 2 MB per second.</summary>
+    private static int TransferMilliseconds(int bytes) => bytes / 2000;
+
+    private static int SizeOf(IRequest body) =>
+        body switch
+        {
+            Invoke invoke => invoke.Arguments.Length,
+            Spawn spawn => spawn.Image.Length,
+            WriteLine line => line.Line?.Length ?? 0,
+            _ => 0,
+        };
+}

@@ -1,0 +1,73 @@
+using System.Diagnostics.Metrics;
+
+namespace Iridium.Actors.Diagnostics;
+
+/// <summary>
+/// Counts how often the protocol takes its rare branches. The simulator listens, and reports those that no seed has
+/// reached.
+/// </summary>
+internal static class Coverage
+{
+    public const string MeterName = "Iridium.Coverage";
+
+    private static readonly Counter<long> Branches = new Meter(MeterName).CreateCounter<long>("iridium.rare_branches");
+
+    public static void Reach(RareBranch branch)
+    {
+        if (Branches.Enabled)
+            Branches.Add(1, new KeyValuePair<string, object?>("branch", branch));
+    }
+}
+
+/// <summary>The branches of the protocol that only a fault or an unusual order of events leads to.</summary>
+internal enum RareBranch
+{
+    ClaimLostBeforeReplay,
+    CommitFenced,
+    CommitFailed,
+    InMemoryCommitRepeated,
+    RequestFromLostHistory,
+    RequestForDeletedInstance,
+    RequestsPutBack,
+    ActivationDropped,
+    ActivationDiscarded,
+    WorkerLostAtRest,
+    WorkerLostInStep,
+    WorkerLostWhilePassivating,
+    PassivationDeclined,
+    PassivationTimedOut,
+    ProbationPassed,
+    WaitingForMemory,
+
+    RetryMerged,
+    RequestTimedOut,
+    ShardRegionBypassed,
+    ResendBackedOff,
+    AcceptedCallLost,
+    OneWayCallHeldBack,
+    ResultAskedBeforeDelivery,
+
+    PlacementObsolete,
+    PlacementDisagreed,
+    ForwardedWithoutStore,
+    OwnerUnreachable,
+    OwnerFoundDead,
+    OwnRowWithoutActivation,
+    InMemoryProgramLost,
+    EndedProgramReplaced,
+    ProgramReserved,
+    ProgramQuarantined,
+    OrphanWoken,
+
+    LeaseExpired,
+    LeaseForfeited,
+    LeaseDenied,
+    LeaseRevoked,
+    RewindAccepted,
+    WriteProbeFailed,
+
+    DeadNodeReleased,
+    RevokedNodeReleased,
+    WakeDeferred,
+    JobStepRepeated,
+}

@@ -1,0 +1,46 @@
+using Iridium.Actors.Persistence;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>What the parts of a node tell one of its <see cref="VmActor"/>s.</summary>
+internal abstract record ActivationCommand
+{
+    /// <summary>The sender is the program's entity, which gets the reply <c>Activated</c>.</summary>
+    public sealed record Attach : ActivationCommand;
+
+    public sealed record Passivate(Passivation Reason) : ActivationCommand;
+
+    /// <inheritdoc cref="ActivationMachine.OnDiscard"/>
+    public sealed record Discard(ProgramStatus Status) : ActivationCommand;
+
+    /// <inheritdoc cref="ActivationMachine.OnDrop"/>
+    public sealed record Drop(Forfeiture Programs) : ActivationCommand;
+
+    /// <summary>The requests that follow this message wait until the program has tried the version.</summary>
+    public sealed record Offer(OfferedVersion Version) : ActivationCommand;
+
+    /// <summary>The program's memory or limits may have changed.</summary>
+    public sealed record Continue : ActivationCommand;
+}
+
+/// <summary>A VmActor tells the NodeActor that its activation has ended.</summary>
+/// <param name="IsRetired">Whether it stays, for the output of an unnamed script.</param>
+/// <param name="IsInDoubt">Whether the program's row may name this node as its owner, now or later.</param>
+internal sealed record ActivationEnded(ProgramId Program, object Address, bool IsRetired, bool IsInDoubt);
+
+/// <summary>An activation on this node.</summary>
+/// <param name="Address">Its <see cref="VmActor"/>.</param>
+internal sealed record ActiveProgram(Activation Activation, object Address)
+{
+    public ProgramId Id => Activation.Id;
+
+    public bool IsNamed => Id.Node is null;
+
+    public bool IsDurable => Activation.Template.IsDurable;
+
+    /// <summary>For an unnamed script: the sender and number of the request that has spawned it.</summary>
+    public (long Sender, long Number)? SpawnedBy { get; init; }
+}
+
+/// <summary>A message that is sent when some work has been done.</summary>
+internal sealed record Acknowledgement(object Address, object Message);

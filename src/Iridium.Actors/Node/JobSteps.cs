@@ -1,0 +1,58 @@
+using Iridium.Actors.Delivery;
+using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Persistence;
+using Microsoft.Extensions.Logging;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>Performs the steps of jobs of every kind. It is thread-safe.</summary>
+internal sealed class JobSteps(
+    StoreSession session,
+    TenantRegistry tenants,
+    Outbox outbox,
+    WatchDelivery watches,
+    ClusterClock clock,
+    LimitOptions limits,
+    ILogger logger
+)
+{
+    public async Task<IReadOnlyList<JobRecord>> ListAsync()
+    {
+        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        return await store.Jobs.ListRunningAsync().ConfigureAwait(false);
+    }
+
+    /// <returns>The number of programs that it acted on; null if the job had ended.</returns>
+    public async Task<int?> RunAsync(JobQueue.Step step)
+    {
+        try
+        {
+            IProgramStore store = await session.GetAsync().ConfigureAwait(false);
+            JobRecord? job = await store.Jobs.FindAsync(step.Job).ConfigureAwait(false);
+            return job?.Description.Status == JobStatus.Running
+                ? await RunAsync(step, job, store).ConfigureAwait(false)
+                : null;
+        }
+        catch (Exception failure) when (step.Failures == 0 && !IsOutage(failure))
+        {
+            logger.OperationFailed(failure, $"A step of job {JobRecord.FormatId(step.Job)}");
+            throw;
+        }
+    }
+
+    /// <summary>The store's session reports outages.</summary>
+    private bool IsOutage(Exception failure) =>
+        session.IsClosed || failure is StoreUnavailableException or { InnerException: StoreUnavailableException };
+
+    private async Task<int> RunAsync(JobQueue.Step step, JobRecord job, IProgramStore store)
+    {
+        if (!job.IsDeletion)
+        {
+            var upgrade = new UpgradeStep(job, store, tenants, outbox, clock, limits.CallTimeout);
+            return await upgrade.RunAsync(step).ConfigureAwait(false);
+        }
+        int deleted = await store.DeletionJobs.StepAsync(job, step.MaxPrograms, clock.Now).ConfigureAwait(false);
+        watches.Nudge(job.Description.Tenant);
+        return deleted;
+    }
+}

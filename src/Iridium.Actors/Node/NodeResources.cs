@@ -1,0 +1,62 @@
+using Iridium.Actors.Cluster;
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
+using Iridium.Actors.Workers;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>Looks after what tenants use on a node, and reports it: memory, workers and CPU time.</summary>
+internal sealed class NodeResources(
+    Membership membership,
+    TenantRegistry tenants,
+    MemoryBudget memory,
+    WorkerPool workers,
+    ClusterClock clock
+)
+{
+    public WorkerPool Workers => workers;
+
+    /// <summary>Call this regularly.</summary>
+    public void Maintain()
+    {
+        memory.Rebalance();
+        workers.Maintain();
+        foreach ((Worker worker, string name, TimeSpan used) in workers.TakeCpuTime())
+        {
+            Tenant tenant = tenants[name];
+            tenant.CpuRate?.Spend(used.TotalSeconds);
+            if (tenant.IsFarOverCpuShare && worker.Key is { Kind: IsolationKind.Dedicated, Role: WorkerRole.Programs })
+                workers.Fail(worker, "it used far more CPU time than its tenant's fuel per second allows");
+        }
+        tenants.RefreshActive();
+    }
+
+    public void OnTenantChanged(Tenant tenant)
+    {
+        if (!tenant.IsStored)
+            workers.RetireAll(tenant.Name);
+    }
+
+    public Usage UsageOf(string tenant)
+    {
+        (long calls, long fuel) = tenants[tenant].Unrecorded;
+        return new Usage(calls, fuel);
+    }
+
+    public RecentActivity ActivityOf(string tenant)
+    {
+        (var intervals, var failures) = tenants[tenant].Activity.Read(clock.Now);
+        return new RecentActivity(
+            new NodeActivity(
+                membership.Alias,
+                memory.Programs,
+                memory.UsedBytes,
+                memory.BudgetBytes,
+                intervals,
+                failures
+            )
+        );
+    }
+
+    public void ForgetActivity(string tenant) => tenants[tenant].Activity.Clear();
+}

@@ -1,0 +1,297 @@
+using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>
+/// Decides when a node starts and ends activations, and keeps them consistent with the store. It has no I/O, clock or
+/// threads: its methods are its inputs, and its <see cref="IPlacementHost"/> performs its effects.
+/// </summary>
+/// <remarks>
+/// A name has at most one placement in flight, and that begins only after the name's previous activation has ended. So
+/// a placement that finds this node in the program's row knows that the node does not run the program.
+/// </remarks>
+internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost host)
+{
+    private readonly Dictionary<ProgramId, Attempt> _attempts = [];
+    private readonly AuditSchedule _audits = new();
+
+    /// <summary>
+    /// The store's revision when the activations were last offered their versions; null to do it again.
+    /// </summary>
+    private long? _offeredRevision = 0;
+
+    /// <summary>The same for the search for deleted programs.</summary>
+    private long? _evictedRevision;
+
+    /// <summary>Whether the node is shutting down, and starts no further activation.</summary>
+    public bool IsStopping { get; private set; }
+
+    /// <summary>An entity asks for a program's activation.</summary>
+    public void OnActivate(Activate request, object entity)
+    {
+        if (request.Program.Node is not null)
+            return;
+        ActiveProgram? program = programs.Find(request.Program);
+        if (program is { Activation.IsEnding: false })
+        {
+            host.Tell(program.Address, new ActivationCommand.Attach(), entity);
+        }
+        // An earlier placement may still be waiting for the store, and must not hold up the forwarding.
+        else if (host.Store is { IsCutOff: true, IsStandalone: false } store)
+        {
+            Pass(PlacementPolicy.WithoutStore(request, host.View, store), entity);
+        }
+        else if (program?.Activation.Published is { Status: ProgramStatus.Stalled, Detail: { } reason })
+        {
+            host.Tell(entity, new NotActivated(new Busy(reason)));
+        }
+        else if (_attempts.TryGetValue(request.Program, out Attempt? attempt))
+        {
+            attempt.Entities.TryAdd(entity, request);
+        }
+        else
+        {
+            attempt = new Attempt { Entities = { [entity] = request } };
+            _attempts.Add(request.Program, attempt);
+            if (program is null)
+                Place(attempt);
+        }
+    }
+
+    public void OnPlaced(ProgramId id, Placement placement)
+    {
+        Attempt attempt = _attempts[id];
+        attempt.IsInFlight = false;
+        if (placement is Placement.Here && attempt.IsObsolete)
+        {
+            Coverage.Reach(RareBranch.PlacementObsolete);
+            Place(attempt);
+            return;
+        }
+        _attempts.Remove(id);
+        object entity = attempt.Entities.GetAt(0).Key;
+        if (placement is not Placement.Here here)
+            Pass(placement, entity);
+        else if (IsStopping || !host.View.Self.Profile.AcceptsNamedPrograms)
+            host.Tell(entity, new NotActivated(new Resend()));
+        else
+            StartPlaced(here.Activation, attempt.Revision, entity);
+        foreach ((object other, Activate request) in attempt.Entities.Skip(1))
+            OnActivate(request, other);
+    }
+
+    /// <summary>Starts an activation. That of an unnamed script needs no placement.</summary>
+    public ActiveProgram Start(Activation activation, (long Sender, long Number)? spawnedBy = null)
+    {
+        activation.Tenant.HasHosted = true;
+        activation.Number = programs.NextNumber();
+        var program = new ActiveProgram(activation, host.Start(activation)) { SpawnedBy = spawnedBy };
+        programs.Add(program);
+        return program;
+    }
+
+    public void OnEnded(ActivationEnded ended)
+    {
+        if (ended.IsInDoubt)
+            _audits.NoteDoubt(host.Milliseconds);
+        if (programs.Find(ended.Program) is not { } program || !program.Address.Equals(ended.Address))
+            return;
+        if (!ended.IsRetired)
+            programs.Remove(program);
+        else if (programs.Retire(program) is { } displaced)
+            host.Stop(displaced.Address);
+        if (_attempts.TryGetValue(ended.Program, out Attempt? attempt))
+            Place(attempt);
+        foreach (Acknowledgement done in programs.TakeAcknowledgements(program))
+            Acknowledge(done);
+    }
+
+    /// <summary>
+    /// Catches up with the store. This node may have missed the announcement of a deploy or a deletion, and the node
+    /// that made the change may have failed before it announced it. Call this regularly.
+    /// </summary>
+    public void OnTick()
+    {
+        StoreStatus store = host.Store;
+        if (_offeredRevision != store.Revision)
+        {
+            _offeredRevision = store.Revision;
+            host.OfferUpgrades([.. programs.Named]);
+        }
+        if (_evictedRevision != store.Revision)
+            EvictDeleted(done: null);
+        if (store is { HasLease: true, IsUsable: true } && _audits.TryStart(host.Milliseconds))
+            host.ListOwned();
+    }
+
+    /// <summary>A tenant's deployments have changed, and its placements in flight may have read the old ones.</summary>
+    public void OnDeploymentsChanged(string tenant)
+    {
+        foreach ((ProgramId id, Attempt attempt) in _attempts)
+            attempt.IsObsolete |= id.Tenant == tenant;
+    }
+
+    public void OnOffersFailed() => _offeredRevision = null;
+
+    /// <summary>Ends the activations whose deployment or tenant the store shows to be deleted.</summary>
+    public void EvictDeleted(Acknowledgement? done)
+    {
+        _evictedRevision = host.Store.Revision;
+        host.FindDeleted([.. programs.Named], done);
+    }
+
+    /// <param name="deleted">Null if the store could not be read.</param>
+    public void OnDeletedFound(IReadOnlyList<ActiveProgram>? deleted, Acknowledgement? done)
+    {
+        if (deleted is null)
+            _evictedRevision = null;
+        Discard(deleted ?? [], done);
+    }
+
+    /// <summary>
+    /// Finds the orphans: rows that name this node as the owner of a program that it does not run. Waking one has it
+    /// activated like any other, or marked as lost if it was in memory.
+    /// </summary>
+    /// <param name="owned">Null if the store could not be read.</param>
+    public void OnOwnedListed(IReadOnlyList<(long Instance, ProgramId Id)>? owned)
+    {
+        ProgramId[] orphans =
+        [
+            .. from row in owned ?? []
+            where programs.Find(row.Id)?.Activation.Record.Instance != row.Instance
+            select row.Id,
+        ];
+        if (orphans.Length == 0)
+        {
+            _audits.Complete(isSettled: owned is not null, host.Milliseconds);
+            return;
+        }
+        Coverage.Reach(RareBranch.OrphanWoken);
+        host.Wake(orphans);
+    }
+
+    /// <param name="isSettled">Whether each orphan was activated, or has ended.</param>
+    public void OnOrphansWoken(bool isSettled) => _audits.Complete(isSettled, host.Milliseconds);
+
+    /// <summary>Ends the activations of programs whose rows have been deleted.</summary>
+    public void Discard(IEnumerable<ActiveProgram> deleted, Acknowledgement? done) =>
+        End(deleted, _ => new ActivationCommand.Discard(ProgramStatus.Terminated), done);
+
+    public void Passivate(IEnumerable<ActiveProgram> leaving, Passivation reason, Acknowledgement? done) =>
+        End(leaving, _ => new ActivationCommand.Passivate(reason), done);
+
+    /// <summary>Passivates all durable programs, and ends the in-memory ones that have a name.</summary>
+    /// <param name="isStopping">Whether the node shuts down. Its unnamed scripts then end too.</param>
+    public void Vacate(bool isStopping, Acknowledgement done)
+    {
+        IsStopping |= isStopping;
+        End(
+            isStopping ? programs.All : programs.Named,
+            program =>
+                program.IsDurable
+                    ? new ActivationCommand.Passivate(Passivation.Shutdown)
+                    : new ActivationCommand.Discard(ProgramStatus.Lost),
+            done
+        );
+    }
+
+    /// <summary>Ends the activations of programs that the node has forfeited, without a commit.</summary>
+    public void Drop(Forfeiture forfeited, Acknowledgement done)
+    {
+        // The placements in flight have read rows that are no longer valid, and the store may still name this node in
+        // others.
+        foreach (Attempt attempt in _attempts.Values)
+            attempt.IsObsolete = true;
+        _audits.NoteDoubt(host.Milliseconds);
+        var drop = new ActivationCommand.Drop(forfeited);
+        ILookup<bool, ActiveProgram> mustEnd = programs.Named.ToLookup(program =>
+            forfeited == Forfeiture.All || program.IsDurable
+        );
+        foreach (ActiveProgram program in mustEnd[false])
+            host.Tell(program.Address, drop);
+        End(mustEnd[true], _ => drop, done);
+    }
+
+    public void OnLeaseChanged(LeaseStatus status)
+    {
+        if (status == LeaseStatus.None)
+            Passivate(programs.Named.Where(program => program.IsDurable), Passivation.Shutdown, done: null);
+    }
+
+    public void OnTenantChanged(Tenant tenant)
+    {
+        foreach (ActiveProgram program in programs.All.Where(program => program.Activation.Tenant == tenant))
+        {
+            ActivationCommand command =
+                tenant.IsSuspended && program.IsDurable
+                    ? new ActivationCommand.Passivate(Passivation.Ordinary)
+                    : new ActivationCommand.Continue();
+            host.Tell(program.Address, command);
+        }
+    }
+
+    private void Place(Attempt attempt)
+    {
+        Activate request = attempt.Entities.GetAt(0).Value;
+        Invariant.Require(
+            !attempt.IsInFlight && programs.Find(request.Program) is null,
+            "A program is placed once at a time, and only while it is not active on this node."
+        );
+        attempt.IsInFlight = true;
+        attempt.IsObsolete = false;
+        attempt.Revision = host.Store.Revision;
+        host.Place(request);
+    }
+
+    private void StartPlaced(Activation activation, long revision, object entity)
+    {
+        // The checks for announcements that this node has missed did not include the program.
+        if (revision != host.Store.Revision)
+        {
+            _offeredRevision = null;
+            _evictedRevision = null;
+        }
+        host.Tell(Start(activation).Address, new ActivationCommand.Attach(), entity);
+    }
+
+    /// <summary>Carries out a decision that the program is not activated on this node.</summary>
+    private void Pass(Placement placement, object entity)
+    {
+        if (placement is Placement.Redirect redirect)
+            host.Redirect(redirect.Node, redirect.Request, entity);
+        else
+            host.Tell(entity, new NotActivated(((Placement.Refuse)placement).Response));
+    }
+
+    private void End(IEnumerable<ActiveProgram> ending, Func<ActiveProgram, object> command, Acknowledgement? done)
+    {
+        ActiveProgram[] active = [.. ending.Where(programs.IsActive)];
+        foreach (ActiveProgram program in active)
+            host.Tell(program.Address, command(program));
+        if (done is null)
+            return;
+        if (active.Length == 0)
+            Acknowledge(done);
+        else
+            programs.Await(active, done);
+    }
+
+    private void Acknowledge(Acknowledgement done) => host.Tell(done.Address, done.Message);
+
+    /// <summary>The placement of one program, which may still wait for its previous activation to end.</summary>
+    private sealed class Attempt
+    {
+        /// <summary>The entities that wait, each with its request. The first one's is being decided.</summary>
+        public OrderedDictionary<object, Activate> Entities { get; } = [];
+
+        public bool IsInFlight { get; set; }
+
+        /// <summary>Whether what it has read may have been replaced since.</summary>
+        public bool IsObsolete { get; set; }
+
+        /// <summary>The store's revision when it began.</summary>
+        public long Revision { get; set; }
+    }
+}

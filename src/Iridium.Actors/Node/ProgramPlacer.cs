@@ -1,0 +1,247 @@
+using Iridium.Actors.Cluster;
+using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
+using Microsoft.Extensions.Logging;
+using static Iridium.Actors.Node.PlacementPolicy;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>
+/// Reads what the <see cref="PlacementPolicy"/> needs, and makes the writes that it asks for. It is thread-safe.
+/// </summary>
+internal sealed class ProgramPlacer(
+    StoreSession session,
+    Membership membership,
+    TenantRegistry tenants,
+    TenantHosts hosts,
+    ProgramCatalog catalog,
+    UpgradeSource upgrades,
+    MemoryBudget memory,
+    ClusterClock clock,
+    ILogger logger
+)
+{
+    /// <summary>A row that changes more often than this during one placement is left to the next attempt.</summary>
+    private const int MaxDecisions = 6;
+
+    /// <summary>Places a program that is not active on this node.</summary>
+    /// <returns>
+    /// A <see cref="Placement.Here"/>, a <see cref="Placement.Redirect"/> or a <see cref="Placement.Refuse"/>.
+    /// </returns>
+    public async Task<Placement> PlaceAsync(Activate request)
+    {
+        if (!IsValid(request.Program))
+            return Fail(FailureKind.NotFound, "There is no such program: its name is invalid.");
+        try
+        {
+            if (!session.HasLease && session.IsStandalone)
+                await session.DemandAsync().ConfigureAwait(false);
+            if (!session.HasLease || session.Store is not { } store)
+                return WithoutStore(request, membership.View, session.Status);
+            Tenant tenant = await tenants.GetAsync(request.Program.Tenant).ConfigureAwait(false);
+            return tenant.IsSuspended
+                ? Wait($"tenant {tenant.Name} is suspended")
+                : await PlaceAsync(request, tenant, store).ConfigureAwait(false);
+        }
+        catch (StoreUnavailableException unavailable)
+        {
+            return Wait(unavailable.Message.TrimEnd('.'));
+        }
+        catch (Exception damage) when (damage is StoreDamagedException or InvalidDataException)
+        {
+            // The program is not quarantined, so it runs again as soon as a deploy has replaced its code.
+            return Fail(FailureKind.Faulted, $"The program '{request.Program}' cannot run. {damage.Message}");
+        }
+        catch (Exception failure)
+        {
+            logger.OperationFailed(failure, $"Activating {request.Program}");
+            return Wait(failure.GetBaseException().Message);
+        }
+    }
+
+    /// <summary>The name can come from the state of an imported program, and so may never have been checked.</summary>
+    private static bool IsValid(ProgramId program)
+    {
+        try
+        {
+            return ProgramId.Parse(program.Tenant, program.Name) == program;
+        }
+        catch (ArgumentException)
+        {
+            return false;
+        }
+    }
+
+    private static Placement WaitForMemory(Tenant tenant) =>
+        Wait($"programs of tenant {tenant.Name} are waiting for memory");
+
+    /// <summary>
+    /// Every write is followed by a new reading of the row, so no decision rests on an assumed outcome.
+    /// </summary>
+    private async Task<Placement> PlaceAsync(Activate request, Tenant tenant, IProgramStore store)
+    {
+        long deadNode = 0;
+        for (int decisions = 0; decisions < MaxDecisions; decisions++)
+        {
+            ProgramRecord? record = await store
+                .FindProgramAsync(request.Program, includesStaged: true)
+                .ConfigureAwait(false);
+            if (record is null)
+                return await CreateAsync(request, tenant).ConfigureAwait(false);
+            request = Disown(request, record, membership.View);
+            Placement placement = Examine(request, record, membership.View, deadNode, clock.Now);
+            if (placement is Placement.Recover recover)
+                placement = await RecoverAsync(request, record, recover.Crashes, tenant).ConfigureAwait(false);
+            switch (placement)
+            {
+                case Placement.CheckOwner owner:
+                    if (!await session.IsDeadAsync(owner.Node).ConfigureAwait(false))
+                        return Wait("its node has not been removed from the cluster yet");
+                    Coverage.Reach(RareBranch.OwnerFoundDead);
+                    deadNode = owner.Node;
+                    break;
+                case Placement.Overwrite overwrite:
+                    await OverwriteAsync(store, record, overwrite.State).ConfigureAwait(false);
+                    break;
+                case Placement.Delete:
+                    await store.DeleteProgramAsync(record.Instance).ConfigureAwait(false);
+                    break;
+                default:
+                    return placement;
+            }
+        }
+        return Wait("other nodes keep changing it");
+    }
+
+    private async Task OverwriteAsync(IProgramStore store, ProgramRecord record, CatalogState state)
+    {
+        bool isWritten = await store.OverwriteAsync(record, state).ConfigureAwait(false);
+        if (isWritten && state.Status == ProgramStatus.Faulted)
+            logger.ProgramFaulted(record.Id.Tenant, record.Id.Name, state.LastFailure!.Message);
+        else if (isWritten && state.Status == ProgramStatus.Stalled)
+            logger.ProgramStalled(record.Id.Tenant, record.Id.Name, state.Detail!);
+    }
+
+    private async Task<Placement> CreateAsync(Activate request, Tenant tenant)
+    {
+        ProgramId id = request.Program;
+        if (request.Creation is not { } creation)
+            return Fail(FailureKind.NotFound, $"There is no program '{id}'.");
+        string? hash = creation.Template
+            ?? (await catalog.FindRolloutAsync(id.Tenant, id.Deployment).ConfigureAwait(false))?.For(id).Template.Hex;
+        if (hash is null)
+        {
+            return Fail(
+                FailureKind.NotFound,
+                $"There is no program '{id}', and no deployment '{id.Deployment}' to create it from. Deploy it first."
+            );
+        }
+        Template template = await catalog.GetTemplateAsync(tenant.Name, hash).ConfigureAwait(false);
+        if (template.ProgramKind == ProgramKind.Script && id.Key.Length > 0)
+            return Fail(FailureKind.NotFound, $"There is no program '{id}'.");
+        Rollout? rollout = await FindRolloutAsync(tenant, template).ConfigureAwait(false);
+        if (rollout is { Latest.IsSuspended: true })
+            return Suspended($"the deployment '{template.Deployment}'", $"--deployment {template.Deployment}");
+        Needs needs = await NeedsOfAsync(tenant, template, creation.Node).ConfigureAwait(false);
+        if (FindOtherNode(request, needs, membership.View) is { } elsewhere)
+            return elsewhere;
+        if (!template.IsDurable && memory.IsExhausted(tenant.Memory))
+            return new Placement.Refuse(NoRoom(membership.Alias));
+        // A program that is behind starts its children on its own version.
+        bool mayBeBehind = template.Module.Length > 0;
+        if (!await TryLoadImagesAsync(tenant, template, mayBeBehind ? rollout?.For(id) : null).ConfigureAwait(false))
+            return WaitForMemory(tenant);
+        Blob image = await catalog.GetImageAsync(tenant.Name, template.Image).ConfigureAwait(false);
+        Activation activation = Activation.OfNewProgram(id, template, hash, image, tenant, clock, creation.Node);
+        if (mayBeBehind)
+            activation.Offer(await upgrades.FindAsync(id, template.Deployment, template.Version).ConfigureAwait(false));
+        return new Placement.Here(activation);
+    }
+
+    private async Task<Placement> RecoverAsync(
+        Activate request,
+        ProgramRecord record,
+        CrashRecord? crashes,
+        Tenant tenant
+    )
+    {
+        try
+        {
+            Template template = await catalog
+                .GetTemplateAsync(tenant.Name, record.Origin.Template.Hex)
+                .ConfigureAwait(false);
+            Rollout? rollout = await FindRolloutAsync(tenant, template).ConfigureAwait(false);
+            if (!await TryLoadImagesAsync(tenant, template, rollout?.For(record.Id)).ConfigureAwait(false))
+                return WaitForMemory(tenant);
+            OfferedVersion? offer = await upgrades
+                .FindAsync(record.Id, template.Deployment, template.Version)
+                .ConfigureAwait(false);
+            Needs needs = await NeedsOfAsync(tenant, template, record.PreferredNode, offer).ConfigureAwait(false);
+            ClusterView view = membership.View;
+            if (Stall(record.State, needs, view, clock.Now) is { } stalled)
+                return new Placement.Overwrite(stalled);
+            if (FindOtherNode(request, needs, view) is { } elsewhere)
+                return elsewhere;
+            Blob image = await catalog.GetImageAsync(tenant.Name, template.Image).ConfigureAwait(false);
+            var activation = new Activation(record, IsNew: false, template, image, tenant) { Crashes = crashes };
+            activation.Offer(offer);
+            return new Placement.Here(activation);
+        }
+        catch (InvalidDataException corrupt)
+        {
+            return new Placement.Overwrite(Quarantine.Fault(record.State, corrupt.Message, clock.Now));
+        }
+    }
+
+    private ValueTask<Rollout?> FindRolloutAsync(Tenant tenant, Template template) =>
+        template.Deployment.Length == 0 ? default : catalog.FindRolloutAsync(tenant.Name, template.Deployment);
+
+    /// <summary>
+    /// Reads the images that a program needs. They are paid for only when its activation begins, so a tenant's reads
+    /// take turns, and stop while the memory for an earlier one has not been granted.
+    /// </summary>
+    /// <param name="latest">The version that its deployment gives it; null if it has none.</param>
+    /// <returns>False if the program must try again later.</returns>
+    private async ValueTask<bool> TryLoadImagesAsync(Tenant tenant, Template template, DeploymentRecord? latest)
+    {
+        string[] hashes = latest?.Version > template.Version ? [template.Image, latest.Image.Hex] : [template.Image];
+        if (AreLoaded())
+            return true;
+        await tenant.ImageRead.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            if (!AreLoaded() && memory.HasWaitingImage(tenant.Memory))
+                return false;
+            foreach (string hash in hashes)
+                await catalog.GetImageAsync(tenant.Name, hash).ConfigureAwait(false);
+            return true;
+        }
+        finally
+        {
+            tenant.ImageRead.Release();
+        }
+
+        bool AreLoaded() => Array.TrueForAll(hashes, hash => catalog.FindImage(tenant.Name, hash) is not null);
+    }
+
+    private async ValueTask<Needs> NeedsOfAsync(
+        Tenant tenant,
+        Template template,
+        string? preferredNode,
+        OfferedVersion? offer = null
+    )
+    {
+        IEnumerable<string> next = offer?.Target.Template.HostFunctions ?? [];
+        bool isDedicated =
+            tenant.Name != ProgramId.DefaultTenant && tenant.ProgramsWorker.Kind == IsolationKind.Dedicated;
+        return new Needs(
+            [.. await hosts.ListRequiredAsync(tenant, template.HostFunctions).ConfigureAwait(false)],
+            preferredNode
+        )
+        {
+            NextFunctions = [.. await hosts.ListRequiredAsync(tenant, next).ConfigureAwait(false)],
+            DedicatedPrograms = isDedicated ? tenant.Memory.Programs : null,
+        };
+    }
+}

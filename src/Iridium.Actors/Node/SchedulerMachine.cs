@@ -1,0 +1,225 @@
+using Iridium.Actors.Cluster;
+using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Persistence;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>
+/// The world of a <see cref="SchedulerMachine"/>. No method blocks or calls the machine back. An operation ends with
+/// the input that it names even if it fails, as if it had found nothing.
+/// </summary>
+internal interface ISchedulerHost
+{
+    /// <summary>A monotonic clock, in milliseconds.</summary>
+    long Milliseconds { get; }
+
+    ClusterView View { get; }
+
+    StoreStatus Store { get; }
+
+    /// <summary>
+    /// Reads the first due programs of all tenants, and calls <see cref="SchedulerMachine.OnSurveyed"/>.
+    /// </summary>
+    void Survey();
+
+    /// <summary>Calls <see cref="SchedulerMachine.OnPage"/>.</summary>
+    void ReadPage(DueQueue.Read read);
+
+    /// <summary>Activates a program, and calls <see cref="SchedulerMachine.OnWoken"/>.</summary>
+    void Wake(DueProgram program);
+
+    /// <summary>Releases a page of a node's programs, and calls <see cref="SchedulerMachine.OnReleased"/>.</summary>
+    /// <param name="isDead">If not, its lease is revoked, and it keeps its in-memory programs.</param>
+    void Release(NodeRecord node, bool isDead);
+
+    /// <summary>Reads the leases again, and calls <see cref="SchedulerMachine.OnMaintained"/>.</summary>
+    void RefreshLeases();
+
+    /// <summary>Starts to deliver due watches, and calls <see cref="SchedulerMachine.OnMaintained"/>.</summary>
+    void DeliverWatches();
+
+    /// <summary>Calls <see cref="SchedulerMachine.OnWorkFound"/>.</summary>
+    void FindWork();
+
+    /// <summary>Takes the lease, and calls <see cref="SchedulerMachine.OnMaintained"/>.</summary>
+    void DemandLease();
+
+    /// <summary>Applies retention to a page of rows, and calls <see cref="SchedulerMachine.OnSwept"/>.</summary>
+    void Sweep();
+}
+
+/// <summary>
+/// Decides the cluster's background work: it activates passivated programs for their timers, recovers the programs of
+/// nodes that have failed or lost their leases, delivers watches, and applies retention. It has no I/O, clock or
+/// threads.
+/// </summary>
+/// <remarks>
+/// Only the oldest node with a lease does this work. Everything is idempotent, so an overlap does no harm. Timers,
+/// recovery and the sweep never wait for each other.
+/// </remarks>
+internal sealed class SchedulerMachine(ISchedulerHost host)
+{
+    /// <summary>Programs are activated this long before their timers, which then fire on time.</summary>
+    public static readonly TimeSpan ReadAhead = TimeSpan.FromSeconds(3);
+
+    private const long SweepMilliseconds = 2000;
+
+    private readonly DueQueue _due = new();
+    private long _sweepAt = host.Milliseconds + SweepMilliseconds;
+    private int _maintenanceInFlight;
+    private bool _areWatchesDue;
+    private bool _hasMoreToRelease;
+    private bool _isSurveying;
+    private bool _isSweeping;
+
+    private bool IsResponsible => host.View.Coordinator?.Profile.Id == host.View.Self.Profile.Id;
+
+    /// <summary>Starts whatever is due. Call it regularly, and when the cluster or the lease has changed.</summary>
+    public void OnTick()
+    {
+        StoreStatus store = host.Store;
+        bool isIdleAlone = store is { IsStandalone: true, HasLease: false, IsDemanded: false };
+        if (!store.IsUsable || !(IsResponsible || isIdleAlone))
+            return;
+        bool isSweepDue = host.Milliseconds >= _sweepAt;
+        if (isSweepDue)
+            _sweepAt = host.Milliseconds + SweepMilliseconds;
+        if (IsResponsible)
+        {
+            Coordinate(store, isSweepDue);
+        }
+        else if (isSweepDue && _maintenanceInFlight == 0)
+        {
+            _maintenanceInFlight++;
+            host.FindWork();
+        }
+    }
+
+    /// <param name="earliest">The first due programs of all tenants.</param>
+    /// <param name="tenants">The tenants that have due programs, if there are more than those.</param>
+    public void OnSurveyed(IReadOnlyList<DueProgram> earliest, IReadOnlyList<string> tenants)
+    {
+        _isSurveying = false;
+        _due.Add(earliest, host.Milliseconds);
+        _due.StartPasses(tenants);
+        WakeDue();
+    }
+
+    public void OnPage(DueQueue.Read read, IReadOnlyList<DueProgram> programs)
+    {
+        _due.AddPage(read, programs, host.Milliseconds);
+        WakeDue();
+    }
+
+    public void OnWoken(DueProgram program, bool isActive)
+    {
+        if (!isActive)
+            Coverage.Reach(RareBranch.WakeDeferred);
+        _due.Woken(program, isActive, host.Milliseconds);
+        WakeDue();
+    }
+
+    /// <param name="programs">How many were released.</param>
+    public void OnReleased(int programs, bool isDead)
+    {
+        if (programs > 0)
+        {
+            Coverage.Reach(isDead ? RareBranch.DeadNodeReleased : RareBranch.RevokedNodeReleased);
+            _hasMoreToRelease = true;
+            _areWatchesDue = true;
+        }
+        // The row of a dead node is deleted with its last program, and the leases that were read still have it.
+        if (programs == 0 && isDead)
+            host.RefreshLeases();
+        else
+            OnMaintained();
+    }
+
+    /// <summary>
+    /// A node without a cluster leaves the store to others, until that holds programs which must run and which no node
+    /// runs.
+    /// </summary>
+    /// <param name="nodes">The registered nodes.</param>
+    /// <param name="hasDueWork">Whether a program or a watch is due, or a job needs programs.</param>
+    public void OnWorkFound(IReadOnlyList<NodeRecord> nodes, bool hasDueWork)
+    {
+        bool isAbandoned = nodes.All(node => LeasePolicy.IsDead(node, host.View));
+        if (isAbandoned && (nodes.Count > 0 || hasDueWork))
+            host.DemandLease();
+        else
+            OnMaintained();
+    }
+
+    public void OnMaintained()
+    {
+        Invariant.Require(_maintenanceInFlight > 0, "Maintenance ends only after it has been started.");
+        _maintenanceInFlight--;
+        ContinueMaintenance();
+    }
+
+    public void OnSwept(bool hasMore)
+    {
+        _isSweeping = false;
+        if (hasMore)
+            _sweepAt = 0;
+    }
+
+    private void Coordinate(StoreStatus store, bool isSweepDue)
+    {
+        if (!_isSurveying)
+        {
+            _isSurveying = true;
+            host.Survey();
+        }
+        _areWatchesDue |= isSweepDue;
+        if (_maintenanceInFlight == 0)
+            ReleaseNodes(store.Nodes);
+        if (isSweepDue && !_isSweeping)
+        {
+            _isSweeping = true;
+            host.Sweep();
+        }
+    }
+
+    private void ReleaseNodes(IReadOnlyList<NodeRecord> nodes)
+    {
+        _hasMoreToRelease = false;
+        ClusterView view = host.View;
+        foreach (NodeRecord node in nodes)
+        {
+            // A member that has not said Hello yet could be mistaken for a node that has ended.
+            bool isDead = view.IsComplete && LeasePolicy.IsDead(node, view);
+            if (!isDead && !node.IsRevoked)
+                continue;
+            _maintenanceInFlight++;
+            host.Release(node, isDead);
+        }
+        ContinueMaintenance();
+    }
+
+    /// <summary>Watches follow the releases, which make those of lost programs due.</summary>
+    private void ContinueMaintenance()
+    {
+        if (_maintenanceInFlight > 0)
+            return;
+        if (_areWatchesDue)
+        {
+            _areWatchesDue = false;
+            _maintenanceInFlight++;
+            host.DeliverWatches();
+        }
+        else if (_hasMoreToRelease)
+        {
+            _hasMoreToRelease = false;
+            OnTick();
+        }
+    }
+
+    private void WakeDue()
+    {
+        while (_due.TakeProgram() is { } program)
+            host.Wake(program);
+        while (host.Store.IsUsable && _due.TakeRead() is { } read)
+            host.ReadPage(read);
+    }
+}

@@ -1,0 +1,139 @@
+using Iridium.Actors.Delivery;
+using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
+using Microsoft.Extensions.Logging;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>
+/// Compares what a node has in memory with the store, for the <see cref="PlacementMachine"/>. It is thread-safe.
+/// </summary>
+internal sealed class StoreReconciler(
+    StoreSession session,
+    ProgramCatalog catalog,
+    TenantRegistry tenants,
+    UpgradeSource upgrades,
+    Outbox outbox,
+    ILogger logger
+)
+{
+    private const int Page = 1000;
+
+    private const int MaxWaking = 256;
+
+    /// <summary>Reads a tenant's settings and deployments again.</summary>
+    public Task ReloadAsync(string tenant)
+    {
+        tenants[tenant].Supplied.Invalidate();
+        catalog.InvalidateDeployments();
+        return tenants.ReloadAsync(tenants[tenant]);
+    }
+
+    public void InvalidateDeployments() => catalog.InvalidateDeployments();
+
+    /// <summary>Offers active programs the versions of their deployments.</summary>
+    /// <param name="offer">Sends a program its offer, from any thread.</param>
+    /// <returns>
+    /// <see cref="Done"/> if their next requests wait for the upgrade, <see cref="Busy"/> if the store is unavailable,
+    /// and <see cref="Failed"/> if a version is damaged.
+    /// </returns>
+    public async Task<IResponse> OfferUpgradesAsync(
+        ActiveProgram[] programs,
+        Action<ActiveProgram, OfferedVersion> offer
+    )
+    {
+        catalog.InvalidateDeployments();
+        try
+        {
+            foreach (var deployment in ByDeployment(programs).Where(group => group.Key.Name.Length > 0))
+            {
+                (string tenant, string name) = deployment.Key;
+                // One read fills the cache for all.
+                if (await catalog.FindRolloutAsync(tenant, name).ConfigureAwait(false) is not null)
+                    await Parallel.ForEachAsync(deployment, (program, _) => OfferAsync(program)).ConfigureAwait(false);
+            }
+            return new Done();
+        }
+        catch (StoreUnavailableException outage)
+        {
+            return new Busy(outage.Message);
+        }
+        catch (Exception damage) when (damage is StoreDamagedException or InvalidDataException)
+        {
+            logger.OperationFailed(damage, "Reading a new version");
+            return new Failed(FailureKind.Faulted, damage.Message);
+        }
+
+        async ValueTask OfferAsync(ActiveProgram program)
+        {
+            Template current = program.Activation.Template;
+            OfferedVersion? next = await upgrades
+                .FindAsync(program.Id, current.Deployment, current.Version)
+                .ConfigureAwait(false);
+            if (next is not null)
+                offer(program, next);
+        }
+    }
+
+    /// <summary>Finds the activations whose deployment or tenant has been deleted.</summary>
+    /// <remarks>
+    /// Only the store can tell them from those of a successor with the same name. A deletion affects all programs that
+    /// its deployment had at the time, and so always the one that was activated first. Only that one is looked up,
+    /// unless it has been deleted.
+    /// </remarks>
+    public async Task<List<ActiveProgram>> FindDeletedAsync(ActiveProgram[] named)
+    {
+        // A program whose creation is not committed has no row yet. The store fences its creation instead.
+        var deployments = ByDeployment(named.Where(program => program.Activation.IsStored));
+        if (deployments.Count == 0)
+            return [];
+        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        IEnumerable<ActiveProgram> oldest = deployments.Select(group => group.MinBy(one => one.Activation.Number)!);
+        HashSet<ActiveProgram> deleted = new(
+            await FindDeletedAsync(store, oldest).ConfigureAwait(false),
+            ReferenceEqualityComparer.Instance
+        );
+        IEnumerable<ActiveProgram> suspects = deployments
+            .Where(group => group.Any(deleted.Contains))
+            .SelectMany(group => group);
+        return await FindDeletedAsync(store, suspects).ConfigureAwait(false);
+    }
+
+    public async Task<IReadOnlyList<(long Instance, ProgramId Id)>> ListOwnedAsync(long node)
+    {
+        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        return await store.ListOwnedAsync(node).ConfigureAwait(false);
+    }
+
+    /// <returns>Whether each program was activated, or has ended.</returns>
+    public async Task<bool> WakeAsync(ProgramId[] orphans)
+    {
+        bool isSettled = true;
+        foreach (ProgramId[] page in orphans.Chunk(MaxWaking))
+        {
+            IResponse[] responses = await Task.WhenAll(page.Select(outbox.WakeAsync)).ConfigureAwait(false);
+            isSettled &= !responses.OfType<Busy>().Any();
+        }
+        return isSettled;
+    }
+
+    private static ILookup<(string Tenant, string Name), ActiveProgram> ByDeployment(
+        IEnumerable<ActiveProgram> programs
+    ) => programs.ToLookup(program => (program.Id.Tenant, program.Activation.Template.Deployment));
+
+    private static async Task<List<ActiveProgram>> FindDeletedAsync(
+        IProgramStore store,
+        IEnumerable<ActiveProgram> programs
+    )
+    {
+        List<ActiveProgram> deleted = [];
+        foreach (ActiveProgram[] page in programs.Chunk(Page))
+        {
+            long[] instances = [.. page.Select(program => program.Activation.Record.Instance)];
+            HashSet<long> existing = [.. await store.FindInstancesAsync(instances).ConfigureAwait(false)];
+            deleted.AddRange(page.Where(program => !existing.Contains(program.Activation.Record.Instance)));
+        }
+        return deleted;
+    }
+}

@@ -1,0 +1,94 @@
+using System.Collections.Concurrent;
+using Google.Protobuf;
+using Iridium.Runtime.Programs;
+using Iridium.Vm.Execution;
+
+namespace Iridium.Runtime.Workers;
+
+/// <summary>
+/// Keeps the programs of one worker, and computes the answers to its requests on the caller's threads. It is
+/// thread-safe.
+/// </summary>
+internal sealed class RequestServer(ImageCache images, IEngine engine)
+{
+    private readonly ConcurrentDictionary<long, ProgramSlot> _programs = [];
+    private readonly ConcurrentDictionary<long, CancellationTokenSource> _cancellations = [];
+    private readonly RuntimeTools _tools = new(images, engine);
+
+    /// <summary>A request that has arrived and has not been answered.</summary>
+    /// <param name="Slot">The program of a step.</param>
+    public sealed record Work(WorkerMessage Message, ProgramSlot? Slot, CancellationToken Cancellation);
+
+    /// <summary>Takes the next message. It does not block.</summary>
+    /// <returns>The work for <see cref="AnswerTo"/>; null if the message needs no answer.</returns>
+    public Work? Accept(WorkerMessage message)
+    {
+        switch (message.Request)
+        {
+            case WorkerNotice.Close close:
+                _programs.TryRemove(close.Program, out _);
+                return null;
+            case WorkerNotice.Cancel cancel:
+                _cancellations.GetValueOrDefault(cancel.Request)?.Cancel();
+                return null;
+            case WorkerNotice:
+                return null;
+            case Step step:
+                // The slot is found now, so that a program that is closed before its first step has run is not kept.
+                ProgramSlot slot = _programs.GetOrAdd(step.Program, static _ => new ProgramSlot());
+                return new Work(message, slot, CancellationToken.None);
+            default:
+                var cancellation = new CancellationTokenSource();
+                _cancellations[message.Id] = cancellation;
+                return new Work(message, null, cancellation.Token);
+        }
+    }
+
+    public Answer AnswerTo(Work work) => new(work.Message.Id, Handle(work));
+
+    /// <summary>Cancels all requests, and drops all programs.</summary>
+    public void Clear()
+    {
+        foreach (CancellationTokenSource cancellation in _cancellations.Values)
+            cancellation.Cancel();
+        _programs.Clear();
+    }
+
+    private static RequestFailed FailureOf(Exception failure, bool isStep) =>
+        failure switch
+        {
+            OutOfMemoryException or { InnerException: OutOfMemoryException } => new(RequestFailure.OutOfMemory, ""),
+            InvalidDataException or InvalidProtocolBufferException => new(RequestFailure.InvalidData, failure.Message),
+            ReplayDivergenceException => new(RequestFailure.Divergence, failure.Message),
+            RequestRejectedException => new(RequestFailure.Rejected, failure.Message),
+            OperationCanceledException when !isStep => new(RequestFailure.Cancelled, failure.Message),
+            ArgumentException when !isStep => new(RequestFailure.InvalidArgument, failure.Message),
+            _ => new(RequestFailure.Bug, $"{failure.GetType().Name}: {failure.Message}\n{failure.StackTrace}"),
+        };
+
+    private WorkerResponse Handle(Work work)
+    {
+        try
+        {
+            if (work.Message.Request is not Step step)
+                return _tools.Handle(work.Message.Request, work.Cancellation);
+            work.Slot!.Program ??= new HostedProgram(step.Opening!, step.Now, images, engine);
+            return work.Slot.Program.Run(step);
+        }
+        catch (Exception failure)
+        {
+            work.Slot?.Program = null;
+            return FailureOf(failure, isStep: work.Slot is not null);
+        }
+        finally
+        {
+            if (work.Slot is null)
+                _cancellations.TryRemove(work.Message.Id, out _);
+        }
+    }
+
+    public sealed class ProgramSlot
+    {
+        public HostedProgram? Program { get; set; }
+    }
+}
