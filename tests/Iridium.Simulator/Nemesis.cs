@@ -1,0 +1,145 @@
+using Iridium.Simulator.World;
+
+namespace Iridium.Simulator;
+
+/// <summary>The kinds of faults that a seed can have.</summary>
+internal enum Fault
+{
+    NodeCrash,
+    AllNodesCrash,
+    NodeRestart,
+    NodePause,
+    WorkerCrash,
+    WorkerPause,
+    Partition,
+    LossyNetwork,
+    LostShard,
+    StaleViews,
+    SlowActors,
+    FlakyStore,
+    StoreOutage,
+    StoreStall,
+    NodeWithoutStore,
+    StoreRewind,
+    ClockJump,
+}
+
+/// <summary>Causes faults at random for a while. Several can be in effect at once.</summary>
+internal sealed class Nemesis(Simulation world)
+{
+    private readonly List<Task> _faults = [];
+    private readonly HashSet<Fault> _exclusive = [];
+
+    private Random Random => world.Random;
+
+    private SimulatedStore Store => world.Store;
+
+    /// <summary>Completes when the time for faults is over, and each fault has ended.</summary>
+    public async Task RunAsync()
+    {
+        Fault[] kinds = world.Settings.Faults;
+        while (world.IsBusy && kinds.Length > 0)
+        {
+            await world.DelayAsync(0.1 * world.Settings.FaultInterval, 4 * world.Settings.FaultInterval);
+            SimulatedNode[] running = [.. world.Nodes.Where(node => node.Process.IsRunning && !node.IsStopping)];
+            if (running.Length > 0)
+                _faults.Add(CauseAsync(Random.Pick(kinds), Random.Pick(running)));
+        }
+        await Task.WhenAll(_faults);
+    }
+
+    private Task CauseAsync(Fault fault, SimulatedNode node) =>
+        fault switch
+        {
+            Fault.NodeCrash => Crash([node]),
+            Fault.AllNodesCrash => Crash([.. world.Nodes]),
+            Fault.NodeRestart => node.StopAsync(),
+            Fault.NodePause => DuringAsync(fault, $"{node} is paused", node.Process.Pause, node.Process.Resume),
+            Fault.WorkerCrash or Fault.WorkerPause => Disturb(node, fault),
+            Fault.Partition => PartitionAsync(node),
+            Fault.LossyNetwork => SetAsync(fault, Random.Pick(0.01, 0.1, 0.3), rate => world.Network.FaultRate = rate),
+            Fault.LostShard => SetAsync(fault, (int?)Random.Next(8), shard => world.Cluster.LostShard = shard),
+            Fault.StaleViews => SetAsync(fault, 0.3, rate => world.Cluster.StaleViewRate = rate),
+            Fault.SlowActors => SetAsync(fault, Random.Pick(0.02, 0.3), rate => world.SlowActorRate = rate),
+            Fault.FlakyStore => SetAsync(fault, Random.Pick(0.01, 0.05, 0.2), rate => Store.FaultRate = rate),
+            Fault.StoreOutage => SetAsync(fault, PickOutage(), outage => Store.GeneralOutage = outage),
+            Fault.StoreStall => StallAsync(),
+            Fault.NodeWithoutStore => SetAsync(fault, PickOutage(), outage => node.StoreOutage = outage, node),
+            Fault.StoreRewind => DuringAsync(fault, "the store's replica lags", Store.BackUp, Store.Rewind),
+            _ => JumpClockAsync(node),
+        };
+
+    private static Task Crash(SimulatedNode[] nodes)
+    {
+        foreach (SimulatedNode node in nodes)
+            node.Crash("crashes");
+        return Task.CompletedTask;
+    }
+
+    private SimulatedStore.Outage PickOutage() =>
+        Random.Pick(SimulatedStore.Outage.Refused, SimulatedStore.Outage.Silent);
+
+    private Task Disturb(SimulatedNode node, Fault fault)
+    {
+        SimulatedWorker[] workers = [.. node.Workers.Where(worker => !worker.Worker.Lost.IsCompleted)];
+        if (workers.Length == 0)
+            return Task.CompletedTask;
+        SimulatedWorker victim = Random.Pick(workers);
+        world.Log.Write("fault", $"{fault} on {node}, for {victim.Worker.Key}");
+        // A worker that hangs is killed by its deadline, and has steps in flight then.
+        TimeSpan pause = Random.Between(0.01, 5);
+        victim.PausedUntil = world.Timeline.Now + pause;
+        if (fault == Fault.WorkerCrash)
+            node.Process.Post(pause * Random.NextDouble(), () => node.Kill(victim, isBlamed: Random.Chance(0.5)));
+        return world.Timeline.DelayAsync(pause);
+    }
+
+    private Task PartitionAsync(SimulatedNode node)
+    {
+        SimulatedNode[] others = [.. world.Nodes.Where(other => other != node && Random.Chance(0.3))];
+        SimulatedNode[] minority = [node, .. others.Take(Math.Max(0, world.Nodes.Count / 2 - 1))];
+        return DuringAsync(
+            Fault.Partition,
+            $"{string.Join(" and ", minority.AsEnumerable())} cannot reach the other nodes",
+            () => world.Network.Minority.UnionWith(minority),
+            world.Network.Minority.Clear
+        );
+    }
+
+    private Task StallAsync()
+    {
+        TimeSpan stall = Random.Between(0.2, 15);
+        world.Log.Write("fault", $"the store stalls for {stall.TotalSeconds:0.0} s");
+        Store.StalledUntil = world.Timeline.Now + stall;
+        return world.Timeline.DelayAsync(stall);
+    }
+
+    private Task JumpClockAsync(SimulatedNode node)
+    {
+        TimeSpan error = Random.Between(0.1, 3600) * Random.Pick(-1, 1);
+        world.HasClockJumped = true;
+        return SetAsync(Fault.ClockJump, error, value => node.Process.ClockError = value, node);
+    }
+
+    /// <summary>Gives a setting of the world a value for a while.</summary>
+    private Task SetAsync<T>(Fault fault, T value, Action<T> set, SimulatedNode? node = null) =>
+        DuringAsync(
+            fault,
+            $"{fault} {value}{(node is null ? "" : $" on {node}")}",
+            () => set(value),
+            () => set(default!)
+        );
+
+    /// <summary>Keeps a fault in effect for a while, unless another of its kind is.</summary>
+    private async Task DuringAsync(Fault fault, string description, Action begin, Action end)
+    {
+        if (!_exclusive.Add(fault))
+            return;
+        world.Log.Write("fault", description);
+        begin();
+        await world.DelayAsync(0.2, 20);
+        world.Log.Write("fault", fault == Fault.StoreRewind ? "the store goes back in time" : $"ends: {description}");
+        end();
+        _exclusive.Remove(fault);
+    }
+}

@@ -1,0 +1,55 @@
+using Iridium.Simulator.World;
+
+namespace Iridium.Simulator;
+
+/// <summary>
+/// What a seed decides before its run begins. Each seed has only some kinds of faults, and extreme settings, because
+/// runs that all have everything reach fewer states.
+/// </summary>
+internal sealed class Settings(Random random)
+{
+    private readonly TimeSpan _passivateAfter = random.Between(0.05, 30);
+    private readonly TimeSpan _snapshotInterval = random.Between(0.5, 600);
+    private readonly int _maxActivePrograms = random.Pick(3, 10, 10_000, 10_000);
+    private readonly int _maxQueuedCalls = random.Pick(4, 1000, 1000);
+    private readonly int _sliceFuel = random.Pick(500, 5000, 100_000);
+    private readonly bool _mayLeaveNodeCutOff = random.Chance(0.2);
+
+    public int Nodes { get; } = random.Pick(1, 2, 2, 3, 3, 3, 3, 4, 5, 7);
+
+    /// <summary>How long clients start new work, and faults happen.</summary>
+    public TimeSpan Duration { get; } = random.Between(10, 60);
+
+    /// <summary>The mean time between two faults, in seconds.</summary>
+    public double FaultInterval { get; } = random.Between(0.7, 8).TotalSeconds;
+
+    public double MaxStoreLatency { get; } = random.Pick(0.001, 0.01, 0.1);
+
+    public int CommitLanes { get; } = random.Pick(1, 4);
+
+    public Fault[] Faults { get; } = [.. Enum.GetValues<Fault>().Where(_ => random.Chance(0.4))];
+
+    /// <summary>Whether one node stays without the store until the others have finished all work.</summary>
+    public bool LeavesNodeCutOff => _mayLeaveNodeCutOff && Nodes > 1;
+
+    public IridiumOptions OptionsFor(string alias)
+    {
+        var options = new IridiumOptions();
+        options.Node.Alias = alias;
+        options.Node.MemoryBudgetBytes = 1L << 30;
+        options.Node.PassivateAfter = _passivateAfter;
+        options.Node.MaxActivePrograms = _maxActivePrograms;
+        options.Store.SnapshotInterval = _snapshotInterval;
+        options.Limits.MaxQueuedCalls = _maxQueuedCalls;
+        // Palladium times host functions with the system's clock.
+        options.Limits.HostCallTimeout = Timeout.InfiniteTimeSpan;
+        options.Vm.SliceFuel = _sliceFuel;
+        options.Vm.MaxCallFuel = 200_000;
+        options.Isolation.KeepsSpare = false;
+        return options;
+    }
+
+    public override string ToString() =>
+        $"{Nodes} nodes, {_maxActivePrograms} active programs each, passivated after "
+        + $"{_passivateAfter.TotalSeconds:0.##} s; {Duration.TotalSeconds:0} s of faults: {string.Join(", ", Faults)}";
+}

@@ -1,0 +1,199 @@
+using Iridium.Simulator.Workloads;
+using Iridium.Simulator.World;
+
+namespace Iridium.Simulator;
+
+/// <summary>
+/// One run: a cluster works under faults, must finish its work once they end, and must then hold exactly what its
+/// clients were told. A seed decides all of it.
+/// </summary>
+internal sealed class Simulation : IDisposable
+{
+    /// <summary>The virtual time that each phase without faults may take.</summary>
+    private static readonly TimeSpan MaxPhase = TimeSpan.FromSeconds(150);
+
+    /// <summary>The events that each phase without faults may take, most of which are messages.</summary>
+    private const long MaxPhaseEvents = 400_000;
+
+    private readonly Dictionary<Task, string> _tasks = [];
+    private TimeSpan _busyUntil;
+    private bool _isShuttingDown;
+
+    public Simulation(int seed)
+    {
+        Random = new Random(seed);
+        Settings = new Settings(Random);
+        Log = new RunLog(Timeline);
+        Store = new SimulatedStore(Timeline, Random, Log) { MaxLatency = Settings.MaxStoreLatency };
+        Network = new SimulatedNetwork(Timeline, Random);
+        Cluster = new SimulatedCluster(Timeline, Random, Network, Log);
+        Host = new SimulatedHost(this);
+        Items = new Items(Timeline, Store);
+    }
+
+    public Timeline Timeline { get; } = new();
+
+    public Random Random { get; }
+
+    public Settings Settings { get; }
+
+    public RunLog Log { get; }
+
+    public SimulatedStore Store { get; }
+
+    public SimulatedNetwork Network { get; }
+
+    public SimulatedCluster Cluster { get; }
+
+    public SimulatedHost Host { get; }
+
+    public Items Items { get; }
+
+    /// <summary>The latest process of each alias.</summary>
+    public List<SimulatedNode> Nodes { get; } = [];
+
+    /// <summary>Every process that has been started.</summary>
+    public List<SimulatedNode> AllNodes { get; } = [];
+
+    /// <summary>Whether clients should start new work.</summary>
+    public bool IsBusy => Timeline.Now < _busyUntil;
+
+    public bool AreFaultsOver { get; private set; }
+
+    /// <summary>The probability that an actor waits long for a thread.</summary>
+    public double SlowActorRate { get; set; }
+
+    public bool HasClockJumped { get; set; }
+
+    /// <summary>Whether crashes have had a program quarantined, whose callers then get errors.</summary>
+    public bool HasQuarantined { get; private set; }
+
+    public TimeSpan MailboxDelay() =>
+        Random.Chance(SlowActorRate) ? Random.Between(0.001, 0.2) : TimeSpan.FromTicks(Random.Next(1000));
+
+    /// <summary>Waits for a random time between two bounds in seconds.</summary>
+    public Task DelayAsync(double min, double max) => Timeline.DelayAsync(Random.Between(min, max));
+
+    /// <summary>Waits for a condition that no event announces.</summary>
+    /// <param name="what">Completes the sentence "It still waits until", in case it never holds.</param>
+    public Task UntilAsync(string what, Func<bool> condition)
+    {
+        return Start($"until {what}", PollAsync);
+
+        async Task PollAsync()
+        {
+            while (!condition())
+                await Timeline.DelayAsync(TimeSpan.FromMilliseconds(500));
+        }
+    }
+
+    /// <summary>Starts work that must have ended by the end of the phase.</summary>
+    /// <param name="description">Completes the sentence "It still waits".</param>
+    public Task Start(string description, Func<Task> work)
+    {
+        Task task = GuardAsync();
+        _tasks[task] = description;
+        return task;
+
+        async Task GuardAsync()
+        {
+            try
+            {
+                await work();
+            }
+            catch (Exception unexpected)
+            {
+                Log.Fail(null, $"Waiting {description} has ended with {unexpected}");
+            }
+        }
+    }
+
+    /// <summary>Checks that a program was quarantined only for crashes.</summary>
+    public void NoteQuarantine(string? program, string reason)
+    {
+        bool isForCrashes = reason.Contains("running alone", StringComparison.Ordinal);
+        Log.Check(isForCrashes, program, $"Faults never damage a program, but: {reason}");
+        HasQuarantined = true;
+    }
+
+    public async Task RunAsync()
+    {
+        Log.Write("settings", $"{Settings}");
+        var client = new Clients(this);
+        Workload[] workloads = Workload.Choose(this, client);
+        for (int index = 0; index < Settings.Nodes; index++)
+            _ = SuperviseAsync(index);
+        await RunPhaseAsync("the set-up", () => ForEachAsync(workloads, "set-up", one => one.SetUpAsync()));
+        if (Log.Failure is not null)
+            return;
+        Store.Observe();
+        _busyUntil = Timeline.Now + Settings.Duration;
+        _ = client.ResumeQuarantinedAsync();
+        Task work = ForEachAsync(workloads, "work", one => one.RunAsync());
+        Task faults = Start("for the faults to end", new Nemesis(this).RunAsync);
+        await Timeline.RunAsync(until: () => Log.Failure is not null || (faults.IsCompleted && !IsBusy));
+        AreFaultsOver = true;
+        await RunPhaseAsync("the recovery", () => RecoverAsync(work));
+        await RunPhaseAsync("the checks", () => ForEachAsync(workloads, "checks", one => one.CheckAsync()));
+        await RunPhaseAsync("the check of the store", () => new StoreChecks(this, client).RunAsync());
+        _isShuttingDown = true;
+        await RunPhaseAsync("the shutdown", () => Task.WhenAll(Nodes.Select(node => node.StopAsync())));
+        foreach (Workload workload in Log.Failure is null ? workloads : [])
+            workload.CheckUsage();
+    }
+
+    public void Dispose() => Store.Dispose();
+
+    private Task ForEachAsync(Workload[] workloads, string part, Func<Workload, Task> action) =>
+        Task.WhenAll(workloads.Select(one => Start($"for the {part} of {one.GetType().Name}", () => action(one))));
+
+    /// <summary>The other nodes must finish the work even if one never reaches the store again.</summary>
+    private async Task RecoverAsync(Task work)
+    {
+        SimulatedNode? cutOff = Settings.LeavesNodeCutOff ? Random.Pick(Nodes) : null;
+        cutOff?.StoreOutage = Random.Pick(SimulatedStore.Outage.Refused, SimulatedStore.Outage.Silent);
+        if (cutOff is not null)
+            Log.Write("fault", $"{cutOff} loses the store for good");
+        await work;
+        cutOff?.StoreOutage = SimulatedStore.Outage.None;
+        await UntilAsync("all nodes are back", () => Nodes.TrueForAll(node => Cluster.IsSettled(node)));
+    }
+
+    /// <summary>Runs work without new faults, and fails the run if that takes too long or too many events.</summary>
+    private async Task RunPhaseAsync(string name, Func<Task> work)
+    {
+        if (Log.Failure is not null)
+            return;
+        Log.Write("phase", name);
+        TimeSpan deadline = Timeline.Now + MaxPhase;
+        long maxEvents = Timeline.Events + MaxPhaseEvents;
+        Task phase = Start($"for {name}", work);
+        await Timeline.RunAsync(until: () =>
+            phase.IsCompleted || Log.Failure is not null || Timeline.Now > deadline || Timeline.Events > maxEvents
+        );
+        if (phase.IsCompleted)
+            return;
+        string[] waiting = [.. _tasks.Where(one => !one.Key.IsCompleted).Select(one => one.Value)];
+        string bound = Timeline.Now > deadline ? $"{MaxPhase.TotalSeconds} s" : $"{MaxPhaseEvents:N0} events";
+        Log.Fail(
+            waiting.Select(Workload.FindProgramName).LastOrDefault(program => program is not null),
+            $"Work finishes once the faults end, but after {bound} it still waits {string.Join("; ", waiting.TakeLast(6))}."
+        );
+    }
+
+    /// <summary>Starts a node again whenever it has ended, as a container runtime does.</summary>
+    private async Task SuperviseAsync(int index)
+    {
+        for (int life = 1; !_isShuttingDown; life++)
+        {
+            var node = new SimulatedNode(this, $"node{index + 1}", life);
+            AllNodes.Add(node);
+            if (life == 1)
+                Nodes.Add(node);
+            Nodes[index] = node;
+            Cluster.Add(node);
+            await node.Process.Ended;
+            await DelayAsync(0.1, 15);
+        }
+    }
+}

@@ -1,0 +1,45 @@
+using Iridium.Simulator.World;
+
+namespace Iridium.Simulator.Workloads;
+
+/// <summary>
+/// Calls programs that have no journal. One can be lost with its node, but its callers must be told, and no call may
+/// run twice.
+/// </summary>
+internal sealed class InMemoryWorkload(Simulation world, Clients clients) : Workload(world, clients)
+{
+    private const string Source = """
+        seen = set()
+        def add(item):
+            is_new = item not in seen
+            seen.add(item)
+            return is_new
+        """;
+
+    private int _key;
+
+    public override Task SetUpAsync() =>
+        Clients.DeployAsync(ProgramId.DefaultTenant, "cache", Source, new DeployOptions { IsDurable = false });
+
+    public override Task RunAsync() => WhileBusyAsync(2, AddAsync);
+
+    public override Task CheckAsync() => Task.CompletedTask;
+
+    private async Task AddAsync()
+    {
+        int key = _key;
+        ProgramId cache = ProgramId.Create(ProgramId.DefaultTenant, "cache", $"{key}");
+        string item = World.Items.Next();
+        try
+        {
+            bool isNew = await Clients.RetryAsync(cache.Name, $"add({item})", node =>
+                Clients.HandleOf(node, cache).CallAsync<bool>("add", [item], new() { IdempotencyKey = item })
+            );
+            Check(isNew || !World.Items.IsSafe(item), cache, $"Each call takes effect once, but {item} has twice.");
+        }
+        catch (Exception lost) when (lost is ProgramEndedException or ProgramRejectedException)
+        {
+            _key = Math.Max(_key, key + 1);
+        }
+    }
+}

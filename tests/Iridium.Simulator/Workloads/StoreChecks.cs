@@ -1,0 +1,29 @@
+using Iridium.Simulator.World;
+
+namespace Iridium.Simulator.Workloads;
+
+/// <summary>What must hold for the store at the end of every run, whatever its workloads were.</summary>
+internal sealed class StoreChecks(Simulation world, Clients clients)
+{
+    public const string RunningJobs = "SELECT COUNT(*) FROM iridium_job WHERE ended_at IS NULL";
+
+    private const string Overdue = "SELECT COUNT(*) FROM iridium_program WHERE wake_at < {now} - 50000000";
+
+    private const string DueWatches = "SELECT COUNT(*) FROM iridium_watch WHERE is_due = 1";
+
+    private const string Nodes = "SELECT COUNT(*) FROM iridium_node";
+
+    public async Task RunAsync()
+    {
+        SimulatedStore store = world.Store;
+        await world.UntilAsync("all jobs have ended", () => store.Read(RunningJobs) == 0);
+        await world.UntilAsync("no program is overdue", () => store.Read(Overdue) == 0);
+        await world.UntilAsync("all watches are delivered", () => store.Read(DueWatches) == 0);
+        await world.UntilAsync("the rows of ended nodes are gone", () => store.Read(Nodes) == world.Nodes.Count);
+        StoreVerification verified = await clients.RetryAsync(null, "store verify", node =>
+            node.Cluster.VerifyStoreAsync()
+        );
+        foreach (StoreFinding finding in verified.Findings)
+            world.Log.Fail(finding.Subject, $"Faults never damage the store, but: {finding.Problem}");
+    }
+}

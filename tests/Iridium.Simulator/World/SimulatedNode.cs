@@ -1,0 +1,191 @@
+using Akka.Actor;
+using Akka.Event;
+using Iridium.Actors.Client;
+using Iridium.Actors.Cluster;
+using Iridium.Actors.Hosting;
+using Iridium.Actors.Node;
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
+using Iridium.Actors.Sharding;
+using Iridium.Runtime.Protocol;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using LogLevel = Microsoft.Extensions.Logging.LogLevel;
+
+namespace Iridium.Simulator.World;
+
+/// <summary>
+/// One process of one node, from its start to its end. It is assembled as a real one is, with the same services,
+/// actors and client.
+/// </summary>
+internal sealed class SimulatedNode : ILogger
+{
+    /// <summary>The errors that a node logs for a fault, and not for a bug.</summary>
+    private static readonly string[] ExpectedErrors = ["StoreWentBack", "ProgramFaulted"];
+
+    private readonly Simulation _world;
+    private readonly string _name;
+    private readonly ActorSystem _system;
+    private readonly IServiceProvider _provider;
+    private readonly NodeServices _services;
+    private IActorRef _region = ActorRefs.Nobody;
+
+    /// <param name="life">Counts the processes that have had this alias.</param>
+    public SimulatedNode(Simulation world, string alias, int life)
+    {
+        _world = world;
+        _name = $"{alias}-{life}";
+        Alias = alias;
+        Id = world.Random.NextInt64(1, long.MaxValue);
+        Process = new SimulatedProcess(world.Timeline);
+        _system = SimulatedActorSystem.Create(_name, Process, world.MailboxDelay);
+        _system.EventStream.Subscribe(new CallbackRef("errors", OnActorError), typeof(Error));
+        _provider = BuildServices();
+        var context = _provider.GetRequiredService<ClientContext>();
+        var self = new Peer(
+            new NodeProfile(Id, alias, SimulatedHost.FunctionNames),
+            new Address("akka.tcp", "iridium", alias, 2552),
+            ActorRefs.Nobody
+        );
+        Membership = new Membership(_system, self, membership => Props.Create(() => new MemberActor(membership)));
+        var cluster = new ClusterBinding(Membership, AwaitsCluster: true, Outboxes: 1, NodeActorOf, StartShards);
+        _services = new NodeFactory(context.Options, context.Host, context.Node, this, _provider).Start(
+            _system,
+            cluster
+        );
+        _services.Workers.SetSupervisor(start =>
+        {
+            var worker = new SimulatedWorker(start.Worker, Process, world.Timeline, world.Random);
+            Workers.Add(worker);
+            worker.Start(start.Delay);
+        });
+        world.Log.Write(_name, "starts");
+    }
+
+    public string Alias { get; }
+
+    public long Id { get; }
+
+    public SimulatedProcess Process { get; }
+
+    public Membership Membership { get; }
+
+    public List<SimulatedWorker> Workers { get; } = [];
+
+    public SimulatedStore.Outage StoreOutage { get; set; }
+
+    public bool IsStopping { get; private set; }
+
+    /// <summary>Whether a load balancer would have sent it requests at some time.</summary>
+    public bool TakesRequests => Process.IsRunning && !IsStopping && _services.Routes.Entities is not null;
+
+    public IIridiumClient Client => _provider.GetRequiredService<IIridiumClient>();
+
+    public IIridiumTenants Tenants => _provider.GetRequiredService<IIridiumTenants>();
+
+    public IIridiumCluster Cluster => _provider.GetRequiredService<IIridiumCluster>();
+
+    /// <param name="reason">Completes a sentence that begins with the node's name.</param>
+    public void Crash(string reason)
+    {
+        if (Process.HasEnded)
+            return;
+        _world.Log.Write(_name, reason);
+        Process.End();
+    }
+
+    /// <summary>Shuts down as after SIGTERM. A shutdown that takes too long ends as a crash does.</summary>
+    public async Task StopAsync()
+    {
+        IsStopping = true;
+        _world.Log.Write(_name, "begins to shut down");
+        await Task.WhenAny(NodeFactory.VacateAsync(_services), _world.Timeline.DelayAsync(TimeSpan.FromSeconds(10)));
+        _world.Cluster.Leave(this);
+        Crash("has shut down");
+    }
+
+    /// <param name="isBlamed">Whether it looks as if one of its programs had ended it.</param>
+    public void Kill(SimulatedWorker worker, bool isBlamed) =>
+        _services.Workers.Fail(worker.Worker, "the simulator has killed it", wasKilled: !isBlamed);
+
+    public override string ToString() => _name;
+
+    bool ILogger.IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
+
+    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
+
+    void ILogger.Log<TState>(
+        LogLevel logLevel,
+        EventId eventId,
+        TState state,
+        Exception? exception,
+        Func<TState, Exception?, string> formatter
+    )
+    {
+        if (Process.HasEnded)
+            return;
+        string text = formatter(state, exception);
+        var fields = state as IEnumerable<KeyValuePair<string, object?>> ?? [];
+        var program = fields.FirstOrDefault(field => field.Key == "Program").Value as string;
+        _world.Log.Write(_name, $"logs: {text}", program);
+        if (eventId.Name == "ProgramFaulted")
+            _world.NoteQuarantine(program, text);
+        else if (logLevel >= LogLevel.Error && !ExpectedErrors.Contains(eventId.Name))
+            _world.Log.Fail(program, $"{this} has logged an error: {text} {exception}");
+    }
+
+    private IServiceProvider BuildServices()
+    {
+        var environment = new SeededEnvironment(Process, new Random(_world.Random.Next()));
+        IridiumOptions options = _world.Settings.OptionsFor(Alias);
+        var services = new ServiceCollection();
+        services.AddSingleton(Options.Create(options));
+        services.AddSingleton(new NodeAccessor(options, environment));
+        var database = _world.Store.Connect(this, environment, _world.Settings.CommitLanes);
+        services.AddSingleton(new ConfiguredStore(new SqlProgramStore(database, options.Store, this)));
+        services.AddIridium().AddHostFunctions(functions => _world.Host.AddTo(functions, this));
+        return services.BuildServiceProvider();
+    }
+
+    private ICanTell NodeActorOf(Peer peer)
+    {
+        SimulatedNode node = _world.AllNodes.First(one => one.Id == peer.Profile.Id);
+        return _world.Network.Address(this, node, node._services.Routes.LocalNode);
+    }
+
+    private Task<IActorRef> StartShards(Props entities)
+    {
+        _region = _system.ActorOf(Props.Create(() => new LocalRegion(entities)), "shards");
+        return Task.FromResult<IActorRef>(new CallbackRef("region", SendToShard));
+    }
+
+    private void SendToShard(object request, IActorRef? sender)
+    {
+        if (_world.Cluster.FindShardHome(this, ((Request)request).Program) is { } home)
+            _world.Network.Address(this, home, home._region).Tell(request, sender);
+    }
+
+    private void OnActorError(object error, IActorRef? sender) =>
+        _world.Log.Fail(null, $"An actor of {this} has failed: {((Error)error).Message} {((Error)error).Cause}");
+
+    private sealed class SeededEnvironment(TimeProvider time, Random random) : NodeEnvironment(time, random)
+    {
+        public override byte[] NewSecret(int length)
+        {
+            byte[] secret = new byte[length];
+            Random.NextBytes(secret);
+            return secret;
+        }
+    }
+
+    /// <summary>Takes the place of the MembershipActor. The <see cref="SimulatedCluster"/> does its work.</summary>
+    private sealed class MemberActor : ReceiveActor
+    {
+        public MemberActor(Membership membership)
+        {
+            membership.Attach(Self, Context.Parent);
+            ReceiveAny(_ => { });
+        }
+    }
+}

@@ -1,0 +1,91 @@
+namespace Iridium.Simulator.World;
+
+/// <summary>
+/// The life and the clock of one process. Everything that it does is an event that goes through here, so a pause holds
+/// all of it, and a crash drops all of it.
+/// </summary>
+internal sealed class SimulatedProcess(Timeline timeline) : TimeProvider
+{
+    /// <summary>The true time at the beginning of each run.</summary>
+    public static readonly DateTimeOffset Origin = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly List<Action> _held = [];
+
+    public Task Ended => _ended.Task;
+
+    public bool HasEnded => Ended.IsCompleted;
+
+    public bool IsPaused { get; private set; }
+
+    public bool IsRunning => !HasEnded && !IsPaused;
+
+    /// <summary>How far its wall clock is from the true time.</summary>
+    public TimeSpan ClockError { get; set; }
+
+    public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+    public override DateTimeOffset GetUtcNow() => Origin + timeline.Now + ClockError;
+
+    /// <remarks>A machine has been up for a while when its node starts.</remarks>
+    public override long GetTimestamp() => timeline.Now.Ticks + TimeSpan.TicksPerHour;
+
+    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+    {
+        var timer = new VirtualTimer(this, () => callback(state));
+        timer.Change(dueTime, period);
+        return timer;
+    }
+
+    public void Post(TimeSpan delay, Action action) => timeline.Schedule(delay, () =>
+        {
+            if (IsRunning)
+                action();
+            else if (!HasEnded)
+                _held.Add(action);
+        });
+
+    public void Pause() => IsPaused = true;
+
+    public void Resume()
+    {
+        IsPaused = false;
+        foreach (Action action in _held)
+            Post(TimeSpan.Zero, action);
+        _held.Clear();
+    }
+
+    public void End() => _ended.TrySetResult();
+
+    private sealed class VirtualTimer(SimulatedProcess process, Action fire) : ITimer
+    {
+        /// <summary>Counts the changes, so that an event which was scheduled before the latest has no effect.</summary>
+        private int _changes;
+
+        public bool Change(TimeSpan dueTime, TimeSpan period)
+        {
+            _changes++;
+            int change = _changes;
+            if (dueTime != Timeout.InfiniteTimeSpan)
+                process.Post(dueTime, () => Fire(change, period));
+            return true;
+        }
+
+        public void Dispose() => _changes++;
+
+        public ValueTask DisposeAsync()
+        {
+            Dispose();
+            return default;
+        }
+
+        private void Fire(int change, TimeSpan period)
+        {
+            if (change != _changes)
+                return;
+            if (period > TimeSpan.Zero)
+                Change(period, period);
+            fire();
+        }
+    }
+}

@@ -1,0 +1,247 @@
+using Iridium.Actors.Persistence.Sql;
+using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Iridium.Simulator.World;
+
+/// <summary>
+/// The database server: SQLite in memory, with the real schema. A transaction takes effect at one moment between its
+/// request and its reply, either of which can be lost or late.
+/// </summary>
+internal sealed class SimulatedStore : IDisposable
+{
+    private readonly Timeline _timeline;
+    private readonly Random _random;
+    private readonly RunLog _log;
+    private readonly SqliteSession _session = new(":memory:", canCreate: true, TimeSpan.Zero, CancellationToken.None);
+    private readonly SqliteConnection _backup = new("Data Source=:memory:;Pooling=False");
+    private readonly List<(string Program, string Text)> _changes = [];
+    private readonly List<(string Program, long Instance, long Epoch, long Sequence)> _foreignEntries = [];
+    private readonly List<(TimeSpan BackupAt, TimeSpan RestoredAt)> _rewinds = [];
+    private SimulatedNode? _writer;
+    private TimeSpan _backupAt;
+
+    public SimulatedStore(Timeline timeline, Random random, RunLog log)
+    {
+        _timeline = timeline;
+        _random = random;
+        _log = log;
+        _backup.Open();
+        SqliteConnection connection = _session.Connection;
+        // The expression for the current time rounds down, and must not land just below a whole millisecond.
+        connection.CreateFunction("unixepoch", (string _) => (Now.ToUnixTimeMilliseconds() + 0.5) / 1000);
+        connection.CreateFunction("random", () => _random.NextInt64());
+        connection.CreateFunction("randomblob", (int length) => _random.GetItems<byte>([1, 2, 3, 4], length));
+        connection.CreateFunction<string, long, long, long?, long, bool>("appended", NoteAppended);
+        connection.CreateFunction<string, long?, long, bool>("changed", NoteChanged);
+    }
+
+    /// <summary>How a node fails to reach the store.</summary>
+    public enum Outage
+    {
+        None,
+
+        /// <summary>Its requests fail at once.</summary>
+        Refused,
+
+        /// <summary>Its requests get no reply.</summary>
+        Silent,
+    }
+
+    /// <summary>The longest round trip of a healthy connection, in seconds.</summary>
+    public double MaxLatency { get; init; }
+
+    /// <summary>The probability of each way in which a single transaction can fail.</summary>
+    public double FaultRate { get; set; }
+
+    /// <summary>The outage of all nodes.</summary>
+    public Outage GeneralOutage { get; set; }
+
+    /// <summary>No transaction runs before this time. They all wait, and then run.</summary>
+    public TimeSpan StalledUntil { get; set; }
+
+    /// <summary>How far the database's clock is from the true time.</summary>
+    public TimeSpan ClockError { get; set; }
+
+    public long Transactions { get; private set; }
+
+    private DateTimeOffset Now => SimulatedProcess.Origin + _timeline.Now + ClockError;
+
+    /// <param name="lanes">How many batches of commits it has in flight. They can overtake each other.</param>
+    public SqlDatabase Connect(SimulatedNode node, NodeEnvironment environment, int lanes) =>
+        new Connection(this, node, lanes) { Environment = environment };
+
+    /// <summary>Starts to follow the catalog and the journals. A node must have created the schema.</summary>
+    public void Observe()
+    {
+        _session.Add(
+            """
+            CREATE TEMP TRIGGER observe_journal AFTER INSERT ON main.iridium_journal BEGIN
+                SELECT appended(name, instance, epoch, owner, NEW.sequence) FROM iridium_program
+                WHERE instance = NEW.instance;
+            END
+            """
+        );
+        _session.Add(
+            """
+            CREATE TEMP TRIGGER observe_catalog AFTER UPDATE OF epoch ON main.iridium_program
+            WHEN NEW.epoch <> OLD.epoch OR NEW.owner IS NOT OLD.owner BEGIN
+                SELECT changed(NEW.name, NEW.owner, NEW.status);
+            END
+            """
+        );
+    }
+
+    /// <summary>Returns the number that a query selects from what is committed now.</summary>
+    public long Read(string sql, params SqlValue[] arguments) =>
+        _session.Add(sql, row => row.LongOrNull() ?? 0, arguments).Rows.SingleOrDefault();
+
+    /// <summary>Returns whether a journal contains a text.</summary>
+    /// <param name="program">Null for the journal of any program.</param>
+    public bool HasJournaled(string text, string? program = null) =>
+        Read(
+            """
+            SELECT 1 FROM iridium_journal WHERE instr(data, CAST($1 AS BLOB)) > 0
+                AND ($2 IS NULL OR instance IN (SELECT instance FROM iridium_program WHERE name = $2)) LIMIT 1
+            """,
+            text,
+            program
+        ) == 1;
+
+    public List<ProgramId> ListFaulted() =>
+        _session
+            .Add(
+                "SELECT t.name, p.name FROM iridium_program p JOIN iridium_tenant t ON t.id = p.tenant "
+                    + "WHERE p.status = $1 AND t.is_suspended = 0",
+                row => new ProgramId(row.Text(), row.Text()),
+                (long)ProgramStatus.Faulted
+            )
+            .Rows;
+
+    public void BackUp()
+    {
+        _backupAt = _timeline.Now;
+        _session.Connection.BackupDatabase(_backup);
+    }
+
+    /// <summary>Returns to the backup, as a failover to a replica that lags does.</summary>
+    public void Rewind()
+    {
+        _rewinds.Add((_backupAt, _timeline.Now));
+        _backup.BackupDatabase(_session.Connection);
+    }
+
+    /// <summary>Returns whether a rewind may have taken back some of an operation's commits.</summary>
+    /// <param name="ended">When all of them were known to have happened; null if that is not known.</param>
+    public bool MayHaveLost(TimeSpan began, TimeSpan? ended = null) =>
+        _rewinds.Exists(rewind => began <= rewind.RestoredAt && !(ended < rewind.BackupAt));
+
+    public void Dispose()
+    {
+        _session.Dispose();
+        _backup.Dispose();
+    }
+
+    private bool NoteAppended(string program, long instance, long epoch, long? owner, long sequence)
+    {
+        _changes.Add((program, $"commits entry {sequence}"));
+        if (owner != _writer!.Id && sequence > 1)
+            _foreignEntries.Add((program, instance, epoch, sequence));
+        return true;
+    }
+
+    private bool NoteChanged(string program, long? owner, long status)
+    {
+        _changes.Add((program, $"{(owner is null ? "releases" : "claims")} it as {(ProgramStatus)status}"));
+        return true;
+    }
+
+    private T Execute<T>(SimulatedNode node, Func<SqlTransaction, ValueTask<T>> body, bool isWrite)
+    {
+        Transactions++;
+        _writer = node;
+        _changes.Clear();
+        _foreignEntries.Clear();
+        T result = _session.InTransaction(body, isWrite);
+        foreach ((string program, string text) in _changes)
+            _log.Write($"{node}", text, program);
+        // A node that does not own a program can write to its journal only by taking it, with a new epoch.
+        foreach ((string program, long instance, long epoch, long sequence) in _foreignEntries)
+        {
+            _log.Check(
+                Read("SELECT epoch FROM iridium_program WHERE instance = $1", instance) != epoch,
+                program,
+                $"Only one activation can commit, but {node} wrote entry {sequence} without owning the program."
+            );
+        }
+        return result;
+    }
+
+    private TimeSpan Latency() => _random.Between(0.00005, MaxLatency / 2);
+
+    private Task<T> RunAsync<T>(SimulatedNode node, Func<SqlTransaction, ValueTask<T>> body, bool isWrite)
+    {
+        var reply = new TaskCompletionSource<T>();
+        Outage outage = GeneralOutage != Outage.None ? GeneralOutage : node.StoreOutage;
+        if (outage == Outage.Refused || _random.Chance(FaultRate))
+            Fail(Latency(), new IOException("the connection was refused"));
+        else if (outage == Outage.Silent)
+            Fail(_random.Between(5, 30), new TimeoutException());
+        else if (_random.Chance(FaultRate))
+            RunLate();
+        else
+            _timeline.Schedule(Latency(), Arrive);
+        return reply.Task;
+
+        void Fail(TimeSpan delay, Exception error) => node.Process.Post(delay, () => reply.TrySetException(error));
+
+        // The node has given up, but the request is still on its way.
+        void RunLate()
+        {
+            TimeSpan timeout = _random.Between(0.01, 5);
+            Fail(timeout, new TimeoutException());
+            _timeline.Schedule(timeout + _random.Between(0.001, 5), Arrive);
+        }
+
+        void Arrive()
+        {
+            if (StalledUntil > _timeline.Now)
+            {
+                _timeline.Schedule(StalledUntil - _timeline.Now + Latency(), Arrive);
+                return;
+            }
+            try
+            {
+                T result = Execute(node, body, isWrite);
+                if (_random.Chance(FaultRate))
+                    Fail(_random.Between(0.001, 5), new IOException("the connection was reset"));
+                else
+                    node.Process.Post(Latency(), () => reply.TrySetResult(result));
+            }
+            catch (Exception error)
+            {
+                _log.Check(error is not SqliteException, null, $"A statement of {node} has failed: {error.Message}");
+                Fail(Latency(), error);
+            }
+        }
+    }
+
+    private sealed class Connection(SimulatedStore store, SimulatedNode node, int lanes)
+        : SqlDatabase(StoreLocation.Parse(":memory:"), NullLogger.Instance)
+    {
+        public override int Lanes => lanes;
+
+        public override bool IsRejection(Exception? cause) => false;
+
+        public override ValueTask DisposeAsync() => default;
+
+        protected override Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite) =>
+            store.RunAsync(node, body, isWrite);
+
+        protected override Task ConfigureAsync() => Task.CompletedTask;
+
+        protected override Task<bool> VacuumAsync() => Task.FromResult(false);
+
+        protected override string? Advise(Exception error) => null;
+    }
+}
