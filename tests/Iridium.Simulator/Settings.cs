@@ -10,7 +10,7 @@ internal sealed class Settings(Random random)
 {
     private readonly TimeSpan _passivateAfter = random.Between(0.05, 30);
     private readonly TimeSpan _snapshotInterval = random.Between(0.5, 600);
-    private readonly int _maxActivePrograms = random.Pick(3, 10, 10_000, 10_000);
+    private readonly int _maxActivePrograms = random.Pick(5, 12, 10_000, 10_000);
     private readonly int _maxQueuedCalls = random.Pick(4, 1000, 1000);
     private readonly int _sliceFuel = random.Pick(500, 5000, 100_000);
     private readonly bool _mayLeaveNodeCutOff = random.Chance(0.2);

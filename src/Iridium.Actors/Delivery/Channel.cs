@@ -24,6 +24,8 @@ internal sealed class Channel
 
     public IEnumerable<PendingRequest> Requests => _all;
 
+    public IEnumerable<PendingRequest> Unaccepted => _unaccepted;
+
     /// <summary>Whether the program was busy, and nothing is transmitted until the next <see cref="Rewind"/>.</summary>
     public bool IsPaused { get; private set; }
 

@@ -130,17 +130,13 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
                 if (request.IsInFlight && reply.Attempt == request.Attempt)
                     OnResend(request);
                 break;
-            case Failed { Kind: FailureKind.CallNotFound }
-                when request.Body is GetResult get && request.Recipient!.IsUndelivered(CallKey.Parse(get.Key)):
+            case Failed { Kind: FailureKind.CallNotFound or FailureKind.NotFound }
+                when HasOvertakenCall(request, reply):
                 Coverage.Reach(RareBranch.ResultAskedBeforeDelivery);
-                if (get.Waits)
-                    OnBusy(request, "the call has not been delivered yet");
-                else
+                if (request.Body is GetResult { Waits: false })
                     Finish(request, new Accepted());
-                break;
-            case Failed { Kind: FailureKind.CallNotFound }
-                when request.Body is CancelCall cancel && request.Recipient!.IsUndelivered(CallKey.Parse(cancel.Key)):
-                OnBusy(request, "the call has not been delivered yet");
+                else
+                    OnBusy(request, "the call has not been delivered yet");
                 break;
             // The client has made a call, not asked for a result, so it must learn that it can repeat the call.
             case Failed { Kind: FailureKind.CallNotFound }
@@ -176,6 +172,23 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
                 break;
         }
     }
+
+    /// <summary>Returns the call that a request asks about; null if it is another kind of request.</summary>
+    private static CallKey? SubjectOf(IRequest request) =>
+        request switch
+        {
+            GetResult get => CallKey.Parse(get.Key),
+            CancelCall cancel => CallKey.Parse(cancel.Key),
+            _ => null,
+        };
+
+    /// <summary>
+    /// Returns whether a request about a call of this node may have arrived before that call, which may also be the one
+    /// that creates the program.
+    /// </summary>
+    private static bool HasOvertakenCall(PendingRequest request, Reply reply) =>
+        reply.Attempt <= request.LastAttemptBeforeCall
+        || (SubjectOf(request.Body) is { } call && request.Recipient!.IsUndelivered(call));
 
     private void OnAccepted(PendingRequest request, long instance)
     {
@@ -347,6 +360,8 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
         request.HasReply = false;
         request.UnansweredSince ??= Now;
         request.Attempt++;
+        if (SubjectOf(request.Body) is { } call && request.Recipient!.IsUnaccepted(call))
+            request.LastAttemptBeforeCall = request.Attempt;
         request.RetryAt = Now + patience + TransferMilliseconds(SizeOf(body));
         var envelope = new Request(request.Program, body)
         {

@@ -80,6 +80,9 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
 
     public int Attempt { get; set; }
 
+    /// <summary>For a request about a call: its latest attempt that was sent before that call was accepted.</summary>
+    public int LastAttemptBeforeCall { get; set; }
+
     /// <summary>When to transmit it again, in milliseconds of the node's monotonic clock.</summary>
     public long RetryAt { get; set; }
 

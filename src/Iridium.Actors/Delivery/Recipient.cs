@@ -25,6 +25,9 @@ internal sealed class Recipient
     /// <summary>Returns whether a client of this node has submitted a call that has no final response yet.</summary>
     public bool IsUndelivered(CallKey key) => _ofNode?.Requests.Any(request => request.Key == key) == true;
 
+    /// <summary>Returns whether a client of this node has submitted a call that has not been accepted yet.</summary>
+    public bool IsUnaccepted(CallKey key) => _ofNode?.Unaccepted.Any(request => request.Key == key) == true;
+
     /// <inheritdoc cref="Channel.FindOriginal"/>
     public PendingRequest? FindOriginal(PendingRequest retry) => _ofNode?.FindOriginal(retry);
 

@@ -96,9 +96,42 @@ internal sealed class GuardianActor : ReceiveActor
             node.Reader,
             new NodeResources(node.Membership, node.Tenants, node.Memory, node.Workers, node.Clock),
             node.Environment,
-            activation => VmActor.Props(activation, node)
+            VmPropsOf(node)
         );
         return Props.Create(() => new NodeActor(parts, node.Options.Node.MaxEndedScripts));
+    }
+
+    private static Func<Activation, Props> VmPropsOf(NodeServices node)
+    {
+        var settings = new ActivationSettings(
+            node.Id,
+            node.Alias,
+            Environment.ProcessId,
+            node.Options,
+            node.RuntimeOptions,
+            node.Memory.BudgetBytes,
+            node.Logger
+        );
+        var turns = new ProbationTurns(node.Environment.Time);
+        VmActor.PartsFactory createParts = (activation, actor) =>
+            new VmActor.Parts(
+                new ProgramStorage(
+                    activation,
+                    node.Session,
+                    node.Catalog,
+                    node.Watches,
+                    turns,
+                    node.Clock,
+                    node.Id,
+                    node.Logger
+                ),
+                new WorkerSeat(activation, node.Workers, actor),
+                new ProgramEffects(activation, node, actor),
+                new ProgramMemory(activation, node.Memory, node.Catalog, actor),
+                new ProgramAlarm(node.Clock, actor),
+                node.Clock
+            );
+        return activation => VmActor.Props(activation, settings, createParts);
     }
 
     private static Props SchedulerProps(NodeServices node) =>

@@ -30,19 +30,28 @@ internal sealed record ActivationSettings(
 ///                         |  \--an unnamed script has ended--> Retired        ^
 ///                         \--the store, the worker or a bug fails--> Releasing
 /// </code>
-/// A call is not lost, because its sender repeats it until it has a reply, and every effect is held until the commits
-/// before it have succeeded. It does not run twice, because the program's journal records which calls it has accepted,
-/// and a commit is fenced by the activation's epoch. After any failure the activation simply ends: nothing has left it
-/// that was not committed.
+/// <list type="bullet">
+/// <item>
+/// <b>A call is not lost.</b> Its sender repeats it until it has a reply, and the <see cref="CommitGate"/> holds that
+/// reply, like every effect, until the commits before it have succeeded.
+/// </item>
+/// <item>
+/// <b>A call does not run twice.</b> The commit that accepts it also records its sender and number, or its idempotency
+/// key, so every later activation recognizes a copy. Each commit requires this activation's epoch and its predecessor
+/// in the journal, so of two activations only one can commit.
+/// </item>
+/// <item>
+/// <b>After any failure the activation simply ends.</b> Nothing has left it that was not committed, and it tells its
+/// <see cref="Correspondence"/> to ask again. Whether its last commit has succeeded does not matter, because the next
+/// activation starts from the store.
+/// </item>
+/// </list>
 /// <para>
 /// At most one step and one commit are in flight. Steps continue during a commit, and the next commit takes them all.
 /// </para>
 /// </remarks>
 internal sealed class ActivationMachine
 {
-    /// <summary>Output holds back no effect, so it is stored in batches.</summary>
-    private static readonly TimeSpan OutputDelay = TimeSpan.FromMilliseconds(250);
-
     /// <summary>The pause after a failure, before the program can be activated again.</summary>
     private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(250);
 
@@ -67,9 +76,6 @@ internal sealed class ActivationMachine
     /// <summary>A step takes no further request once their arguments and stored results have this size.</summary>
     private const int MaxStepBytes = 1 << 20;
 
-    /// <summary>Bounds the effects that gather while the store is slow.</summary>
-    private const int MaxHeldSteps = 64;
-
     private static readonly TimeSpan OverrunCheck = TimeSpan.FromSeconds(1);
 
     /// <summary>A step runs several slices, because a round trip to the worker takes about as long as one.</summary>
@@ -79,16 +85,13 @@ internal sealed class ActivationMachine
     private readonly ActivationSettings _node;
     private readonly IActivationHost _host;
     private readonly CatalogRow _row;
-    private readonly Requesters _requesters = new();
-    private readonly HashSet<object> _correspondents = [];
-    private readonly List<StepInput> _inputs = [];
-    private readonly List<Requester> _delivered = [];
-
-    /// <summary>The effects that wait for <see cref="_commit"/>.</summary>
-    private readonly List<StepEffect> _held = [];
-
+    private readonly RequestQueue _requests;
+    private readonly Correspondence _callers;
+    private readonly StepInputs _inputs;
+    private readonly ActivationTimers _timers;
+    private readonly CommitGate _gate = new();
+    private readonly Action<StepEffect> _perform;
     private Phase _phase;
-    private Opening? _opening;
     private StepCheck _check = null!;
     private Subscriptions? _subscriptions;
     private Probation? _probation;
@@ -96,27 +99,16 @@ internal sealed class ActivationMachine
     /// <summary>The program after its latest step; null before the first.</summary>
     private ProgramState? _program;
     private Step? _step;
-    private ProgramCommit? _commit;
-    private IReadOnlyList<(CallKey Key, CallResult Result)> _resultsInFlight = [];
     private Passivation _passivation;
     private Pause? _pause;
-    private RecordedLimits? _sentLimits;
-    private OfferedVersion? _seenOffer;
-    private OfferedVersion? _unsentOffer;
-    private OfferedVersion? _sentOffer;
-    private DateTimeOffset? _alarmTime;
+
+    /// <summary>What becomes of the program's row, once the activation is releasing it.</summary>
+    private Func<CatalogState, CatalogState>? _release;
     private DateTimeOffset _callersDueAt;
     private long _usedAt;
-    private int _heldSteps;
-    private long _deliveredResultBytes;
-    private long _continueAt = long.MaxValue;
     private bool _isLoading;
-    private bool _hasUnconfirmedCommit;
     private bool _mustCommitFirst;
-    private bool _isAlarmDue;
     private bool _isClaimDue;
-    private bool _isOutputDue;
-    private bool _isOutputTimerSet;
     private bool _hasExited;
 
     /// <param name="record">The program's row under a new epoch.</param>
@@ -127,7 +119,11 @@ internal sealed class ActivationMachine
         _host = host;
         _row = new CatalogRow(activation, record, node.NodeId, node.Options.Store, node.Logger);
         _usedAt = host.Milliseconds;
-        Requests = new RequestQueue(activation.IsNew);
+        _requests = new RequestQueue(activation.IsNew);
+        _callers = new Correspondence(activation, host);
+        _inputs = new StepInputs(activation);
+        _timers = new ActivationTimers(host);
+        _perform = Perform;
     }
 
     private enum Phase
@@ -140,12 +136,7 @@ internal sealed class ActivationMachine
         Deactivated,
     }
 
-    /// <summary>
-    /// The requests that have not been handled. Call <see cref="Continue"/> after completing a lookup.
-    /// </summary>
-    public RequestQueue Requests { get; }
-
-    public bool IsCommitting => _commit is not null;
+    public bool IsCommitting => !_gate.IsOpen;
 
     /// <summary>Whether the activation has given up its program, and only turns requests away.</summary>
     public bool IsClosed => _phase >= Phase.Releasing;
@@ -164,38 +155,42 @@ internal sealed class ActivationMachine
     /// <summary>
     /// What the node holds for the program apart from its reservation, and can grow with one message.
     /// </summary>
-    private long HeldBytes => Requests.ResultBytes + _deliveredResultBytes + (_check?.KeptTextBytes ?? 0);
+    private long HeldBytes => _requests.ResultBytes + _callers.DeliveredResultBytes + (_check?.KeptTextBytes ?? 0);
 
     private bool IsLive => _program is { IsLive: true };
 
     /// <summary>The claim waits for the request that caused the activation, so that they share one commit.</summary>
-    private bool MayGoLive => !Requests.IsEmpty || !IsNamed || _row.IsClaimed || _isClaimDue;
+    private bool MayGoLive => !_requests.IsEmpty || !IsNamed || _row.IsClaimed || _isClaimDue;
 
     /// <summary>Whether everything that the program has done is committed and has been released.</summary>
-    private bool IsSettled =>
-        _program is { NeedsCommit: false } && _step is null && _commit is null && _inputs.Count == 0;
+    private bool IsSettled => _program is { NeedsCommit: false } && _step is null && _gate.IsOpen && _inputs.IsEmpty;
 
     /// <param name="isAdmitted">
-    /// Whether the node has room for the program. Otherwise it starts with <see cref="OnAdmitted"/>.
+    /// Whether the node has room for the program. Otherwise it starts with <see cref="OnSettingsChanged"/>.
     /// </param>
     public void Start(bool isAdmitted)
     {
         _host.StartTimer(ActivationTimer.CheckIdle, _node.Options.Node.PassivateAfter);
         if (isAdmitted)
-            OnAdmitted();
-        else
-            Stall("waiting for memory");
+        {
+            Load();
+            return;
+        }
+        Coverage.Reach(RareBranch.WaitingForMemory);
+        Stall("waiting for memory");
     }
 
-    public void OnAdmitted()
+    /// <summary>The program's memory, limits or version may have changed.</summary>
+    /// <param name="isAdmitted">Whether the node has room for it.</param>
+    /// <param name="isInWrongWorker">Whether its tenant now uses another worker.</param>
+    public void OnSettingsChanged(bool isAdmitted, bool isInWrongWorker)
     {
-        if (_phase != Phase.Starting || _isLoading)
-            return;
-        _isLoading = true;
-        if (_activation.IsNew)
-            Open(stored: null);
-        else
-            _host.Load(_activation.Crashes is null ? null : _row.Claim);
+        if (isAdmitted)
+            Load();
+        // A durable program follows its tenant to another worker. An in-memory one cannot.
+        if (isInWrongWorker && IsDurable)
+            OnPassivate(Passivation.Ordinary);
+        Continue();
     }
 
     /// <param name="stored">Null if another activation has claimed the program.</param>
@@ -205,6 +200,7 @@ internal sealed class ActivationMachine
             return;
         if (stored is null)
         {
+            Coverage.Reach(RareBranch.ClaimLostBeforeReplay);
             Deactivate(isInDoubt: true);
             return;
         }
@@ -218,7 +214,7 @@ internal sealed class ActivationMachine
     {
         bool isOpen = _phase <= Phase.Running;
         if (isOpen)
-            _correspondents.Add(entity);
+            _callers.Add(entity);
         _host.Tell(entity, isOpen ? new Activated() : new NotActivated(new Resend()));
     }
 
@@ -227,22 +223,34 @@ internal sealed class ActivationMachine
         Request request = requester.Request;
         if (_phase > Phase.Running)
         {
-            _host.Tell(
-                requester.Address!,
-                request.ReplyWith(_phase == Phase.Retired ? AnswerRetired(requester) : new Resend())
-            );
+            _callers.TurnAway(requester, _phase == Phase.Retired ? AnswerRetired(requester) : new Resend());
             return;
         }
-        _correspondents.Add(requester.Address!);
+        _callers.Add(requester.Address!);
         if (request.Body is not ReadUpdates)
             _usedAt = _host.Milliseconds;
         // A repeated call may be what crashed another node. It must not run before the catalog shows that this program
         // is active.
         _mustCommitFirst |= request is { Attempt: > 1, Body: Invoke } && !_row.IsClaimed;
         if (FindRejection(requester) is { } rejection)
-            _host.Tell(requester.Address!, request.ReplyWith(rejection));
+            _callers.TurnAway(requester, rejection);
         else
             Continue();
+    }
+
+    /// <param name="results">What the store held for the first lookups of the batch.</param>
+    public void OnLookedUp(RequestQueue.Lookup[] batch, CallResult?[] results)
+    {
+        _requests.CompleteLookups(batch, results);
+        Continue();
+    }
+
+    /// <param name="hashes">Null if the keys could not be read, so that each is looked up.</param>
+    public void OnKeysRead(IReadOnlyList<ulong>? hashes)
+    {
+        if (hashes is not null)
+            _requests.Keys.Load(hashes);
+        Continue();
     }
 
     /// <param name="body">Null if it could not be fetched.</param>
@@ -251,9 +259,9 @@ internal sealed class ActivationMachine
         if (_phase != Phase.Running)
             return;
         if (body is null)
-            Respond(Requests.FailTransfer(), new Busy("its arguments could not be transferred"));
+            _callers.Respond(_requests.FailTransfer(), new Busy("its arguments could not be transferred"));
         else
-            Requests.CompleteTransfer(body);
+            _requests.CompleteTransfer(body);
         Continue();
     }
 
@@ -270,13 +278,15 @@ internal sealed class ActivationMachine
 
     public void OnTimer(ActivationTimer timer)
     {
+        if (timer == ActivationTimer.Release && _phase == Phase.Releasing)
+            _host.Release(_release!);
         if (IsClosed)
             return;
+        _timers.NoteFired(timer);
         switch (timer)
         {
             case ActivationTimer.Alarm:
-                _alarmTime = null;
-                _isAlarmDue = _program?.NextWakeUp <= _host.Now;
+                _inputs.IsAlarmDue = _program?.NextWakeUp <= _host.Now;
                 break;
             case ActivationTimer.CheckIdle:
                 CheckIdle();
@@ -285,22 +295,19 @@ internal sealed class ActivationMachine
                 _isClaimDue = true;
                 break;
             case ActivationTimer.Continue:
-                _continueAt = long.MaxValue;
                 CheckProbation();
                 break;
-            case ActivationTimer.Leave when _commit is not null:
+            case ActivationTimer.Leave when IsCommitting:
                 _host.StartTimer(ActivationTimer.Leave, _node.Options.Isolation.Deadline);
                 break;
             // Other programs may be waiting for its memory, and the store has all that it has committed.
             case ActivationTimer.Leave:
+                Coverage.Reach(RareBranch.PassivationTimedOut);
                 Fail(new ActivationFailure("its worker did not hand it over in time"), TimeSpan.Zero);
                 break;
             case ActivationTimer.RetryCommit:
-                _host.Write(_commit!, isRepeated: true);
-                break;
-            case ActivationTimer.StoreOutput:
-                _isOutputTimerSet = false;
-                _isOutputDue = true;
+                Coverage.Reach(RareBranch.InMemoryCommitRepeated);
+                _host.Write(_gate.InFlight!, isRepeated: true);
                 break;
         }
         Continue();
@@ -311,6 +318,7 @@ internal sealed class ActivationMachine
     {
         if (IsClosed)
             return;
+        Invariant.Require(_step is not null, "A worker answers only the step that is in flight.");
         switch (answer)
         {
             case WorkerLost lost:
@@ -319,7 +327,7 @@ internal sealed class ActivationMachine
             case RequestFailed failed:
                 Fail(WorkerRequests.ToException(failed));
                 break;
-            case StepResult result when _check.Accept(_step!, result) is { } violation:
+            case StepResult result when _check.Accept(_step, result) is { } violation:
                 Distrust(violation);
                 break;
             case StepResult result:
@@ -342,23 +350,23 @@ internal sealed class ActivationMachine
     {
         if (IsClosed)
             return;
-        ProgramCommit commit = _commit!;
-        _commit = null;
-        _activation.IsCommitting = false;
         if (outcome != CommitOutcome.Committed)
         {
             OnRejected(outcome);
             return;
         }
+        ProgramCommit commit = _gate.InFlight!;
+        // The worker drops these results from its memory in its next step, so the lookups must know them from now on.
+        _requests.ResultsStored(_gate.Results);
+        _gate.Complete();
+        _activation.IsCommitting = false;
         _row.NoteClaimed();
         _mustCommitFirst = false;
-        // The worker drops these results from its memory in its next step, so the lookups must know them from now on.
-        Requests.ResultsStored(_resultsInFlight);
-        _resultsInFlight = [];
-        _hasUnconfirmedCommit = true;
+        _inputs.HasConfirmation = true;
         // The next suspect starts only when this one's marker is cleared.
         if (_probation is not null && commit.State?.Crashes is { IsOnProbation: false })
         {
+            Coverage.Reach(RareBranch.ProbationPassed);
             _probation = null;
             _host.EndProbation();
         }
@@ -373,6 +381,7 @@ internal sealed class ActivationMachine
 
     public void OnCommitFailed(Exception cause)
     {
+        Coverage.Reach(RareBranch.CommitFailed);
         // An in-memory program has no journal to recover from, so it waits for the store instead.
         if (!IsClosed && !IsDurable && cause is StoreUnavailableException)
             _host.StartTimer(ActivationTimer.RetryCommit, StoreSession.RetryInterval);
@@ -384,12 +393,10 @@ internal sealed class ActivationMachine
     {
         if (_phase > Phase.Running)
             return;
-        if (
-            reason == Passivation.Pressure
-            && _phase == Phase.Running
-            && _program is not { IsLive: true, IsCallingHost: false }
-        )
+        bool isPinned = _phase == Phase.Running && _program is not { IsLive: true, IsCallingHost: false };
+        if (reason == Passivation.Pressure && isPinned)
         {
+            Coverage.Reach(RareBranch.PassivationDeclined);
             _host.DeclinePassivation();
             return;
         }
@@ -409,9 +416,10 @@ internal sealed class ActivationMachine
             Deactivate();
         if (IsClosed)
             return;
+        Coverage.Reach(RareBranch.ActivationDiscarded);
         Failed failure =
             status == ProgramStatus.Lost ? Failed.Ended(_activation.Id, status) : Failed.Deleted(_activation.Id);
-        RespondToDelivered(failure);
+        _callers.FailDelivered(failure);
         var exit = new ProgramExit(status, 0, _program?.Fuel ?? 0, (_program?.Restarts ?? 0) + 1);
         _subscriptions?.Add(new StepEffect.Exited(exit, IsFinal: true), replaces: false);
         NotifySubscribers();
@@ -429,6 +437,7 @@ internal sealed class ActivationMachine
     {
         if (_phase >= Phase.Retired)
             return;
+        Coverage.Reach(RareBranch.ActivationDropped);
         // The callers get no response, because a commit in flight may have succeeded. They repeat their calls, and the
         // next activation recognizes those that it has. Nothing has left an in-memory program before its claim either.
         if (IsDurable || !_row.IsClaimed || _phase == Phase.Releasing)
@@ -452,6 +461,15 @@ internal sealed class ActivationMachine
         Deactivate(isInDoubt: state is null);
     }
 
+    /// <summary>
+    /// The row names this node as its owner, and no other node takes the program until it is released.
+    /// </summary>
+    public void OnReleaseFailed()
+    {
+        if (_phase == Phase.Releasing)
+            _host.StartTimer(ActivationTimer.Release, StoreSession.RetryInterval);
+    }
+
     /// <summary>Ends the activation after a failure of the node, the store or the runtime.</summary>
     public void Fail(Exception cause)
     {
@@ -465,8 +483,11 @@ internal sealed class ActivationMachine
         Fail(failure, Backoff);
     }
 
+    /// <summary>The actor has stopped.</summary>
+    public void Stop() => Close(Phase.Deactivated);
+
     /// <summary>Does everything that can be done now. It is harmless to call it at any time.</summary>
-    public void Continue()
+    private void Continue()
     {
         if (!IsClosed && !_host.TryHold(HeldBytes))
         {
@@ -477,12 +498,12 @@ internal sealed class ActivationMachine
         if (overrun is not null)
         {
             Stall(overrun);
-            ContinueAfter(OverrunCheck);
+            _timers.ContinueAfter(OverrunCheck);
             return;
         }
-        if (_phase == Phase.Running && _step is null && _heldSteps < MaxHeldSteps)
+        if (_phase == Phase.Running && _step is null && !_gate.IsFull)
             SendStepIfDue();
-        if (_phase == Phase.Passivating && _step is null && _commit is null)
+        if (_phase == Phase.Passivating && _step is null && _gate.IsOpen)
             Send(
                 NextStep() with
                 {
@@ -502,23 +523,26 @@ internal sealed class ActivationMachine
             OnExited();
     }
 
-    /// <summary>The actor has stopped.</summary>
-    public void Stop() => Close(Phase.Deactivated);
-
     private IResponse? FindRejection(Requester requester)
     {
         Request request = requester.Request;
         if (request.Generation is { } generation && generation != _host.Generation)
+        {
+            Coverage.Reach(RareBranch.RequestFromLostHistory);
             return new Busy("the store has gone back in time");
+        }
         if (request.Instance != 0 && request.Instance != _activation.Record.Instance)
+        {
+            Coverage.Reach(RareBranch.RequestForDeletedInstance);
             return Failed.Deleted(_activation.Id);
+        }
         // Only a duplicate is turned away. Otherwise the program could be admitted, and passivated again, between any
         // two attempts.
         bool isWaiting =
             _phase == Phase.Starting
             && _activation.Published.Status == ProgramStatus.Stalled
-            && Requests.Contains(requester);
-        return isWaiting || !Requests.TryAdd(requester)
+            && _requests.Contains(requester);
+        return isWaiting || !_requests.TryAdd(requester)
             ? new Busy(_activation.Description.Detail ?? "it has too many requests")
             : null;
     }
@@ -532,20 +556,31 @@ internal sealed class ActivationMachine
             _ => Failed.Ended(_activation.Id, _activation.Description.Status),
         };
 
+    private void Load()
+    {
+        if (_phase != Phase.Starting || _isLoading)
+            return;
+        _isLoading = true;
+        if (_activation.IsNew)
+            Open(stored: null);
+        else
+            _host.Load(_activation.Crashes is null ? null : _row.Claim);
+    }
+
     private void Open(StoredProgram? stored)
     {
         _phase = Phase.Running;
-        _sentLimits = _activation.Tenant.ProgramLimits;
-        _opening = new Opening(
+        var opening = new Opening(
             _activation.Id,
             new StoredVersion(_activation.Template, _activation.Image),
             _node.RuntimeOptions,
-            _sentLimits,
+            _activation.Tenant.ProgramLimits,
             _node.Alias,
             IsFailover: WasInterrupted,
             stored,
             _activation.Secret
         );
+        _inputs.Open(opening);
         long outputEnd = stored?.OutputEnd ?? 0;
         _check = new StepCheck(IsDurable, stored?.SequenceNr ?? 0, outputEnd, _activation.Record.State.Fuel);
         _subscriptions = new Subscriptions(
@@ -570,18 +605,14 @@ internal sealed class ActivationMachine
     {
         bool mayGoLive = MayGoLive;
         // An offer must reach the worker before the requests that arrived after it.
-        if (_activation.Upgrade is { } offer && !ReferenceEquals(offer, _seenOffer))
-        {
-            _seenOffer = offer;
-            _unsentOffer = offer.Version > _row.State.HeldVersion ? offer : _unsentOffer;
-        }
+        _inputs.NoteOffer(_row.State.HeldVersion);
         ImmutableArray<DeliveredRequest> requests = _program is { IsRecovering: true } ? [] : TakeRequests();
         if (_phase != Phase.Running)
             return;
         // A new program's first commit waits for the requests that are being fetched, so that it includes them.
-        bool awaitsRequests = !_row.IsClaimed && !Requests.IsEmpty && _deliveredResultBytes < MaxStepBytes;
-        bool mayCommit = _commit is null && !awaitsRequests;
-        bool wantsCommit = _row.IsChanged || (_isOutputDue && _program is { HasUnstoredOutput: true });
+        bool awaitsRequests = !_row.IsClaimed && !_requests.IsEmpty && _callers.DeliveredResultBytes < MaxStepBytes;
+        bool mayCommit = _gate.IsOpen && !awaitsRequests;
+        bool wantsCommit = _row.IsChanged || (_timers.IsOutputDue && _program is { HasUnstoredOutput: true });
         bool hasNews = requests.Length > 0 || (IsLive ? HasInputs(mayCommit, wantsCommit) : IsReadyToStart(mayGoLive));
         bool canRun = _program is { CanRun: true };
         _pause = null;
@@ -612,27 +643,33 @@ internal sealed class ActivationMachine
         _program is null ? mayGoLive || !_activation.IsNew : mayGoLive && !_program.IsRecovering;
 
     private bool HasInputs(bool mayCommit, bool wantsCommit) =>
-        (_inputs.Count > 0 && !_activation.Tenant.IsSuspended)
-        || _unsentOffer is not null
-        || !ReferenceEquals(_sentLimits, _activation.Tenant.ProgramLimits)
-        || (_isAlarmDue && !_activation.Tenant.IsSuspended)
-        || (_hasUnconfirmedCommit && _program!.AwaitsConfirmation)
-        || (mayCommit && (wantsCommit || _program!.NeedsCommit));
+        _inputs.AreWorthStep(_program!) || (mayCommit && (wantsCommit || _program!.NeedsCommit));
 
     private Pace ChoosePace()
     {
-        _pause = IsLive ? null : _host.FindPause(isReplay: true);
+        _pause = IsLive ? null : FindPause(isReplay: true);
         if (_pause is not null)
             return Pace.Paused;
         if (_program is { IsRecovering: true })
             return Pace.ReplayOnly;
-        _pause = _host.FindPause(isReplay: false) ?? FindPauseForOutput();
+        _pause = FindPause(isReplay: false) ?? FindPauseForOutput();
         return _pause is not null || _mustCommitFirst ? Pace.ReplayOnly : Pace.Running;
+    }
+
+    /// <summary>Returns why the program must not compute now; null if it may.</summary>
+    /// <param name="isReplay">Whether it would only repeat work for which its tenant has paid.</param>
+    private Pause? FindPause(bool isReplay)
+    {
+        if (_activation.Tenant.IsSuspended)
+            return new Pause(ProgramStatus.Stalled, $"tenant {_activation.Tenant.Name} is suspended", null);
+        if (!isReplay && _host.FindLimit() is { } limit)
+            return limit;
+        return _host.HasRoomToRun() ? null : new Pause(ProgramStatus.Stalled, "waiting for memory", null);
     }
 
     private Pause? FindPauseForOutput()
     {
-        if (_program?.OutputEnd - _subscriptions!.End > MaxHeldOutput && (_commit is not null || _program!.NeedsCommit))
+        if (_program?.OutputEnd - _subscriptions!.End > MaxHeldOutput && (IsCommitting || _program!.NeedsCommit))
             return new Pause(ProgramStatus.Running, null, Retry: null);
         // A reader must not be able to hold up a service's calls.
         bool waitsForReader =
@@ -646,16 +683,16 @@ internal sealed class ActivationMachine
     /// </summary>
     private ImmutableArray<DeliveredRequest> TakeRequests()
     {
-        if (Requests.IsEmpty)
+        if (_requests.IsEmpty)
             return [];
         ImmutableArray<DeliveredRequest>.Builder batch = ImmutableArray.CreateBuilder<DeliveredRequest>();
         long bytes = 0;
-        while (batch.Count < MaxRequestsPerStep && bytes < MaxStepBytes && Requests.First is { } first)
+        while (batch.Count < MaxRequestsPerStep && bytes < MaxStepBytes && _requests.First is { } first)
         {
             bool isForNode = first.Body is ReadUpdates or Unsubscribe || NeedsAnotherActivation(first);
             if (isForNode && (!IsLive || batch.Count > 0))
                 break;
-            if (Requests.TryTake() is not { } next)
+            if (_requests.TryTake() is not { } next)
                 break;
             bytes += (next.Stored?.Size ?? 0) + ((first.Body as Invoke)?.Arguments.Length ?? 0);
             if (isForNode)
@@ -663,7 +700,7 @@ internal sealed class ActivationMachine
             else if (ForWorker(next.Requester.Request.Body) is { } body)
                 batch.Add(Deliver(next, body));
             else
-                Respond(next.Requester, Failed.CannotHandle(_activation.Id, first.Body));
+                _callers.Respond(next.Requester, Failed.CannotHandle(_activation.Id, first.Body));
         }
         return batch.DrainToImmutable();
     }
@@ -681,13 +718,9 @@ internal sealed class ActivationMachine
     private DeliveredRequest Deliver(RequestQueue.Ready ready, IRequest body)
     {
         // An operator can have a program try again the version that it has rejected.
-        if (body is Upgrade && _row.State.Rejection is not null && _seenOffer?.Version == _row.State.HeldVersion)
-            _unsentOffer = _seenOffer;
-        _delivered.Add(ready.Requester);
-        _deliveredResultBytes += ready.Stored?.Size ?? 0;
-        Request request = ready.Requester.Request;
-        Request delivered = ReferenceEquals(body, request.Body) ? request : request with { Body = body };
-        return new DeliveredRequest(_requesters.Add(ready.Requester), delivered, ready.IsLookedUp, ready.Stored);
+        if (body is Upgrade && _row.State.Rejection is not null)
+            _inputs.RepeatOffer(_row.State.HeldVersion);
+        return _callers.Deliver(ready, body);
     }
 
     private void HandleHere(Requester requester)
@@ -695,11 +728,11 @@ internal sealed class ActivationMachine
         switch (requester.Request.Body)
         {
             case ReadUpdates cursor:
-                Respond(requester, _subscriptions!.Poll(requester, cursor, _host.Milliseconds));
+                _callers.Respond(requester, _subscriptions!.Poll(requester, cursor, _host.Milliseconds));
                 break;
             case Unsubscribe unsubscribe:
                 _subscriptions!.Remove(unsubscribe.Subscriber);
-                Respond(requester, new Done());
+                _callers.Respond(requester, new Done());
                 break;
             default:
                 // The sender repeats its request when it learns that this activation has ended.
@@ -709,33 +742,18 @@ internal sealed class ActivationMachine
     }
 
     /// <summary>Returns a step with everything that the worker has not been told yet.</summary>
-    private Step NextStep()
-    {
-        RecordedLimits limits = _activation.Tenant.ProgramLimits;
-        bool isRunning = _phase == Phase.Running;
-        var step = new Step(_activation.Number, _host.Now)
+    private Step NextStep() =>
+        _inputs.TakeStep(_host.Now, isLast: _phase != Phase.Running) with
         {
-            Opening = _opening,
-            IsCommitted = _hasUnconfirmedCommit,
             SkipsCall = _row.State.Crashes is { SkipsCall: true },
-            Limits = isRunning && !ReferenceEquals(limits, _sentLimits) ? limits : null,
-            Offer = isRunning ? _unsentOffer : null,
-            Inputs = [.. _inputs],
             IsCautious = _row.State.Crashes is { IsOnProbation: true },
             IsTracing = Telemetry.IsTracing,
         };
-        _opening = null;
-        _hasUnconfirmedCommit = false;
-        _isAlarmDue = false;
-        _sentLimits = limits;
-        _sentOffer = step.Offer ?? _sentOffer;
-        _unsentOffer = null;
-        _inputs.Clear();
-        return step;
-    }
 
     private void Send(Step step)
     {
+        Invariant.Require(_step is null && !IsClosed, "An open activation has at most one step in flight.");
+        Invariant.Require(_gate.IsOpen || step.Commit == CommitRule.Never, "No step commits during a commit.");
         _step = step;
         _host.Send(step, isAlone: step.IsCautious);
     }
@@ -745,10 +763,11 @@ internal sealed class ActivationMachine
         bool isLast = _step!.Commit >= CommitRule.Passivation;
         _step = null;
         _program = result.State;
-        if (_phase == Phase.Running && result.Handled < _delivered.Count)
-            Requests.PutBack(_delivered[result.Handled..], mayBeStored: IsLive);
-        _delivered.Clear();
-        _deliveredResultBytes = 0;
+        if (_callers.EndStep(result.Handled) is { } unhandled && _phase == Phase.Running)
+        {
+            Coverage.Reach(RareBranch.RequestsPutBack);
+            _requests.PutBack(unhandled, mayBeStored: IsLive);
+        }
         foreach (StepNotice notice in result.Notices)
             Apply(notice);
         if (IsClosed)
@@ -759,9 +778,8 @@ internal sealed class ActivationMachine
         CheckProbation();
         if (result.Commit is { } commit)
             Commit(commit, isLast);
-        _held.AddRange(result.Effects);
-        _heldSteps += result.Effects.IsEmpty ? 0 : 1;
-        if (_commit is null)
+        _gate.Hold(result.Effects);
+        if (_gate.IsOpen)
         {
             Describe();
             ReleaseHeldEffects();
@@ -790,18 +808,19 @@ internal sealed class ActivationMachine
             case StepNotice.CallersFound { Callers.Count: >= MinCheckedCallers } found when _phase == Phase.Running:
                 _host.CheckCallers(found.Callers);
                 break;
-            case StepNotice.Upgraded when _sentOffer is null:
-                Distrust("it was upgraded to a version that it had not been offered");
-                break;
             case StepNotice.Upgraded upgraded:
-                OnUpgraded(upgraded, _sentOffer);
+                OnUpgraded(upgraded);
                 break;
         }
     }
 
-    private void OnUpgraded(StepNotice.Upgraded upgraded, OfferedVersion offer)
+    private void OnUpgraded(StepNotice.Upgraded upgraded)
     {
-        _sentOffer = null;
+        if (_inputs.TakeSentOffer() is not { } offer)
+        {
+            Distrust("it was upgraded to a version that it had not been offered");
+            return;
+        }
         _row.Note(upgraded, offer);
         _activation.Description = _activation.Description with
         {
@@ -815,75 +834,49 @@ internal sealed class ActivationMachine
 
     private void Commit(RuntimeCommit commit, bool isPassivated)
     {
-        _isOutputDue = false;
-        _resultsInFlight = commit.Results;
+        _timers.NoteCommit();
         // A worker cannot understate what the node itself must load. An activation reserves twice this size.
         _row.MemoryBytes = Math.Max(_program!.LiveBytes, _check.RecoveryBytes / 2);
-        _commit = _row.Prepare(commit, _program, isPassivated, _host.Now, _host.Milliseconds);
+        ProgramCommit prepared = _row.Prepare(commit, _program, isPassivated, _host.Now, _host.Milliseconds);
+        Invariant.Require(
+            _row.IsClaimed == (prepared.Kind == CommitKind.Append),
+            "An activation's first commit takes the program's row, and every later one requires its epoch."
+        );
+        _gate.Begin(prepared, commit.Results);
         _activation.IsCommitting = true;
-        _host.Write(_commit, isRepeated: false);
+        _host.Write(prepared, isRepeated: false);
     }
 
     private void ReleaseHeldEffects()
     {
-        foreach (StepEffect effect in _held)
-        {
-            switch (effect)
-            {
-                case StepEffect.Respond respond:
-                    Respond(respond);
-                    continue;
-                // The next activation makes these calls.
-                case StepEffect.CallHost or StepEffect.Send when _phase == Phase.Passivating:
-                    continue;
-                case StepEffect.Print print:
-                    _subscriptions!.Add(print.Chunk);
-                    break;
-                case StepEffect.Started started:
-                    _subscriptions!.Started(started.Run);
-                    break;
-                case StepEffect.Exited exited:
-                    _subscriptions!.Add(exited);
-                    _hasExited |= exited.IsFinal;
-                    break;
-            }
-            _host.Perform(effect);
-        }
-        _held.Clear();
-        _heldSteps = 0;
+        _gate.Release(_perform);
         NotifySubscribers();
     }
 
-    private void Respond(StepEffect.Respond respond)
+    private void Perform(StepEffect effect)
     {
-        if (_requesters.Resolve(respond) is not { } to)
-            return;
-        IResponse response = respond.Response switch
+        bool actsOutside = effect is StepEffect.CallHost or StepEffect.Send;
+        Invariant.Require(_row.IsClaimed || !actsOutside, "A program acts only after its activation owns its row.");
+        switch (effect)
         {
-            Done when to.IsUpgrade => new Descriptions([_activation.Description]),
-            StateInspected state => new Inspected(
-                new ProgramInspection(
-                    _activation.Description,
-                    state.Functions,
-                    state.Timers,
-                    state.Variables,
-                    state.Trace,
-                    state.Machine
-                )
-            ),
-            var other => other,
-        };
-        _host.Tell(to.Address, new Reply(to.Correlation, respond.Attempt, response, _activation.Record.Instance));
-    }
-
-    private void Respond(Requester to, IResponse response) =>
-        _host.Tell(to.Address!, to.Request.ReplyWith(response, _activation.Record.Instance));
-
-    /// <summary>Answers everyone who waits for the worker, because the program will never commit again.</summary>
-    private void RespondToDelivered(Failed failure)
-    {
-        foreach (Requesters.Entry to in _requesters.TakeAll())
-            _host.Tell(to.Address, new Reply(to.Correlation, to.Attempt, failure, _activation.Record.Instance));
+            case StepEffect.Respond respond:
+                _callers.Respond(respond);
+                return;
+            // The next activation makes these calls.
+            case StepEffect.CallHost or StepEffect.Send when _phase == Phase.Passivating:
+                return;
+            case StepEffect.Print print:
+                _subscriptions!.Add(print.Chunk);
+                break;
+            case StepEffect.Started started:
+                _subscriptions!.Started(started.Run);
+                break;
+            case StepEffect.Exited exited:
+                _subscriptions!.Add(exited);
+                _hasExited |= exited.IsFinal;
+                break;
+        }
+        _host.Perform(effect);
     }
 
     private void NotifySubscribers()
@@ -893,7 +886,7 @@ internal sealed class ActivationMachine
         // A request for input must follow all the output before it.
         _subscriptions.Update(IsSettled ? _program!.InputRequest : 0, _program?.Fuel ?? 0);
         foreach ((Requester to, Updates updates) in _subscriptions.TakeResponses())
-            Respond(to, updates);
+            _callers.Respond(to, updates);
     }
 
     /// <summary>
@@ -902,12 +895,12 @@ internal sealed class ActivationMachine
     private void Fetch()
     {
         // The requests of the step in flight may come back, and would then be first.
-        if (_delivered.Count == 0 && Requests.TakeTransfer() is { } large)
+        if (!_callers.HasDelivered && _requests.TakeTransfer() is { } large)
             _host.Transfer(large);
-        while (Requests.TakeLookups() is { } batch)
+        while (_requests.TakeLookups() is { } batch)
             _host.LookUp(batch);
         // Until the claim is committed, the previous activation could still store a result.
-        if (_row.IsClaimed && Requests.Keys.TakeLoadRequest())
+        if (_row.IsClaimed && _requests.Keys.TakeLoadRequest())
             _host.ReadKeys();
     }
 
@@ -944,54 +937,38 @@ internal sealed class ActivationMachine
     {
         ProgramState program = _program!;
         bool isPinned = !IsDurable || !_row.IsClaimed || !program.IsLive || program.IsCallingHost;
+        // Passivation withdraws the calls in flight. If it came at once each time, none would ever be delivered.
+        bool isIdle = program is { IsIdle: true, HasQueries: false } && _step is null && !_host.HasCallsInFlight;
         MemoryBudget.Activity activity =
             isPinned ? MemoryBudget.Activity.Pinned
-            : program is { IsIdle: true, HasQueries: false } && _step is null ? MemoryBudget.Activity.Idle
+            : isIdle ? MemoryBudget.Activity.Idle
             : MemoryBudget.Activity.Busy;
         // The second copy is for a snapshot, or for the one by which a call is undone.
-        long bytes = MemoryBudget.BaseBytes + 2 * program.LiveBytes + _subscriptions!.Bytes + Requests.Keys.Bytes;
+        long bytes = MemoryBudget.BaseBytes + 2 * program.LiveBytes + _subscriptions!.Bytes + _requests.Keys.Bytes;
         _host.Reserve(bytes, activity, isBlocked: !program.CanRun && _step is null);
     }
 
     private void SetTimers()
     {
         ProgramState program = _program!;
-        // An alarm that is too early only costs a message, so one that is set stays unless it must be sooner.
-        bool needsAlarm = _step is null && !_activation.Tenant.IsSuspended && !(program.NextWakeUp >= _alarmTime);
-        if (needsAlarm && program.NextWakeUp is { } due)
-        {
-            _alarmTime = due;
-            _host.SetAlarm(due);
-        }
-        if (program.HasUnstoredOutput && !_isOutputDue && !_isOutputTimerSet)
-        {
-            _isOutputTimerSet = true;
-            _host.StartTimer(ActivationTimer.StoreOutput, OutputDelay);
-        }
+        if (_step is null && !_activation.Tenant.IsSuspended && program.NextWakeUp is { } due)
+            _timers.SetAlarm(due);
+        if (program.HasUnstoredOutput)
+            _timers.NoteUnstoredOutput();
         if (program.CanRun && _pause?.Retry is { } delay)
-            ContinueAfter(delay);
+            _timers.ContinueAfter(delay);
         if (_step is null && _row.State.Crashes is { IsOnProbation: true })
-            ContinueAfter(Probation.CheckInterval);
-    }
-
-    private void ContinueAfter(TimeSpan delay)
-    {
-        // A timer that was set under a lower limit may be hours away.
-        long due = _host.Milliseconds + (long)delay.TotalMilliseconds;
-        if (due >= _continueAt)
-            return;
-        _continueAt = due;
-        _host.StartTimer(ActivationTimer.Continue, delay);
+            _timers.ContinueAfter(Probation.CheckInterval);
     }
 
     private void CheckProbation()
     {
         // A suspect has not passed while it is in a step, which may be the one that ends its worker.
         bool isOnProbation = _probation is not null && IsLive && _step is null && _row.State.Crashes!.IsOnProbation;
-        if (
-            isOnProbation
-            && _probation!.IsPassed(_program!, isPaused: _pause is not null && _program!.CanRun, _host.Milliseconds)
-        )
+        if (!isOnProbation)
+            return;
+        bool isPaused = _pause is not null && _program!.CanRun;
+        if (_probation!.IsPassed(_program!, isPaused, _host.Milliseconds))
             _row.PassProbation();
     }
 
@@ -1023,8 +1000,8 @@ internal sealed class ActivationMachine
     {
         if (
             !IsNamed
+            || _callers.HasDelivered
             || _program is not { IsLive: true, IsIdle: true, HasQueries: false } program
-            || _delivered.Count > 0
         )
             return false;
         bool needsNoMemory = IsDurable || program is { End: not null, NextWakeUp: null };
@@ -1061,9 +1038,13 @@ internal sealed class ActivationMachine
                 $"Tenant {tenant.Name} has {tenant.MaxPrograms:N0} programs, which is its limit (MaxPrograms). "
                     + $"Delete some, or raise the limit."
             );
-            RespondToDelivered(failure);
-            foreach (Requester requester in Requests.TakeAll())
-                Respond(requester, failure);
+            _callers.FailDelivered(failure);
+            foreach (Requester requester in _requests.TakeAll())
+                _callers.Respond(requester, failure);
+        }
+        else
+        {
+            Coverage.Reach(RareBranch.CommitFenced);
         }
         Deactivate(isInDoubt: outcome != CommitOutcome.TooManyPrograms);
     }
@@ -1085,17 +1066,22 @@ internal sealed class ActivationMachine
     private void OnLost(WorkerLost lost)
     {
         // The passivation is on its way to the store, and needs nothing more from the worker.
-        if (_commit?.State is { Owner: null })
+        if (_gate.InFlight?.State is { Owner: null })
+        {
+            Coverage.Reach(RareBranch.WorkerLostWhilePassivating);
             return;
+        }
         bool isAtRest =
             IsSettled && _row.IsClaimed && _program is { IsLive: true, IsIdle: true, HasUnstoredOutput: false };
         if (IsDurable && isAtRest && !_row.IsChanged)
         {
+            Coverage.Reach(RareBranch.WorkerLostAtRest);
             // The store has everything, so this is a passivation like any other, and the program need not be woken.
             BeginPassivation(Passivation.Ordinary);
             Commit(new RuntimeCommit(_check.SequenceNr, null, null, [], []), isPassivated: true);
             return;
         }
+        Coverage.Reach(RareBranch.WorkerLostInStep);
         Fail(ActivationFailure.Of(lost), lost.HadStarted ? TimeSpan.Zero : Backoff);
     }
 
@@ -1126,13 +1112,17 @@ internal sealed class ActivationMachine
     {
         Close(Phase.Releasing);
         NotifyCorrespondents();
-        _host.Release(change, delay);
+        _release = change;
+        if (delay > TimeSpan.Zero)
+            _host.StartTimer(ActivationTimer.Release, delay);
+        else
+            _host.Release(change);
     }
 
     private void Retire()
     {
         Close(Phase.Retired);
-        foreach (Requester waiting in Requests.TakeAll())
+        foreach (Requester waiting in _requests.TakeAll())
             OnRequest(waiting);
         _host.End(isRetired: true, isInDoubt: false);
     }
@@ -1146,11 +1136,8 @@ internal sealed class ActivationMachine
 
     private void NotifyCorrespondents()
     {
-        _activation.IsEnding = true;
-        foreach (object correspondent in _correspondents)
-            _host.Tell(correspondent, new Protocol.Deactivated(_activation.Id));
-        _correspondents.Clear();
-        Requests.TakeAll();
+        _callers.Dismiss();
+        _requests.TakeAll();
     }
 
     private void Stall(string reason) =>
@@ -1168,11 +1155,10 @@ internal sealed class ActivationMachine
         if (!wasOpen)
             return;
         _activation.IsCommitting = false;
-        _opening = null;
         _step = null;
-        _commit = null;
-        _held.Clear();
-        _delivered.Clear();
+        _inputs.Clear();
+        _gate.Clear();
+        _callers.EndStep(handled: 0);
         _row.Close();
         _host.Close();
     }

@@ -19,9 +19,14 @@ internal interface IActivationHost
     /// <summary>The generation of the store that this node knows.</summary>
     long Generation { get; }
 
-    /// <summary>Returns why the program must not compute now; null if it may.</summary>
-    /// <param name="isReplay">Whether it would only repeat work for which its tenant has paid.</param>
-    Pause? FindPause(bool isReplay);
+    /// <summary>Whether a host call, or a call or send to another program, has no outcome yet.</summary>
+    bool HasCallsInFlight { get; }
+
+    /// <summary>Returns which limit of its tenant keeps the program from new work now; null if none does.</summary>
+    Pause? FindLimit();
+
+    /// <returns>False if the program must wait for <see cref="ActivationMachine.OnSettingsChanged"/>.</returns>
+    bool HasRoomToRun();
 
     /// <summary>
     /// Returns why the program must get no step at all; null if it may. A pause only asks a worker to wait. This
@@ -49,14 +54,15 @@ internal interface IActivationHost
     void Write(ProgramCommit commit, bool isRepeated);
 
     /// <summary>
-    /// Gives up the program's row, and calls <see cref="ActivationMachine.OnReleased"/>. It outlasts an outage.
+    /// Gives up the program's row, and calls <see cref="ActivationMachine.OnReleased"/> or
+    /// <see cref="ActivationMachine.OnReleaseFailed"/>.
     /// </summary>
-    void Release(Func<CatalogState, CatalogState> change, TimeSpan delay);
+    void Release(Func<CatalogState, CatalogState> change);
 
-    /// <summary>Reads stored results, and calls <see cref="RequestQueue.CompleteLookups"/>.</summary>
+    /// <summary>Reads stored results, and calls <see cref="ActivationMachine.OnLookedUp"/>.</summary>
     void LookUp(RequestQueue.Lookup[] batch);
 
-    /// <summary>Reads the keys of all stored results, and calls <see cref="StoredKeys.Load"/>.</summary>
+    /// <summary>Reads the keys of all stored results, and calls <see cref="ActivationMachine.OnKeysRead"/>.</summary>
     void ReadKeys();
 
     /// <summary>
@@ -135,6 +141,9 @@ internal enum ActivationTimer
 
     /// <summary>The worker has had its time to hand the program over.</summary>
     Leave,
+
+    /// <summary>The program's row is given up now.</summary>
+    Release,
     RetryCommit,
     StoreOutput,
 }

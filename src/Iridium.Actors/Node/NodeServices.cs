@@ -40,9 +40,6 @@ internal sealed class NodeServices
 
     public RuntimeOptions RuntimeOptions => field ??= Options.ForRuntime();
 
-    public ActivationSettings ActivationSettings =>
-        new(Id, Alias, System.Environment.ProcessId, Options, RuntimeOptions, Memory.BudgetBytes, Logger);
-
     public required IReadOnlyList<IProgramOutputSink> OutputSinks { get; init; }
 
     public required LedgerServices Ledger { get; init; }
@@ -56,9 +53,6 @@ internal sealed class NodeServices
     public required UpgradeSource Upgrades { get; init; }
 
     public NodeEnvironment Environment => Clock.Environment;
-
-    /// <summary>Held by the one suspect that is on probation; see <see cref="Quarantine"/>.</summary>
-    public SemaphoreSlim Probation { get; } = new(1);
 
     /// <summary>
     /// The templates of the modules that programs have started, for as long as their image is in use.

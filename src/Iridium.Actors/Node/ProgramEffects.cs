@@ -43,6 +43,15 @@ internal sealed class ProgramEffects(Activation activation, NodeServices node, I
         return _outputRate?.Delay is { Ticks: > 0 } output ? new Pause(ProgramStatus.Throttled, null, output) : null;
     }
 
+    /// <inheritdoc cref="IActivationHost.FindOverrun"/>
+    public string? FindOverrun()
+    {
+        string? overrun = activation.Tenant.Overrun;
+        if (overrun is not null)
+            node.Tenants.Refresh(activation.Tenant);
+        return overrun;
+    }
+
     public void Perform(StepEffect effect)
     {
         switch (effect)

@@ -1,31 +1,61 @@
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Persistence;
+using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Node;
 
 /// <summary>The reads and writes of one activation. For an unnamed script, it records only usage.</summary>
-internal sealed class ProgramStorage(Activation activation, NodeServices node)
+/// <remarks>Only its <see cref="VmActor"/> calls it.</remarks>
+internal sealed class ProgramStorage(
+    Activation activation,
+    StoreSession session,
+    ProgramCatalog catalog,
+    WatchDelivery watches,
+    ProbationTurns turns,
+    ClusterClock clock,
+    long nodeId,
+    ILogger logger
+)
 {
     private const int CallersPerQuery = 1000;
+
+    private readonly CancellationTokenSource _stopped = new();
+    private CancellationTokenSource? _probation;
+
+    /// <inheritdoc cref="StoreSession.Generation"/>
+    public long Generation => session.Generation;
 
     private bool IsNamed => activation.Id.Node is null;
 
     private long Instance => activation.Record.Instance;
 
+    /// <summary>Reads the program. A suspect first waits until no other is on probation.</summary>
     /// <param name="claim">The row to write first; null if the first commit claims the program.</param>
     /// <returns>Null if another activation has claimed the program.</returns>
     public async Task<StoredProgram?> LoadAsync(ProgramRecord? claim)
     {
-        IProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
+        if (activation.Crashes is { IsOnProbation: true })
+        {
+            _probation = CancellationTokenSource.CreateLinkedTokenSource(_stopped.Token);
+            await turns.TakeAsync(activation, _probation).ConfigureAwait(false);
+        }
+        _stopped.Token.ThrowIfCancellationRequested();
+        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
         if (claim is not null && !await store.ReplaceAsync(activation.Record, claim).ConfigureAwait(false))
             return null;
         return await store.LoadAsync(Instance).ConfigureAwait(false);
     }
 
+    /// <summary>Lets the next suspect start.</summary>
+    public void EndProbation() => _probation?.Cancel();
+
+    /// <summary>Ends the waits of an activation that has given up its program.</summary>
+    public void Stop() => _stopped.Cancel();
+
     /// <summary>
     /// Reads stored results. It waits for the end of an outage, which an in-memory program must survive.
     /// </summary>
-    public async Task<CallResult?[]> FindResultsAsync(string[] keys, CancellationToken stopped)
+    public async Task<CallResult?[]> FindResultsAsync(string[] keys)
     {
         if (!IsNamed)
             return new CallResult?[keys.Length];
@@ -33,15 +63,13 @@ internal sealed class ProgramStorage(Activation activation, NodeServices node)
         {
             try
             {
-                IProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
-                StoredResult?[] found = await store
-                    .FindResultsAsync(Instance, keys, node.Clock.Now)
-                    .ConfigureAwait(false);
+                IProgramStore store = await session.GetAsync().ConfigureAwait(false);
+                StoredResult?[] found = await store.FindResultsAsync(Instance, keys, clock.Now).ConfigureAwait(false);
                 return [.. found.Select(one => one is null ? null : CallResult.Parser.ParseFrom(one.Data.Span))];
             }
             catch (StoreUnavailableException)
             {
-                await node.Session.PauseAsync(stopped).ConfigureAwait(false);
+                await session.PauseAsync(_stopped.Token).ConfigureAwait(false);
             }
         }
     }
@@ -50,7 +78,7 @@ internal sealed class ProgramStorage(Activation activation, NodeServices node)
     /// <returns>Null if the program has too many results.</returns>
     public async Task<IReadOnlyList<ulong>?> HashResultKeysAsync()
     {
-        IProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
+        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
         IReadOnlyList<ulong> hashes = await store
             .HashResultKeysAsync(Instance, StoredKeys.MaxLoaded + 1)
             .ConfigureAwait(false);
@@ -62,7 +90,7 @@ internal sealed class ProgramStorage(Activation activation, NodeServices node)
     /// </summary>
     public async Task<List<SilentCaller>> FindFinishedAsync(IReadOnlyList<SilentCaller> silent)
     {
-        IProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
+        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
         List<SilentCaller> finished = [];
         foreach (SilentCaller[] page in silent.Chunk(CallersPerQuery))
         {
@@ -76,13 +104,33 @@ internal sealed class ProgramStorage(Activation activation, NodeServices node)
         return finished;
     }
 
+    /// <param name="isRepeated">Whether an earlier attempt has failed with an unknown outcome.</param>
+    public async Task<CommitOutcome> WriteAsync(ProgramCommit commit, bool isRepeated)
+    {
+        try
+        {
+            CommitOutcome outcome = await (isRepeated ? RewriteAsync(commit) : WriteAsync(commit)).ConfigureAwait(
+                false
+            );
+            // A first commit is fenced if the program's deployment has been deleted or replaced.
+            if (outcome == CommitOutcome.Fenced && commit.Kind != CommitKind.Append)
+                catalog.InvalidateDeployments();
+            return outcome;
+        }
+        catch (Exception)
+        {
+            session.NoteFailedCommit();
+            throw;
+        }
+    }
+
     /// <remarks>It completes synchronously for an unnamed script.</remarks>
-    public Task<CommitOutcome> WriteAsync(ProgramCommit commit)
+    private Task<CommitOutcome> WriteAsync(ProgramCommit commit)
     {
         if (IsNamed)
-            return node.Session.Store?.CommitAsync(commit) ?? Task.FromResult(CommitOutcome.Fenced);
+            return session.Store?.CommitAsync(commit) ?? Task.FromResult(CommitOutcome.Fenced);
         bool isBilled = commit.UsedFuel > 0 && activation.Template.ProgramKind == ProgramKind.Script;
-        if (isBilled && node.Session.Store is { } store)
+        if (isBilled && session.Store is { } store)
             _ = RecordUsageAsync(store, commit);
         return Task.FromResult(CommitOutcome.Committed);
     }
@@ -90,14 +138,10 @@ internal sealed class ProgramStorage(Activation activation, NodeServices node)
     /// <summary>
     /// Repeats a commit of an in-memory program, whose earlier attempt has failed with an unknown outcome.
     /// </summary>
-    public async Task<CommitOutcome> RewriteAsync(ProgramCommit commit)
+    private async Task<CommitOutcome> RewriteAsync(ProgramCommit commit)
     {
         CommitOutcome outcome = await WriteAsync(commit).ConfigureAwait(false);
-        if (
-            outcome == CommitOutcome.Committed
-            || commit.Kind != CommitKind.Create
-            || node.Session.Store is not { } store
-        )
+        if (outcome == CommitOutcome.Committed || commit.Kind != CommitKind.Create || session.Store is not { } store)
             return outcome;
         // If the earlier attempt has created the row, this one was rejected because of it.
         ProgramRecord? current = await store.FindProgramAsync(activation.Id).ConfigureAwait(false);
@@ -112,19 +156,21 @@ internal sealed class ProgramStorage(Activation activation, NodeServices node)
     /// <returns>The state that was written; null if the row is no longer this activation's.</returns>
     public async Task<CatalogState?> ReleaseAsync(Func<CatalogState, CatalogState> change)
     {
-        if (!IsNamed || node.Session.Store is not { } store)
+        if (!IsNamed || session.Store is not { } store)
             return null;
         ProgramRecord? current = await store.FindProgramAsync(activation.Id).ConfigureAwait(false);
         if (
             current?.Instance != Instance
-            || (current.State.Owner != node.Id && current.Epoch != activation.Record.Epoch)
+            || (current.State.Owner != nodeId && current.Epoch != activation.Record.Epoch)
         )
             return null;
         CatalogState state = change(current.State with { Owner = null });
         // This activation's own claim may have been in flight. A row that kept it would have no wake-up time.
-        return await store.OverwriteAsync(current, state).ConfigureAwait(false)
-            ? state
-            : await ReleaseAsync(change).ConfigureAwait(false);
+        if (!await store.OverwriteAsync(current, state).ConfigureAwait(false))
+            return await ReleaseAsync(change).ConfigureAwait(false);
+        if (state.Status == ProgramStatus.Lost)
+            watches.Nudge(activation.Id.Tenant);
+        return state;
     }
 
     private async Task RecordUsageAsync(IProgramStore store, ProgramCommit commit)
@@ -135,7 +181,7 @@ internal sealed class ProgramStorage(Activation activation, NodeServices node)
         }
         catch (StoreUnavailableException unavailable)
         {
-            node.Logger.OperationFailed(unavailable, $"Recording the usage of {activation.Id}");
+            logger.OperationFailed(unavailable, $"Recording the usage of {activation.Id}");
         }
     }
 }

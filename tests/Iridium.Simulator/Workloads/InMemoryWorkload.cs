@@ -30,16 +30,25 @@ internal sealed class InMemoryWorkload(Simulation world, Clients clients) : Work
         int key = _key;
         ProgramId cache = ProgramId.Create(ProgramId.DefaultTenant, "cache", $"{key}");
         string item = World.Items.Next();
-        try
+        bool? isNew = await Clients.RetryAsync<bool?>(cache.Name, $"add({item})", async node =>
         {
-            bool isNew = await Clients.RetryAsync(cache.Name, $"add({item})", node =>
-                Clients.HandleOf(node, cache).CallAsync<bool>("add", [item], new() { IdempotencyKey = item })
-            );
-            Check(isNew || !World.Items.IsSafe(item), cache, $"Each call takes effect once, but {item} has twice.");
-        }
-        catch (Exception lost) when (lost is ProgramEndedException or ProgramRejectedException)
-        {
+            try
+            {
+                return await Clients
+                    .HandleOf(node, cache)
+                    .CallAsync<bool>("add", [item], new() { IdempotencyKey = item });
+            }
+            catch (Exception lost) when (lost is ProgramEndedException or ProgramRejectedException)
+            {
+                return null;
+            }
+        });
+        Check(
+            isNew != false || !World.Items.IsSafe(item),
+            cache,
+            $"Each call takes effect once, but {item} has twice."
+        );
+        if (isNew is null)
             _key = Math.Max(_key, key + 1);
-        }
     }
 }

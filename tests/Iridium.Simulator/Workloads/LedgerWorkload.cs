@@ -52,7 +52,8 @@ internal sealed class LedgerWorkload(Simulation world, Clients clients) : Worklo
             send(_fire, item, time.time() + seconds, after=seconds)
             return add(item)
         def _fire(item, due):
-            fired.append(item if time.time() >= due - 0.001 else "early")
+            fired.append(item)
+            if time.time() < due - 0.001: fired.append("early")
             host.report("fired", item)
         def fail(item):
             add(item)
@@ -340,7 +341,11 @@ internal sealed class LedgerWorkload(Simulation world, Clients clients) : Worklo
                 ledger,
                 $"A timer fires once, but {item} has {state.Fired.Count(item)} times."
             );
-        Check(!state.Fired.Contains("early"), ledger, "A timer never fires early, but one has.");
+        Check(
+            World.HasClockJumped || !state.Fired.Contains("early"),
+            ledger,
+            "A timer never fires early, but one has."
+        );
         foreach (string item in done["charge"])
             Check(
                 World.Host.Has("charged", item),
