@@ -40,6 +40,9 @@ internal sealed record BenchmarkOptions(string Verb, int Rounds, bool NdJson, st
     /// </summary>
     public string? Operations { get; init; }
 
+    /// <summary>The module whose instances <c>creation</c> times.</summary>
+    public string? Script { get; init; }
+
     public int Scaled(int count) => Math.Max(1, (int)(count * Scale));
 
     public bool Wants(string name) =>
@@ -81,6 +84,9 @@ internal sealed record BenchmarkOptions(string Verb, int Rounds, bool NdJson, st
                     break;
                 case "--operations" when value is not null:
                     options = options with { Operations = args[++index] };
+                    break;
+                case "--script" when value is not null:
+                    options = options with { Script = args[++index] };
                     break;
                 case var verb when options.Verb == "" && !verb.StartsWith('-'):
                     options = options with { Verb = verb };

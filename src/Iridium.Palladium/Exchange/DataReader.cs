@@ -193,7 +193,7 @@ internal sealed class DataReader : IFieldVisitor
         int count = _from.Count();
         for (int index = 0; index < count; index++)
             if (!dict.TrySet(_meter, Read(), Read()))
-                throw _from.Invalid("a key with user-defined equality");
+                throw _from.Invalid("a key that is not plain, hashable data");
         if (_isPublic && dict.Count < count)
             _rejection ??= PublicForm.EqualKeys();
         return dict;
@@ -204,7 +204,7 @@ internal sealed class DataReader : IFieldVisitor
         var set = new SetObject(_meter, isFrozen);
         for (int count = _from.Count(); count > 0; count--)
             if (!set.TryAdd(_meter, Read()))
-                throw _from.Invalid("a key with user-defined equality");
+                throw _from.Invalid("a key that is not plain, hashable data");
         return set;
     }
 

@@ -57,8 +57,12 @@ internal static class Iterables
             return TryTake(ref call, source, out ReadOnlySpan<Value> items) ? new ListObject(call.Meter, items) : null;
         Value iterator = call.Machine.TryIterate(source);
         var list = new ListObject(call.Meter, ListObject.CapacityFor(iterator) is > 0 and var known ? known : 8);
-        while (call.Machine.TryNext(iterator, out Value item))
+        var native = iterator.Ref as NativeIterator;
+        while (true)
         {
+            Value item = native?.TakePlain(call.Meter) ?? default;
+            if (!item.IsBound && !call.Machine.TryNext(iterator, out item))
+                break;
             call.Work(1);
             list.Add(call.Meter, item);
         }

@@ -31,7 +31,6 @@ internal static class Sorting
         // Where a NaN ends up depends on the order of the comparisons, and the prelude has CPython's.
         if (!raises && HasNaN(keys))
             return false;
-        // Finding this out by an exception would take longer than a short sort.
         if (keys[0].Object is { Class: { HasUserOrdering: true, GeneratedMethods.Less: null } })
             return false;
         Span<Entry> entries =
@@ -43,22 +42,25 @@ internal static class Sorting
             long rank = SortRank.Of(keys[index], kind);
             entries[index] = new Entry(isReversed ? ~rank : rank, index);
         }
+        bool hasFailed = false;
         try
         {
-            var order = new Order(meter, isExact ? default : keys, isReversed);
+            var order = new Order(meter, isExact ? default : keys, isReversed, raises, ref hasFailed);
             if (entries.Length <= ShortRun)
                 ExtendRun(entries, 0, order);
             else
                 Merge(meter, entries, order);
-            Permute(items, entries);
-            return true;
         }
-        catch (Exception other) when (other is ProgramNeededException || other is ProgramError && !raises)
+        catch (ProgramError) when (!raises)
         {
-            // The prelude compares in CPython's order, so its error names the same two keys.
             meter.ChargeThrow();
             return false;
         }
+        // The prelude compares in CPython's order, so its error names the same two keys.
+        if (hasFailed)
+            return false;
+        Permute(items, entries);
+        return true;
     }
 
     [ChargedByCaller("The number of keys.")]
@@ -195,9 +197,17 @@ internal static class Sorting
 
     /// <summary>
     /// Compares ranks, and the keys themselves only if their ranks are equal. There are no keys if ranks decide alone.
+    /// Once a comparison has failed, no key is less than another, so the sort ends soon.
     /// </summary>
-    private readonly ref struct Order(Meter meter, ReadOnlySpan<Value> keys, bool isReversed)
+    private readonly ref struct Order(
+        Meter meter,
+        ReadOnlySpan<Value> keys,
+        bool isReversed,
+        bool raises,
+        ref bool hasFailed
+    )
     {
+        private readonly ref bool _hasFailed = ref hasFailed;
         private readonly ReadOnlySpan<Value> _keys = keys;
 
         public bool IsByRank => _keys.IsEmpty;
@@ -209,12 +219,17 @@ internal static class Sorting
 
         private bool IsKeyLess(int left, int right)
         {
-            if (isReversed)
-                (left, right) = (right, left);
+            if (_hasFailed)
+                return false;
+            Value first = _keys[isReversed ? right : left];
+            Value second = _keys[isReversed ? left : right];
             meter.Work(1);
-            return PlainData.TryLess(meter, _keys[left], _keys[right], out bool less)
-                ? less
-                : throw new ProgramNeededException();
+            if (PlainData.TryLess(meter, first, second, out bool less))
+                return less;
+            if (raises && !Classes.Of(first).HasUserOrdering && !Classes.Of(second).HasUserOrdering)
+                throw ProgramErrors.Type(PlainData.DescribeUnordered(first, second, "<"));
+            _hasFailed = true;
+            return false;
         }
     }
 

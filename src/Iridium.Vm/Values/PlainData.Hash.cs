@@ -15,7 +15,11 @@ internal static partial class PlainData
     private const long Modulus = (1L << 61) - 1;
 
     /// <summary>Computes the hash of a value.</summary>
-    /// <exception cref="ProgramError">The value is unhashable.</exception>
+    /// <returns>
+    /// False if user code is needed or the value is unhashable. The caller then leaves the value to <c>hash</c>, which
+    /// raises the error without the cost of a .NET exception.
+    /// </returns>
+    /// <exception cref="ProgramError">A part of the value is unhashable.</exception>
     public static bool TryHash(Meter meter, Value value, int seed, out long hash) =>
         TryHash(meter, value, seed, 0, out hash);
 
@@ -77,6 +81,8 @@ internal static partial class PlainData
 
     [ChargedByCaller("The size of the number.")]
     public static long HashInteger(BigInteger number) => HashInteger((long)(number % Modulus));
+
+    public static ErrorText DescribeUnhashable(HeapObject item) => $"unhashable type: '{item.Class.FullName}'";
 
     /// <summary>Hashes an object by identity.</summary>
     public static long HashIdentity(Meter meter, HeapObject item)
@@ -145,7 +151,7 @@ internal static partial class PlainData
             case Hashing.UserDefined or Hashing.ByName:
                 return false;
             case Hashing.Unhashable:
-                throw new ProgramError(ErrorKind.TypeError, $"unhashable type: '{item.Class.FullName}'");
+                return depth == 0 ? false : throw new ProgramError(ErrorKind.TypeError, DescribeUnhashable(item));
         }
         switch (item)
         {

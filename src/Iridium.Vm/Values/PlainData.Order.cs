@@ -5,7 +5,7 @@ namespace Iridium.Vm.Values;
 internal static partial class PlainData
 {
     /// <summary>Evaluates <c>left &lt; right</c>.</summary>
-    /// <exception cref="ProgramError">TypeError: the values cannot be ordered.</exception>
+    /// <returns>As for <see cref="TryOrder(Meter, Value, Value, string, out bool)"/>.</returns>
     public static bool TryLess(Meter meter, Value left, Value right, out bool less)
     {
         int order = CompareSimple(meter, left, right);
@@ -19,14 +19,28 @@ internal static partial class PlainData
     /// <param name="right">The right operand.</param>
     /// <param name="comparison"><c>&lt;</c>, <c>&lt;=</c>, <c>&gt;</c> or <c>&gt;=</c>.</param>
     /// <param name="holds">The result.</param>
-    /// <returns>False if user code is needed to decide.</returns>
-    /// <exception cref="ProgramError">TypeError: the values cannot be ordered.</exception>
+    /// <returns>
+    /// False if user code is needed to decide, or if the values cannot be ordered. The caller then leaves the
+    /// comparison to Python code, which raises the error without the cost of a .NET exception.
+    /// </returns>
     public static bool TryOrder(Meter meter, Value left, Value right, string comparison, out bool holds)
     {
         int order = CompareSimple(meter, left, right);
         holds = Holds(order, comparison);
         return order != Undecided || TryOrder(meter, left, right, comparison, 0, out holds);
     }
+
+    /// <summary>
+    /// Whether two values without user-defined ordering are containers that their items order. If other such values
+    /// cannot be ordered here, they cannot be ordered at all.
+    /// </summary>
+    public static bool AreOrderedByItems(Value left, Value right) =>
+        IsSetLike(left) && IsSetLike(right)
+        || left.Ref is TupleObject or ListObject or SliceObject or LibraryObject { IsOrderedByItems: true }
+            && left.Ref.GetType() == right.Ref?.GetType();
+
+    public static ErrorText DescribeUnordered(Value left, Value right, string comparison) =>
+        $"'{comparison}' not supported between instances of '{Classes.Of(left).FullName}' and '{Classes.Of(right).FullName}'";
 
     private const int Undecided = HeapObject.Unordered;
 
@@ -154,18 +168,10 @@ internal static partial class PlainData
             return TryOrderSets(meter, set, otherSet, comparison, out holds);
         else if (TryCompare(meter, a, b, depth, out int order))
             holds = Holds(order, comparison);
-        else if (TryCompare(meter, b, a, depth, out order))
+        else if (a.Ref is not LibraryObject { IsOrderedByItems: true } && TryCompare(meter, b, a, depth, out order))
             holds = Holds(Negate(order), comparison);
-        else if (IsSetLike(a) && IsSetLike(b))
-            return holds = false;
         else
-        {
-            throw new ProgramError(
-                ErrorKind.TypeError,
-                $"'{comparison}' not supported between instances of "
-                    + $"'{Classes.Of(left).FullName}' and '{Classes.Of(right).FullName}'"
-            );
-        }
+            return holds = false;
         return true;
     }
 

@@ -8,9 +8,11 @@ import dataclasses
 import datetime
 import decimal
 import enum
+import fractions
 import functools
 import hashlib
 import heapq
+import io
 import itertools
 import json
 import math
@@ -483,6 +485,60 @@ def random_choice(count):
     rng = random.Random(1)
     for i in range(count):
         rng.choice(NAMES), rng.randint(1, 6)
+
+
+@operation
+def filter_by_truth_20(count):
+    values = [number % 3 for number in range(20)]
+    for i in range(count):
+        list(filter(None, values))
+
+
+@operation
+def chain_of_lists_40(count):
+    parts = [[1, 2, 3, 4]] * 5
+    for i in range(count):
+        list(itertools.chain(*parts)), list(itertools.chain.from_iterable(parts))
+
+
+@operation
+def text_stream_10(count):
+    for i in range(count):
+        stream = io.StringIO()
+        for number in range(10):
+            print("line", number, file=stream)
+        stream.seek(0)
+        while stream.readline():
+            pass
+
+
+@operation
+def add_fractions(count):
+    third = fractions.Fraction(1, 3)
+    for i in range(count):
+        third + fractions.Fraction(i, 7)
+
+
+@operation
+def catch_type_errors(count):
+    table, items = {1: 2}, [1]
+    for i in range(count):
+        for action in lambda: table[items], lambda: i < None, lambda: items[str(i)]:
+            try:
+                action()
+            except TypeError:
+                pass
+
+
+@operation
+def catch_data_errors(count):
+    zero = decimal.Decimal(0)
+    for i in range(count):
+        for action in b"\xff".decode, "{name}".format, lambda: 1 / zero:
+            try:
+                action()
+            except (ValueError, KeyError, ArithmeticError):
+                pass
 
 
 @operation

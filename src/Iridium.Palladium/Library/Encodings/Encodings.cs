@@ -52,7 +52,8 @@ internal static class Encodings
                     && end < text.Length
                     && codec.Encode(Characters.CodeAt(text, end), room) == 0
                 );
-                HandleError(ref call, bytes, codec, text, offset, end, errors);
+                if (!TryHandleError(ref call, bytes, codec, text, offset, end, errors))
+                    return default;
                 offset = end;
             }
         }
@@ -87,7 +88,15 @@ internal static class Encodings
             if (error is not null && errors == "surrogatepass" && codec.DecodeSurrogate(bytes[offset..]) is { } passed)
                 (code, length, error) = (passed.Code, passed.Length, null);
             if (error is not null)
-                AppendError(ref buffer, codec, bytes, offset, offset + length, error, errors);
+            {
+                if (!TryAppendError(ref buffer, bytes.Slice(offset, length), errors))
+                {
+                    buffer.Release();
+                    var source = new BytesObject(call.Meter.Copy(bytes));
+                    ClassObject type = Classes.Of(ErrorKind.UnicodeDecodeError);
+                    return call.Raise(new ExceptionObject(type, codec.Name, source, offset, offset + length, error));
+                }
+            }
             else if (code == Codec.Verbatim)
                 buffer.Append(call.Meter.ScratchLatin1(bytes.Slice(offset, length)));
             else if (code != Codec.Nothing)
@@ -108,7 +117,8 @@ internal static class Encodings
         throw new ProgramError(ErrorKind.LookupError, $"unknown encoding: {name}{note}");
     }
 
-    private static void HandleError(
+    /// <returns>False if it has raised UnicodeEncodeError.</returns>
+    private static bool TryHandleError(
         ref NativeCall call,
         MeteredList<byte> bytes,
         Codec codec,
@@ -120,7 +130,8 @@ internal static class Encodings
     {
         CodePoints points = call.Meter.CodePoints;
         if (errors == "strict")
-            throw new ProgramError(
+        {
+            call.Raise(
                 new ExceptionObject(
                     Classes.Of(ErrorKind.UnicodeEncodeError),
                     codec.Name,
@@ -130,6 +141,8 @@ internal static class Encodings
                     codec.CannotEncode
                 )
             );
+            return false;
+        }
         for (int offset = start; offset < end; offset += CodePoints.IsPair(text, offset) ? 2 : 1)
         {
             int code = Characters.CodeAt(text, offset);
@@ -166,12 +179,12 @@ internal static class Encodings
                     bytes.AddRange(passed);
                     break;
                 case "surrogateescape" or "surrogatepass":
-                    HandleError(ref call, bytes, codec, text, offset, end, "strict");
-                    break;
+                    return TryHandleError(ref call, bytes, codec, text, offset, end, "strict");
                 default:
                     throw new ProgramError(ErrorKind.LookupError, $"unknown error handler name '{errors}'");
             }
         }
+        return true;
     }
 
     private static void Write(MeteredList<byte> bytes, Codec codec, string text)
@@ -181,16 +194,9 @@ internal static class Encodings
             bytes.AddRange(room[..codec.Encode(unit, room)]);
     }
 
-    [ChargedByCaller("The bytes from start to end.")]
-    private static void AppendError(
-        ref TextBuffer buffer,
-        Codec codec,
-        ReadOnlySpan<byte> bytes,
-        int start,
-        int end,
-        string error,
-        string errors
-    )
+    /// <returns>False if the handler does not accept the bytes.</returns>
+    [ChargedByCaller("The bytes.")]
+    private static bool TryAppendError(ref TextBuffer buffer, scoped ReadOnlySpan<byte> bytes, string errors)
     {
         switch (errors)
         {
@@ -200,29 +206,21 @@ internal static class Encodings
                 buffer.Append('\uFFFD');
                 break;
             case "backslashreplace":
-                foreach (byte one in bytes[start..end])
+                foreach (byte one in bytes)
                     buffer.Append($"\\x{one:x2}");
                 break;
-            case "surrogateescape" when !bytes[start..end].ContainsAnyInRange((byte)0, (byte)0x7F):
-                foreach (byte one in bytes[start..end])
+            case "surrogateescape" when !bytes.ContainsAnyInRange((byte)0, (byte)0x7F):
+                foreach (byte one in bytes)
                     buffer.Append((char)(0xDC00 + one));
                 break;
             case "xmlcharrefreplace" or "namereplace":
                 throw ProgramErrors.Type("don't know how to handle UnicodeDecodeError in error callback");
             case "strict" or "surrogateescape" or "surrogatepass":
-                throw new ProgramError(
-                    new ExceptionObject(
-                        Classes.Of(ErrorKind.UnicodeDecodeError),
-                        codec.Name,
-                        new BytesObject(buffer.Meter.Copy(bytes)),
-                        start,
-                        end,
-                        error
-                    )
-                );
+                return false;
             default:
                 throw new ProgramError(ErrorKind.LookupError, $"unknown error handler name '{errors}'");
         }
+        return true;
     }
 
     private static bool IsBuiltInHandler(string errors) =>

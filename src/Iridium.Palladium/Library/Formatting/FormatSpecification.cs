@@ -105,8 +105,10 @@ internal readonly record struct FormatSpecification()
     }
 
     /// <summary>Creates the error for a presentation type that the value's type does not support.</summary>
-    public Vm.Values.ProgramError UnknownType() =>
-        ProgramErrors.Value($"Unknown format code '{Show(Type)}' for object of type '{Subject}'");
+    public Vm.Values.ProgramError UnknownType() => ProgramErrors.Value(DescribeUnknownType());
+
+    public Vm.Values.ErrorText DescribeUnknownType() =>
+        $"Unknown format code '{Show(Type)}' for object of type '{Subject}'";
 
     private static bool IsAlignment(char character) => character is '<' or '>' or '=' or '^';
 

@@ -13,6 +13,8 @@ internal ref struct TextTemplate
     /// <summary>The next automatic field number, or -1 after manual numbering.</summary>
     private int? _next;
 
+    private readonly bool HasRaised => _machine.Outcome == NativeOutcome.Raised;
+
     private TextTemplate(ValueMachine machine, ReadOnlySpan<Value> positional, Value named)
     {
         _machine = machine;
@@ -23,13 +25,22 @@ internal ref struct TextTemplate
     public static Value Format(ref NativeCall call)
     {
         var template = new TextTemplate(call.Machine, call.Object<TupleObject>(1).Items, call[2]);
-        return template.Write(call.String(0), 2).Finish(ref call, "fill_template");
+        return template.Fill(ref call);
     }
 
     public static Value FormatMap(ref NativeCall call)
     {
         var template = new TextTemplate(call.Machine, [], call[1]);
-        return template.Write(call.String(0), 2).Finish(ref call, "fill_template");
+        return template.Fill(ref call);
+    }
+
+    private Value Fill(ref NativeCall call)
+    {
+        PendingText result = Write(call.String(0), 2);
+        if (!HasRaised)
+            return result.Finish(ref call, "fill_template");
+        result.Buffer.Release();
+        return default;
     }
 
     private PendingText Write(string text, int depth)
@@ -39,7 +50,7 @@ internal ref struct TextTemplate
         // One field may be as long as the whole text, and end in an error.
         _machine.Meter.WorkInBulk(text.Length / 16);
         var result = new PendingText(_machine.Meter);
-        for (int index = 0; index < text.Length; )
+        for (int index = 0; index < text.Length && !HasRaised; )
         {
             TemplateField field = TemplateField.Read(_machine.Meter, text, ref index);
             ReadOnlySpan<char> literal = text.AsSpan(field.Literal);
@@ -55,15 +66,19 @@ internal ref struct TextTemplate
     {
         _machine.Meter.Work(2);
         Value value = Find(field.Name!, out ListObject? path);
+        if (HasRaised)
+            return;
         Value specification = field.Specification;
         if (field.Specification.AsSpan().ContainsAny('{', '}'))
             specification = Write(field.Specification, depth - 1).Finish();
+        if (HasRaised)
+            return;
         if (field.Conversion is not ('\0' or 'r' or 's' or 'a'))
             throw ProgramErrors.Value($"Unknown conversion specifier {field.Conversion}");
         if (
             path is null
             && specification.Ref is string plain
-            && TryWrite(ref result.Buffer, value, field.Conversion, plain)
+            && (TryWrite(ref result.Buffer, value, field.Conversion, plain) || HasRaised)
         )
             return;
         // User code can keep the keys and the specification, which were cut from the template.
@@ -103,6 +118,7 @@ internal ref struct TextTemplate
     /// <summary>Resolves a field name as far as possible without user code.</summary>
     /// <param name="name">The field name, such as <c>0.name[key]</c>.</param>
     /// <param name="path">The remaining lookups as (is attribute, name), or null if there are none.</param>
+    /// <returns>An unbound value if it has raised an exception.</returns>
     [ChargedByCaller("The characters of the name.")]
     private Value Find(string name, out ListObject? path)
     {
@@ -112,19 +128,18 @@ internal ref struct TextTemplate
         Value value;
         if (TryNumber(first, out int number))
         {
-            value =
-                number < _positional.Length
-                    ? _positional[number]
-                    : throw new ProgramError(
-                        ErrorKind.IndexError,
-                        $"Replacement index {number} out of range for positional args tuple"
-                    );
+            if (number >= _positional.Length)
+                return _machine.Raise(
+                    ErrorKind.IndexError,
+                    $"Replacement index {number} out of range for positional args tuple"
+                );
+            value = _positional[number];
         }
         else if (_named.Ref is DictObject { Class.IsBuiltIn: true } named)
         {
             value = named.Get(first);
             if (!value.IsBound)
-                throw new ProgramError(new ExceptionObject(Classes.Of(ErrorKind.KeyError), first));
+                return _machine.Raise(new ExceptionObject(Classes.Of(ErrorKind.KeyError), first));
         }
         else
         {

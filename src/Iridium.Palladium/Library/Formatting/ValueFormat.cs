@@ -30,7 +30,10 @@ internal static class ValueFormat
         switch (plain.Ref)
         {
             case string text:
-                AppendText(ref buffer, text, FormatSpecification.Parse(specification, "str", '<'));
+                FormatSpecification ofText = FormatSpecification.Parse(specification, "str", '<');
+                if (ofText.Type is not ('\0' or 's'))
+                    return Fail(machine, ErrorKind.ValueError, ofText.DescribeUnknownType());
+                AppendText(ref buffer, text, ofText);
                 return true;
             case BigIntegerObject big:
                 NumberText.Append(ref buffer, big.Number, FormatSpecification.Parse(specification, "int", '>'));
@@ -40,7 +43,12 @@ internal static class ValueFormat
                 return true;
         }
         if (plain.IsFloat)
-            NumberText.Append(ref buffer, plain.Float, FormatSpecification.Parse(specification, "float", '>'));
+        {
+            FormatSpecification ofFloat = FormatSpecification.Parse(specification, "float", '>');
+            if (ofFloat.Type is 'd' or 's')
+                return Fail(machine, ErrorKind.ValueError, ofFloat.DescribeUnknownType());
+            NumberText.Append(ref buffer, plain.Float, ofFloat);
+        }
         else if (plain.IsIntegral)
             NumberText.Append(
                 ref buffer,
@@ -48,8 +56,19 @@ internal static class ValueFormat
                 FormatSpecification.Parse(specification, plain.IsBoolean ? "bool" : "int", '>')
             );
         else
-            throw ProgramErrors.Type($"unsupported format string passed to {Classes.Of(value).FullName}.__format__");
+            return Fail(
+                machine,
+                ErrorKind.TypeError,
+                $"unsupported format string passed to {Classes.Of(value).FullName}.__format__"
+            );
         return true;
+    }
+
+    /// <summary>Raises an error that the type of a value causes. Programs catch these to format mixed data.</summary>
+    private static bool Fail(ValueMachine machine, ErrorKind kind, ErrorText message)
+    {
+        machine.Raise(kind, message);
+        return false;
     }
 
     public static void AppendText(ref TextBuffer buffer, string text, in FormatSpecification specification)

@@ -147,7 +147,8 @@ internal static class OutputFunctions
         )
             return default;
         Value file = call[3].IsNone ? RedirectedOutput(call.Machine) : call[3];
-        if (file.IsBound)
+        Value write = file.IsBound ? FindPlainWrite(ref call, file) : default;
+        if (file.IsBound && !write.IsBound)
             return call.Defer("print_to", file, call[0], separator, end, call[4]);
         var buffer = new TextBuffer(call.Meter);
         ReadOnlySpan<Value> values = ((TupleObject)call[0].Ref!).Items;
@@ -159,13 +160,33 @@ internal static class OutputFunctions
             if (Formatting.Representation.TryAppendText(ref buffer, call.Machine, values[index]))
                 continue;
             buffer.Release();
-            return call.Machine.Outcome == NativeOutcome.Nothing
-                ? call.Defer("print_by_program", call[0], separator, end)
-                : default;
+            if (call.Machine.Outcome != NativeOutcome.Nothing)
+                return default;
+            return file.IsBound
+                ? call.Defer("print_to", file, call[0], separator, end, call[4])
+                : call.Defer("print_by_program", call[0], separator, end);
         }
         buffer.Append(end);
+        if (file.IsBound)
+            return call.Defer("print_line_to", write, file, buffer.Finish());
         call.Print(buffer.Finish());
         return Value.None;
+    }
+
+    /// <summary>
+    /// Returns the <c>write</c> method of a plain <c>StringIO</c>, for which one call has the same effect as one for
+    /// each part of the line. Otherwise returns an unbound value.
+    /// </summary>
+    private static Value FindPlainWrite(ref NativeCall call, Value file)
+    {
+        bool mayJoin =
+            call[4] is { IsBoolean: true, Bits: 0 }
+            && file.Ref is InstanceObject stream
+            && stream.GetAttribute("_translates") is { IsBoolean: true, Bits: 0 }
+            && !stream.GetAttribute("write").IsBound
+            && call.Machine.HasPrelude("print_line_to");
+        Value write = mayJoin ? call.Machine.FindMember(file, "write") : default;
+        return call.Machine.IsLibraryFunction(write, "StringIO.write") ? write : default;
     }
 
     /// <returns>Null if the argument is not a string, after raising a TypeError.</returns>

@@ -33,6 +33,7 @@ internal sealed record NativeModule(string Name, MemberTable Members)
         HtmlModule.Module,
         InspectModule.Module,
         IteratorsModule.Module,
+        LinesModule.Module,
         OperatorModule.Module,
         PartialCall.Module,
         Binary.Base64Module.Module,

@@ -180,6 +180,10 @@ def print_to(file, values, separator, end, flush):
         file.flush()
 
 
+def print_line_to(write, file, line):
+    write(file, line)
+
+
 def input_by_program(prompt):
     return input(str(prompt))
 
@@ -415,6 +419,12 @@ def lasting_filter_items(function, source):
     for item in source:
         if item if function is None else function(item):
             yield item
+
+
+def next_that_passes(function, item, source):
+    while not (item if function is None else function(item)):
+        item = next(source)
+    return item
 
 
 def reversed_items(source):

@@ -10,6 +10,8 @@ def after_first_release():
 def construct(cls, /, *args, **kwargs):
     new = cls.__new__
     made = new(cls, *args, **kwargs)
+    if _needs_no_initializer(made):
+        return made
     if cls in type(made).__mro__:
         result = _special(made, "__init__")(*args, **kwargs)
         if result is not None and type(cls.__init__) is not type(len):
@@ -259,6 +261,16 @@ def collect(source):
     return [item for item in source]
 
 
+def collect_after(call, arguments, items, source):
+    try:
+        items.append(call(*arguments))
+    except StopIteration:
+        return items
+    for item in source:
+        items.append(item)
+    return items
+
+
 def collect_first(source, count):
     return [item for item in _first_items(iter(source), count)]
 
@@ -492,6 +504,11 @@ def compare_items(left, right, symbol):
 
 def unequal_by_method(left, right):
     equal = _special(left, "__eq__")(right)
+    return equal if equal is NotImplemented else not equal
+
+
+def unequal_by_function(function, left, right):
+    equal = function(left, right)
     return equal if equal is NotImplemented else not equal
 
 

@@ -3,6 +3,7 @@
 import _files
 import _sys
 from _fspath import fspath as _fspath, text_of as _text_of
+from _lines import line_at as _line_at
 from operator import index as _index
 from time import time as _time
 
@@ -245,10 +246,11 @@ class StringIO(_InMemory, TextIOBase):
     _closed_text = "I/O operation on closed file"
     _empty = ""
     _newline = "\n"
-    _universal = _splits_at_return = False
+    _universal = _splits_at_return = _translates = False
 
     def __init__(self, initial_value="", newline="\n"):
-        if type(initial_value) is str and newline == self._newline == "\n" and not self._universal and not self._splits_at_return:
+        if type(initial_value) is str and newline == "\n" and not self._translates:
+            self._translates = self._splits_at_return = False
             self._open(initial_value)
             return
         if initial_value is not None and not isinstance(initial_value, str):
@@ -259,26 +261,43 @@ class StringIO(_InMemory, TextIOBase):
             raise ValueError(f"illegal newline value: {newline!r}")
         self._newline = newline or "\n"
         self._universal = newline is None
+        self._translates = self._universal or self._newline != "\n"
         self._splits_at_return = newline == ""
         self._open(self._checked(initial_value or ""))
 
+    # These methods do the usual thing themselves. A closed stream has a size of -1, so it always takes the general path.
+
     def write(self, s, /):
-        if type(s) is not str or self._place != self._size or self._newline != "\n" or self._universal:
+        size = self._size
+        if type(s) is not str or self._place != size or self._translates:
             return _InMemory.write(self, s)
         self._parts.append(s)
-        self._place = self._size = self._size + len(s)
-        return len(s)
+        length = len(s)
+        self._place = self._size = size + length
+        return length
+
+    def read(self, size=-1, /):
+        start = self._place
+        if type(size) is not int or size < 0 or start + size > self._size or self._parts:
+            return _InMemory.read(self, size)
+        self._place = start + size
+        return self._content[start:start + size]
+
+    def readline(self, size=-1, /):
+        start, content = self._place, self._content
+        if type(size) is not int or size >= 0 or start > self._size or self._translates or self._parts or type(content) is not str:
+            return _InMemory.readline(self, size)
+        line = _line_at(content, start, self._splits_at_return)
+        self._place = start + len(line)
+        return line
 
     def __next__(self):
-        if type(self) is not StringIO or self._parts or self._place >= self._size:
-            return IOBase.__next__(self)
         start, content = self._place, self._content
-        if self._newline == "\n" and not self._splits_at_return:
-            end = content.find("\n", start, self._size) + 1 or self._size
-        else:
-            end = self._line_end(content, start, self._size)
-        self._place = end
-        return content[start:end]
+        if type(self) is not StringIO or start >= self._size or self._translates or self._parts or type(content) is not str:
+            return IOBase.__next__(self)
+        line = _line_at(content, start, self._splits_at_return)
+        self._place = start + len(line)
+        return line
 
     def _checked(self, s):
         if not isinstance(s, str):

@@ -1,7 +1,7 @@
 # Errors that CPython raises immediately are raised immediately here too: a function validates, and a nested generator
 # does the work. None uses `yield from` on its input, because that would close the program's generator when a loop over
 # this one exits. Generators whose names begin with "lasting_" survive an exception, as CPython's iterators do.
-from _itertools import chain_containers, pair_container, slice_container
+from _itertools import chain_containers, flatten_containers, pair_container, slice_container
 from _itertools import combinations, combinations_with_replacement, count, permutations, product, repeat
 
 
@@ -49,8 +49,16 @@ def _chained(iterable, /):
     return lasting_items()
 
 
+def _next_of_rest(rest):
+    """Continues flatten_containers. At first, the list holds a part and the iterator over the further ones."""
+    if len(rest) > 1:
+        rest[:] = [_chained(chain(rest[:1], rest[1]))]
+    return next(rest[0])
+
+
 def _chained_parts(iterable, /):
-    return type(iterable) is tuple and chain_containers(iterable) or _chained(iterable)
+    native = chain_containers(iterable) if type(iterable) is tuple else flatten_containers(iterable, _next_of_rest)
+    return native or _chained(iterable)
 
 
 chain.from_iterable = _chained_parts

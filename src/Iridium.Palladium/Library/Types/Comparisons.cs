@@ -45,8 +45,8 @@ internal static class Comparisons
         (Value left, Value right) = (PlainData.Unwrap(call[0]), PlainData.Unwrap(call[1]));
         if (!isComparable(right))
             return SingletonObject.NotImplemented;
-        return PlainData.TryOrderContent(call.Meter, left, right, symbol, out bool holds)
-            ? holds
-            : call.Defer("compare_items", left, right, symbol);
+        return PlainData.TryOrderContent(call.Meter, left, right, symbol, out bool holds) ? holds
+            : PlainData.AreOrderedByItems(left, right) ? call.Defer("compare_items", left, right, symbol)
+            : call.Raise(ErrorKind.TypeError, PlainData.DescribeUnordered(left, right, symbol));
     }
 }

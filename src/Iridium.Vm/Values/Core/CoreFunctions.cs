@@ -172,6 +172,8 @@ internal static class CoreFunctions
     {
         if (PlainData.TryHash(call.Meter, call[0], call.Meter.Seed, out long hash))
             return hash;
+        if (call[0].Object is { Class.Hashing: Hashing.Unhashable } item)
+            return call.Raise(ErrorKind.TypeError, PlainData.DescribeUnhashable(item));
         if (call[0].Object is not { Class.Hashing: Hashing.UserDefined or Hashing.ByName })
             return call.Defer("hash_items", call[0]);
         return call.Defer("hash_by_program", call.Machine.FindMember(call[0], "__hash__"), call[0]);

@@ -53,6 +53,7 @@ internal static class Intrinsics
                     return Value.None;
                 }
             },
+            { "_needs_no_initializer", "instance, /", NeedsNoInitializer },
             { "_dict_of", "view, /", static (ref call) => call.Object<DictViewObject>(0).Dict },
             { "_with_type", "generator, type, /", WithType },
             { "_module", "name, /", static (ref call) => call.Machine.ModuleOf(call.Name(0)) ?? Value.None },
@@ -142,6 +143,12 @@ internal static class Intrinsics
         && call.Machine.FindMember(call[0], "__hash__") is { Ref: FunctionObject } method
             ? method
             : call.Machine.BuiltIn("hash");
+
+    /// <summary>Whether an instance's class has its own <c>__new__</c>, and the <c>__init__</c> of <c>object</c>.</summary>
+    private static Value NeedsNoInitializer(ref NativeCall call) =>
+        call[0].Ref is InstanceObject { Payload.IsBound: false }
+        && call.Machine.FindMember(call[0], "__init__").Ref is NativeFunction { Owner: "object" }
+        && call.Machine.FindMember(call[0], "__new__").Ref is not NativeFunction;
 
     /// <summary>Converts the result of <c>__hash__</c> to a hash.</summary>
     private static long HashOf(Meter meter, Value value) =>

@@ -125,8 +125,15 @@ internal static class ObjectMembers
             : SingletonObject.NotImplemented;
     }
 
+    /// <summary>A plain function needs no binding, which takes longer than most of these methods.</summary>
+    private static Value NegateOwnEquality(ref NativeCall call) =>
+        call.Machine.FindMember(Classes.Of(call[0]), "__eq__") is { Ref: FunctionObject } function
+        && call.Machine.HasPrelude("unequal_by_function")
+            ? call.Defer("unequal_by_function", function, call[0], call[1])
+            : call.Defer("unequal_by_method", call[0], call[1]);
+
     private static Value AreUnequal(ref NativeCall call) =>
-        Classes.Of(call[0]).HasUserEquality ? call.Defer("unequal_by_method", call[0], call[1])
+        Classes.Of(call[0]).HasUserEquality ? NegateOwnEquality(ref call)
         : AreEqual(ref call) is { IsBoolean: true } equal ? equal.Bits == 0
         : SingletonObject.NotImplemented;
 
@@ -144,7 +151,7 @@ internal static class ObjectMembers
         )
             return PlainData.TryHash(call.Meter, call[0], call.Meter.Seed, out long hash)
                 ? hash
-                : call.Raise(ErrorKind.TypeError, $"unhashable type: '{item.Class.FullName}'");
+                : call.Raise(ErrorKind.TypeError, PlainData.DescribeUnhashable(item));
         if (call[0].Ref is LibraryObject own && own.TryHash(call.Meter, call.Meter.Seed, out long content))
             return content;
         return call[0].Ref is HeapObject one ? PlainData.HashIdentity(call.Meter, one) : 0;

@@ -157,7 +157,7 @@ public sealed unsafe partial class ValueMachine
             return true;
         }
         if (IsComparison(op->Plain))
-            return Throw(ErrorKind.TypeError, $"'{symbol}' not supported between instances of '{a}' and '{b}'");
+            return Throw(ErrorKind.TypeError, PlainData.DescribeUnordered(left, right, symbol));
         if (symbol == "+" && PlainData.Unwrap(left).Ref is string or ListObject or TupleObject)
         {
             string kind = left.Ref switch
@@ -221,7 +221,9 @@ public sealed unsafe partial class ValueMachine
         {
             string symbol = NamesOf(op).Symbol;
             if (!PlainData.TryOrder(Meter, left, right, symbol, out bool holds))
-                return Invoke(ReturnKind.Store, PreludeFunction("compare_items"), [left, right, symbol]);
+                return PlainData.AreOrderedByItems(left, right)
+                    ? Invoke(ReturnKind.Store, PreludeFunction("compare_items"), [left, right, symbol])
+                    : Throw(ErrorKind.TypeError, PlainData.DescribeUnordered(left, right, symbol));
             Register(op->A) = holds;
             return true;
         }

@@ -11,7 +11,7 @@ internal sealed class DictObject(Meter meter, ClassObject? @class = null) : Hash
 
     /// <summary>Adds a key or replaces its value.</summary>
     /// <returns>False, with no change, if user code is needed to find the key.</returns>
-    /// <exception cref="ProgramError">The key is unhashable.</exception>
+    /// <exception cref="ProgramError">A part of the key is unhashable.</exception>
     public bool TrySet(Meter meter, Value key, Value item) => TryPut(meter, key, item, replace: true);
 
     public void Set(Meter meter, string key, Value item) => TryPut(meter, key, item, replace: true);

@@ -5,6 +5,11 @@ internal sealed class FunctionObject : HeapObject
 {
     internal FunctionBody Body;
 
+    // These are null until they differ from the code's, so that creating a closure stores few references, and a
+    // snapshot does not repeat the names of its image. A program can set them to strings of any length.
+    private string? _name;
+    private string? _qualifiedName;
+
     internal FunctionObject(FunctionBody body, CellObject[] cells)
         : base(Classes.Function)
     {
@@ -16,18 +21,16 @@ internal sealed class FunctionObject : HeapObject
 
     public FunctionCode Code => Body.Code;
 
-    // These are null until they differ from the code's, so that creating a closure stores few references.
-    // A program can set them to strings of any length.
     public string Name
     {
-        get => field ?? Code.Name;
-        set;
+        get => _name ?? Code.Name;
+        set => _name = value;
     }
 
     public string QualifiedName
     {
-        get => field ?? Code.QualifiedName;
-        set;
+        get => _qualifiedName ?? Code.QualifiedName;
+        set => _qualifiedName = value;
     }
 
     /// <summary>The defaults of the last positional parameters.</summary>
@@ -77,10 +80,9 @@ internal sealed class FunctionObject : HeapObject
 
     internal override void Visit(IFieldVisitor fields)
     {
-        (string? name, string? qualified) = Body is null ? (null, null) : (Name, QualifiedName);
         ((ObjectVisitor)fields).Visit(ref Body!);
-        fields.Visit(ref name);
-        fields.Visit(ref qualified);
+        fields.Visit(ref _name);
+        fields.Visit(ref _qualifiedName);
         (TupleObject? defaults, DictObject? keywords, Value annotate) = (Defaults, KeywordDefaults, Annotate);
         DictObject? details = Details;
         fields.Visit(ref details);
@@ -89,7 +91,6 @@ internal sealed class FunctionObject : HeapObject
         fields.Visit(ref annotate);
         if (fields.IsReading)
         {
-            (Name, QualifiedName) = (name!, qualified!);
             Details = details;
             (Defaults, KeywordDefaults, Annotate) = (defaults!, keywords, annotate);
         }

@@ -101,7 +101,7 @@ internal abstract partial class HashTable : HeapObject
     /// <param name="key">The key to find.</param>
     /// <param name="index">The key's index, or -1 if it is absent.</param>
     /// <returns>False if user code is needed to decide.</returns>
-    /// <exception cref="ProgramError">The key is unhashable.</exception>
+    /// <exception cref="ProgramError">A part of the key is unhashable.</exception>
     public bool TryFind(Meter meter, Value key, out int index)
     {
         if ((index = Probe(key, meter, needsHash: false, out _)) != Undecided)

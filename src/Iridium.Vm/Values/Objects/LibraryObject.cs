@@ -36,6 +36,9 @@ internal abstract class LibraryObject(ClassObject @class) : HeapObject(@class)
 
     internal sealed override void Visit(IFieldVisitor fields) => VisitFields(fields);
 
+    /// <summary>Whether two objects of this type are ordered as lists of their items would be.</summary>
+    internal virtual bool IsOrderedByItems => false;
+
     /// <summary>For a union of types, its members; otherwise null.</summary>
     internal virtual TupleObject? Alternatives => null;
 

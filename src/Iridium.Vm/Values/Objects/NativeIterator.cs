@@ -8,6 +8,9 @@ internal abstract class NativeIterator(ClassObject @class) : LibraryObject(@clas
     /// </summary>
     public virtual bool IsPlain => false;
 
+    /// <summary>Whether <see cref="Next"/> usually needs no Python code, although it is not plain.</summary>
+    public virtual bool RarelyDefers => false;
+
     /// <summary>Returns the next item. An unbound result, with nothing raised or deferred, means the end.</summary>
     public abstract Value Next(ref NativeCall call);
 

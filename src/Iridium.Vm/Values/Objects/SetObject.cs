@@ -23,7 +23,7 @@ internal sealed class SetObject(Meter meter, bool isFrozen = false, ClassObject?
 
     /// <summary>Adds a key if it is absent.</summary>
     /// <returns>False, with no change, if user code is needed to find the key.</returns>
-    /// <exception cref="ProgramError">The key is unhashable.</exception>
+    /// <exception cref="ProgramError">A part of the key is unhashable.</exception>
     public bool TryAdd(Meter meter, Value key) => TryPut(meter, key, default, replace: false);
 
     internal override void Visit(IFieldVisitor fields)

@@ -79,6 +79,8 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
         return true;
     }
 
+    internal override bool IsOrderedByItems => true;
+
     public override bool TryCompare(Meter meter, Value other, out int order)
     {
         order = 0;

@@ -188,6 +188,21 @@ internal sealed class DecimalContext : LibraryObject
             throw DecimalSignals.Error(signal, condition ?? signal);
     }
 
+    /// <summary>
+    /// Records and raises a signal if it is trapped, and otherwise does nothing. Programs catch some signals routinely,
+    /// and the .NET exception of <see cref="Signal"/> takes microseconds.
+    /// </summary>
+    /// <returns>Whether it has raised the signal.</returns>
+    public bool TryTrap(ref NativeCall call, string signal, string condition)
+    {
+        if (!IsSet(Traps, signal))
+            return false;
+        Set(Flags, signal, true);
+        call.Work(8);
+        call.Raise(DecimalSignals.Create(signal, condition));
+        return true;
+    }
+
     /// <summary>Signals an invalid operation and returns NaN if it is not trapped.</summary>
     public DecimalObject Invalid(string condition = "InvalidOperation")
     {

@@ -180,11 +180,11 @@ internal static class DecimalMembers
         AddOperator(table, "add", (_, context, left, right) => DecimalArithmetic.Add(context, left, right));
         AddOperator(table, "sub", (_, context, left, right) => DecimalArithmetic.Subtract(context, left, right));
         AddOperator(table, "mul", DecimalArithmetic.Multiply);
-        AddOperator(table, "truediv", DecimalArithmetic.Divide);
-        AddOperator(table, "floordiv", (meter, context, left, right) =>
+        AddDivision(table, "truediv", "DivisionByZero", DecimalArithmetic.Divide);
+        AddDivision(table, "floordiv", "DivisionByZero", (meter, context, left, right) =>
             DecimalArithmetic.IntegerDivide(meter, context, left, right, wantsRest: false).Quotient
         );
-        AddOperator(table, "mod", (meter, context, left, right) =>
+        AddDivision(table, "mod", "InvalidOperation", (meter, context, left, right) =>
             DecimalArithmetic.IntegerDivide(meter, context, left, right, wantsQuotient: false).Remainder
         );
         table.AddClassMethod("from_float", "cls, f, /", (ref NativeCall call) => DecimalObject.Of(call[1]) is { } number
@@ -210,6 +210,43 @@ internal static class DecimalMembers
                 : SingletonObject.NotImplemented
         );
         table.Add($"__r{name}__", "self, other, /", Reflected(operation));
+    }
+
+    /// <param name="table">The members of the type.</param>
+    /// <param name="name">The name of the operator.</param>
+    /// <param name="signal">What a divisor of zero signals, unless the dividend is zero too.</param>
+    /// <param name="operation">The division.</param>
+    private static void AddDivision(
+        MemberTable table,
+        [Bounded("A literal.")] string name,
+        string signal,
+        Operation operation
+    )
+    {
+        table.Add($"__{name}__", "self, other, /", (ref NativeCall call) =>
+            Operand(call.Meter, call[1]) is { } other
+                ? Divide(ref call, ChargedSelf(ref call), other)
+                : SingletonObject.NotImplemented
+        );
+        table.Add($"__r{name}__", "self, other, /", (ref NativeCall call) =>
+            Operand(call.Meter, call[1]) is { } other
+                ? Divide(ref call, other, ChargedSelf(ref call))
+                : SingletonObject.NotImplemented
+        );
+
+        Value Divide(ref NativeCall call, DecimalObject left, DecimalObject right)
+        {
+            DecimalContext context = Context(ref call);
+            if (right is { IsFinite: true, IsZero: true } && left.IsFinite)
+            {
+                bool isTrapped = left.IsZero
+                    ? context.TryTrap(ref call, "InvalidOperation", "DivisionUndefined")
+                    : context.TryTrap(ref call, signal, signal);
+                if (isTrapped)
+                    return default;
+            }
+            return Charged(ref call, operation(call.Meter, context, left, right));
+        }
     }
 
     private static Native Reflected(Operation operation) =>
@@ -265,11 +302,9 @@ internal static class DecimalMembers
             return TimeDeltaMembers.WithClass(ref call, Read(ref call, context));
         if (DecimalText.Parse(call.Meter, text) is { } number)
             return TimeDeltaMembers.WithClass(ref call, number);
-        // Programs validate input by catching this error, and a .NET exception takes microseconds.
-        if (!DecimalContext.IsSet(context.Traps, "InvalidOperation"))
-            return TimeDeltaMembers.WithClass(ref call, context.Invalid());
-        DecimalContext.Set(context.Flags, "InvalidOperation", true);
-        return call.Raise(DecimalSignals.Error("InvalidOperation", "ConversionSyntax").Raised!);
+        return context.TryTrap(ref call, "InvalidOperation", "ConversionSyntax")
+            ? default
+            : TimeDeltaMembers.WithClass(ref call, context.Invalid());
     }
 
     /// <summary>Creates a decimal from the argument after <c>self</c> or <c>cls</c>.</summary>

@@ -34,8 +34,10 @@ internal static class DecimalSignals
         "Underflow",
     ];
 
-    public static ProgramError Error(string signal, string condition) =>
-        new(new ExceptionObject(Types[signal], new ListObject(Meter.Unlimited(), [Types[condition]])));
+    public static ProgramError Error(string signal, string condition) => new(Create(signal, condition));
+
+    public static ExceptionObject Create(string signal, string condition) =>
+        new(Types[signal], new ListObject(Meter.Unlimited(), [Types[condition]]));
 
     [Bounded("It builds a static table.")]
     private static Dictionary<string, ClassObject> Make()

@@ -31,6 +31,12 @@ internal sealed class ChainIterator(Value[]? sources) : ContainerIterator(Type)
 
     public override long Bytes => 96 + 16L * _sources!.Length;
 
+    internal override long KnownItems =>
+        _sources.AsSpan(_current) is [{ Ref: IteratorObject first }, { Ref: IteratorObject second }, ..]
+        && first != second
+            ? Math.Min(first.KnownItems, int.MaxValue) + Math.Min(second.KnownItems, int.MaxValue)
+            : 0;
+
     public static Value Create(ref NativeCall call)
     {
         Value[] sources = call.Meter.Copy(call.Object<TupleObject>(0).Items);
@@ -53,6 +59,8 @@ internal sealed class ChainIterator(Value[]? sources) : ContainerIterator(Type)
 
     public override Value Next(ref NativeCall call)
     {
+        if (TakePlain(call.Meter) is { IsBound: true } plain)
+            return plain;
         for (; _current < _sources!.Length; _sources[_current++] = Value.None)
         {
             if (call.Machine.TryNext(_sources[_current], out Value item))
@@ -61,6 +69,9 @@ internal sealed class ChainIterator(Value[]? sources) : ContainerIterator(Type)
         }
         return default;
     }
+
+    internal override Value TakePlain(Meter meter) =>
+        _current < _sources!.Length && _sources[_current].Ref is IteratorObject items ? items.TakePlain() : default;
 }
 
 /// <param name="source">An iterator.</param>

@@ -13,6 +13,7 @@ internal static class IteratorsModule
         var members = new MemberTable
         {
             { "chain_containers", "containers, /", ChainIterator.Create },
+            { "flatten_containers", "containers, resume, /", FlatteningIterator.Create },
             { "slice_container", "container, start, stop, /", SliceIterator.Create },
             { "pair_container", "container, /", PairwiseIterator.Create },
             { "count", CountIterator.Type },

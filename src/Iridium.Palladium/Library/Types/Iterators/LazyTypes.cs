@@ -5,11 +5,7 @@ namespace Iridium.Palladium.Library;
 /// <summary>Types whose instances are prelude generators or the VM's own iterators.</summary>
 internal static class LazyTypes
 {
-    public static ClassObject Filter { get; } = new("filter", "builtins", Classes.Object);
-
     public static ClassObject Reversed { get; } = new("reversed", "builtins", Classes.Object);
-
-    public static MemberTable FilterTable { get; } = new() { { "__new__", "cls, function, iterable, /", NewFilter } };
 
     public static MemberTable ReversedTable { get; } = new() { { "__new__", "cls, object, /", NewReversed } };
 
@@ -27,19 +23,6 @@ internal static class LazyTypes
         call.Machine.HasPrelude("typed_generator")
             ? call.Defer("typed_generator", call[0], call.Machine.PreludeFunction(prelude), first, second)
             : Generate(ref call, prelude, first, second);
-
-    private static Value NewFilter(ref NativeCall call)
-    {
-        if (!Iterables.IsIterable(call.Machine, call[2]))
-            return call.Raise(ErrorKind.TypeError, $"'{Classes.Of(call[2]).FullName}' object is not iterable");
-        if (call.Machine.HasPrelude("typed_generator"))
-            return call.Machine.TryIterate(call[2]) is { IsBound: true } source
-                ? GenerateFromOpened(ref call, "filter_items", call[1], source)
-                : Generate(ref call, "filter_items", call[1], call[2]);
-        return call[1].IsNone
-            ? Generate(ref call, "filter_true", call[2])
-            : Generate(ref call, "filter_items", call[1], call[2]);
-    }
 
     private static Value NewReversed(ref NativeCall call)
     {

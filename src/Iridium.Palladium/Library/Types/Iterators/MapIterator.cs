@@ -17,6 +17,8 @@ internal sealed class MapIterator(Value function, Value[] sources) : NativeItera
 
     internal override long KnownItems => _sources is [{ Ref: IteratorObject only }] ? only.KnownItems : 0;
 
+    public override bool RarelyDefers => _sources!.Length == 1 && _function.Ref is not FunctionObject;
+
     public override void VisitFields(IFieldVisitor fields)
     {
         fields.Visit(ref _function);

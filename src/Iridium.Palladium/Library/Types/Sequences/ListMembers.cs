@@ -52,9 +52,35 @@ internal static class ListMembers
             return new ListObject(call.Meter, 0, type);
         if (!call.Has(1))
             return new ListObject(call.Meter);
+        if (
+            call[1].Ref is NativeIterator { RarelyDefers: true, Class.IsBuiltIn: true } source
+            && call.Machine.HasPrelude("collect_after")
+        )
+            return Collect(ref call, source);
         if (Iterables.TryMakeList(ref call, call[1]) is { } list)
             return list;
         return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("collect", call[1]) : default;
+    }
+
+    /// <summary>Takes items natively for as long as that is possible, and leaves the rest to the prelude.</summary>
+    private static Value Collect(ref NativeCall call, NativeIterator source)
+    {
+        // The prelude takes more items than this, because it can be interrupted.
+        const int MaxItems = 4096;
+        var list = new ListObject(call.Meter, ListObject.CapacityFor(source) is > 0 and var known ? known : 8);
+        while (call.Machine.TryNext(source, out Value item))
+        {
+            call.Work(1);
+            list.Add(call.Meter, item);
+            if (list.Count == MaxItems)
+                return call.Defer("list_extend", list, source, list);
+        }
+        return call.Machine.Outcome switch
+        {
+            NativeOutcome.Nothing => list,
+            NativeOutcome.Deferred => call.Machine.TryDeferred("collect_after", list, source),
+            _ => default(Value),
+        };
     }
 
     private static Value Initialize(ref NativeCall call)
@@ -76,7 +102,9 @@ internal static class ListMembers
         ListObject list = Self(ref call);
         if (call[1].Ref is SliceObject slice)
             return ListObject.FromChargedArray(call.Meter, SequenceItems.Take(ref call, list.Items, slice));
-        return list[SequenceItems.ResolveIndex(call[1], list.Count, "list", "list index out of range")];
+        return SequenceItems.TryResolveIndex(ref call, list.Count, "list", "list index out of range", out int index)
+            ? list[index]
+            : default;
     }
 
     private static Value SetItem(ref NativeCall call)
@@ -86,9 +114,17 @@ internal static class ListMembers
         ListObject list = Self(ref call);
         if (call[1].Ref is not SliceObject slice)
         {
-            list[SequenceItems.ResolveIndex(call[1], list.Count, "list", "list assignment index out of range")] = call[
-                2
-            ];
+            if (
+                !SequenceItems.TryResolveIndex(
+                    ref call,
+                    list.Count,
+                    "list",
+                    "list assignment index out of range",
+                    out int place
+                )
+            )
+                return default;
+            list[place] = call[2];
             return Value.None;
         }
         if (!Iterables.TryTake(ref call, call[2], out ReadOnlySpan<Value> items))
@@ -121,11 +157,17 @@ internal static class ListMembers
         ListObject list = Self(ref call);
         if (call[1].Ref is not SliceObject slice)
         {
-            list.RemoveRange(
-                call.Meter,
-                SequenceItems.ResolveIndex(call[1], list.Count, "list", "list assignment index out of range"),
-                1
-            );
+            if (
+                !SequenceItems.TryResolveIndex(
+                    ref call,
+                    list.Count,
+                    "list",
+                    "list assignment index out of range",
+                    out int place
+                )
+            )
+                return default;
+            list.RemoveRange(call.Meter, place, 1);
             return Value.None;
         }
         SliceIndexes range = SliceIndexes.Of(slice, list.Count);

@@ -19,10 +19,7 @@ internal static class SequenceItems
     {
         Value plain = PlainData.Unwrap(key);
         if (!plain.IsIntegral && plain.Ref is not BigIntegerObject)
-            throw ProgramErrors.NotAnInteger(
-                key,
-                $"{type} indices must be integers or slices, not {Classes.Of(key).FullName}"
-            );
+            throw ProgramErrors.NotAnInteger(key, DescribeWrongIndex(key, type).ToString());
         if (!plain.IsIntegral)
             message = "cannot fit 'int' into an index-sized integer";
         long index = plain.Bits < 0 ? plain.Bits + count : plain.Bits;
@@ -30,6 +27,30 @@ internal static class SequenceItems
             ? (int)index
             : throw new ProgramError(ErrorKind.IndexError, message);
     }
+
+    /// <summary>Like <see cref="ResolveIndex"/> for the call's second argument, but the usual errors are cheap.</summary>
+    /// <returns>False if it has raised an exception.</returns>
+    public static bool TryResolveIndex(
+        ref NativeCall call,
+        int count,
+        [Bounded("Callers pass a literal.")] string type,
+        string message,
+        out int index
+    )
+    {
+        Value key = call[1];
+        index = -1;
+        if (key.IsIntegral && (key.Bits < -count || key.Bits >= count))
+            call.Raise(ErrorKind.IndexError, message);
+        else if (!key.IsIntegral && key.Ref is not (InstanceObject or BigIntegerObject))
+            call.Raise(ErrorKind.TypeError, DescribeWrongIndex(key, type));
+        else
+            index = ResolveIndex(key, count, type, message);
+        return index >= 0;
+    }
+
+    private static ErrorText DescribeWrongIndex(Value key, string type) =>
+        $"{type} indices must be integers or slices, not {Classes.Of(key).FullName}";
 
     /// <summary>Copies the items that a slice selects.</summary>
     public static Value[] Take(ref NativeCall call, ReadOnlySpan<Value> items, SliceObject slice)

@@ -61,9 +61,11 @@ internal static class TupleMembers
             && tuple.Class == Classes.Tuple
         )
             return tuple;
-        return call[1].Ref is SliceObject slice
-            ? new TupleObject(SequenceItems.Take(ref call, tuple.Items, slice))
-            : tuple[SequenceItems.ResolveIndex(call[1], tuple.Count, "tuple", "tuple index out of range")];
+        if (call[1].Ref is SliceObject slice)
+            return new TupleObject(SequenceItems.Take(ref call, tuple.Items, slice));
+        return SequenceItems.TryResolveIndex(ref call, tuple.Count, "tuple", "tuple index out of range", out int index)
+            ? tuple[index]
+            : default;
     }
 
     private static Value Contains(ref NativeCall call) =>
