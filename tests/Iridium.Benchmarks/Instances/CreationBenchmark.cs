@@ -6,7 +6,7 @@ using Iridium.Palladium;
 
 namespace Iridium.Benchmarks.Instances;
 
-/// <summary>How long the first call of a new durable instance takes, which includes its module's top-level code.</summary>
+/// <summary>How long the first call of a new durable instance takes, including its top-level code.</summary>
 internal sealed class CreationBenchmark : IBenchmark
 {
     public string Verb => "creation";

@@ -144,7 +144,7 @@ internal static class Intrinsics
             ? method
             : call.Machine.BuiltIn("hash");
 
-    /// <summary>Whether an instance's class has its own <c>__new__</c>, and the <c>__init__</c> of <c>object</c>.</summary>
+    /// <summary>Whether an instance's class overrides <c>__new__</c> but not <c>__init__</c>.</summary>
     private static Value NeedsNoInitializer(ref NativeCall call) =>
         call[0].Ref is InstanceObject { Payload.IsBound: false }
         && call.Machine.FindMember(call[0], "__init__").Ref is NativeFunction { Owner: "object" }

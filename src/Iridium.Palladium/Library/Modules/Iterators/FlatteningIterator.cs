@@ -8,7 +8,9 @@ namespace Iridium.Palladium.Library.Modules.Iterators;
 /// therefore takes over for good.
 /// </remarks>
 /// <param name="parts">An iterator over the list.</param>
-/// <param name="resume">The function that takes over. It gets a list of that part and the iterator, for each item.</param>
+/// <param name="resume">
+/// The function that takes over. It is called for each item, with a list of that part and the iterator.
+/// </param>
 internal sealed class FlatteningIterator(Value parts, Value resume) : NativeIterator(Type)
 {
     private Value _parts = parts;

@@ -28,7 +28,7 @@ internal static class SequenceItems
             : throw new ProgramError(ErrorKind.IndexError, message);
     }
 
-    /// <summary>Like <see cref="ResolveIndex"/> for the call's second argument, but the usual errors are cheap.</summary>
+    /// <summary>Resolves the call's second argument, and raises the usual errors cheaply.</summary>
     /// <returns>False if it has raised an exception.</returns>
     public static bool TryResolveIndex(
         ref NativeCall call,
