@@ -28,8 +28,7 @@ public static class AIFunctions
         {
             throw new ArgumentException(
                 $"The tool '{function.Name}' requires approval, but a script would call it without asking. "
-                    + "Give it to the model directly, in ChatOptions.Tools. To approve whole scripts instead, pass the "
-                    + "tool without its ApprovalRequiredAIFunction, and wrap the PythonTool in one.",
+                    + "Give it to a notebook with AddNotebookTools(), whose cells pause until each call is approved.",
                 nameof(function)
             );
         }
@@ -44,14 +43,7 @@ public static class AIFunctions
 
         async Task<object?> Call(object?[] given, HostCallContext context, CancellationToken cancellationToken)
         {
-            var arguments = new AIFunctionArguments
-            {
-                Context = new Dictionary<object, object?>
-                {
-                    [typeof(IdempotencyKey)] = context.IdempotencyKey,
-                    [typeof(HostCallContext)] = context,
-                },
-            };
+            AIFunctionArguments arguments = ArgumentsFor(context);
             for (int index = 0; index < given.Length; index++)
                 if (given[index] != NotGiven)
                     arguments[parameters[index].Name] = given[index];
@@ -59,8 +51,19 @@ public static class AIFunctions
         }
     }
 
+    /// <summary>Returns empty arguments whose context says who calls.</summary>
+    internal static AIFunctionArguments ArgumentsFor(HostCallContext call) =>
+        new()
+        {
+            Context = new Dictionary<object, object?>
+            {
+                [typeof(IdempotencyKey)] = call.IdempotencyKey,
+                [typeof(HostCallContext)] = call,
+            },
+        };
+
     /// <summary>The tool's name as a Python identifier. Tool names can contain dashes and dots.</summary>
-    internal static string NameOf(AIFunction function) =>
+    private static string NameOf(AIFunction function) =>
         string.Concat(function.Name.Select(letter => char.IsAsciiLetterOrDigit(letter) ? letter : '_'));
 
     private static IEnumerable<HostParameter> ParametersOf(JsonElement schema)

@@ -61,6 +61,8 @@ public static class IridiumDashboardExtensions
         Page("debug", DebuggerPage.RenderAsync);
         Page("deployments", DeploymentsPage.RenderListAsync);
         Page("deployment", DeploymentsPage.RenderAsync);
+        Page("notebooks", NotebookPages.RenderListAsync);
+        Page("notebook", NotebookPages.RenderAsync);
         Page("editor", EditorPage.RenderAsync);
         Page("pending", PendingPage.RenderAsync, IridiumRoles.Read | IridiumRoles.Approve);
         Action("complete", IridiumRoles.Approve, PendingPage.CompleteAsync);

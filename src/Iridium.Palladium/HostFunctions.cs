@@ -24,6 +24,9 @@ public sealed class HostFunctions
     /// <summary>The module of functions whose names have no dot.</summary>
     internal const string MainModule = "host";
 
+    /// <summary>The module by which a node's notebooks reach their tools. It has no stub, and is not listed.</summary>
+    internal const string ToolsModule = "_tools";
+
     private readonly SortedDictionary<string, HostFunction> _functions = new(StringComparer.Ordinal);
     private readonly Dictionary<string, HostClass> _classes = [];
     private ValueReader? _reader;
@@ -165,7 +168,8 @@ public sealed class HostFunctions
     }
 
     /// <summary>The qualified names of all functions, such as <c>host.charge</c>, in ordinal order.</summary>
-    internal ImmutableArray<string> Names => [.. _functions.Keys];
+    internal ImmutableArray<string> Names =>
+        [.. _functions.Where(one => one.Value.Module != ToolsModule).Select(one => one.Key)];
 
     /// <summary>Returns the text of one module's stub.</summary>
     internal string Describe(string module) => Find(module)?.Text ?? "";
@@ -333,7 +337,7 @@ public sealed class HostFunctions
         var modules = new SortedSet<string>(StringComparer.Ordinal);
         if (_classes.Count > 0)
             modules.Add(MainModule);
-        foreach (HostFunction function in _functions.Values)
+        foreach (HostFunction function in _functions.Values.Where(function => function.Module != ToolsModule))
             for (
                 string module = function.Module;
                 module.Length > 0;

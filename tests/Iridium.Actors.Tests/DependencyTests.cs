@@ -31,7 +31,7 @@ public sealed class DependencyTests
         ["Iridium.Analyzers"] = [],
         ["Iridium.Vm"] = ["Iridium.Analyzers"],
         ["Iridium.Palladium"] = ["Iridium.Vm", "Iridium.Analyzers"],
-        ["Iridium.AI"] = ["Iridium.Palladium", "Iridium.Vm"],
+        ["Iridium.AI"] = ["Iridium.Actors", "Iridium.Palladium", "Iridium.Vm"],
         ["Iridium.Runtime"] = ["Iridium.Palladium", "Iridium.Vm"],
         ["Iridium.Actors"] = ["Iridium.Runtime", "Iridium.Palladium", "Iridium.Vm"],
         ["Iridium.AspNetCore"] = ["Iridium.Actors", "Iridium.Palladium", "Iridium.Vm"],

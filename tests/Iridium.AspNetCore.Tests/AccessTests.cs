@@ -84,7 +84,8 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
     [InlineData(
         IridiumRoles.Call,
         "call callSingleton send sendSingleton getResult cancel writeInput writeInputSingleton "
-            + "describeDeployment getDeploymentOpenApi getOpenApi"
+            + "describeDeployment getDeploymentOpenApi getOpenApi runCell streamCell getCell describeNotebookTools "
+            + "deleteNotebook listNotebookFiles readNotebookFile writeNotebookFile deleteNotebookFile"
     )]
     [InlineData(
         IridiumRoles.Deploy,
@@ -105,7 +106,7 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
         {
             bool isAllowed = allowed?.Split(' ').Contains(route.Name)
                 ?? route
-                    is { Method: "GET", Name: not ("getResult" or "listTokens") }
+                    is { Method: "GET", Name: not ("getResult" or "getCell" or "listTokens") }
                         or { Name: "query" or "querySingleton" };
             if (isAllowed)
                 Assert.DoesNotContain((await app.SendAsync(LineOf(route), null, token)).Status, new[] { 401, 403 });
@@ -137,7 +138,8 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
                 token,
                 "Accept: text/html"
             );
-            Assert.Contains(reply.MediaType, new[] { "application/json", "application/problem+json" });
+            if (reply.Status != 204)
+                Assert.Contains(reply.MediaType, new[] { "application/json", "application/problem+json" });
             Assert.Equal("nosniff", reply.Headers.GetValues("X-Content-Type-Options").Single());
             Assert.StartsWith("default-src 'none'", reply.Headers.GetValues("Content-Security-Policy").Single());
         }

@@ -26,7 +26,8 @@ internal sealed class BenchmarkNode : IDisposable
         Action<IridiumOptions> configure,
         BenchmarkNode? seed = null,
         string hocon = "",
-        IProgramOutputSink? output = null
+        IProgramOutputSink? output = null,
+        INotebookToolProvider? tools = null
     )
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
@@ -37,6 +38,8 @@ internal sealed class BenchmarkNode : IDisposable
         });
         if (output is not null)
             builder.Services.AddSingleton(output);
+        if (tools is not null)
+            builder.Services.AddSingleton(tools);
         builder.Services.AddAkka("bench", akka =>
             akka.AddHocon($"{Settings}\n{hocon}", HoconAddMode.Prepend).WithIridium()
         );
@@ -54,6 +57,8 @@ internal sealed class BenchmarkNode : IDisposable
     public ActorSystem System => _host.Services.GetRequiredService<ActorSystem>();
 
     public IIridiumClient Client => _host.Services.GetRequiredService<IIridiumClient>();
+
+    public IIridiumTenants Tenants => _host.Services.GetRequiredService<IIridiumTenants>();
 
     public Address Address => Cluster.Get(System).SelfAddress;
 

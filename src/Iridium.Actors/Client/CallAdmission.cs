@@ -59,6 +59,7 @@ internal sealed class CallAdmission(string name, ClientContext context)
     {
         if (
             request.IsOrdered
+            && !request.IsTrusted
             && request.Program.Node is null
             && Names.FindInternalUse(request.Program.Name) is { } reserved
         )

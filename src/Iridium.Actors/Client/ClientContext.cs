@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Iridium.Actors.Cluster;
 using Iridium.Actors.Delivery;
+using Iridium.Actors.HostModules;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
@@ -12,7 +13,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Actors.Client;
 
 /// <summary>What all clients and handles of one node share.</summary>
-internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions options, HostFunctions host)
+internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions options, HostFunctions host, ToolModule tools)
 {
     /// <summary>
     /// Callers can name any number of tenants, so idle admissions are dropped each time that this many have been added.
@@ -34,6 +35,10 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
 
     /// <summary>Times the waits of clients.</summary>
     public TimeProvider Time => accessor.Environment.Time;
+
+    public ToolModule Tools => tools;
+
+    public NotebookCode NotebookCode { get; } = new(options.Notebooks);
 
     public Archives.LargeRecordGate LargeRecords { get; } = new();
 

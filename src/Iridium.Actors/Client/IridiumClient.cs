@@ -24,6 +24,8 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
 
     public IIridiumPendingCalls PendingCalls => new IridiumPendingCalls(this, context);
 
+    public IIridiumNotebooks Notebooks => new IridiumNotebooks(this, context);
+
     public IIridiumClient ForTenant(string tenant)
     {
         Names.ValidateTenant(tenant, nameof(tenant));

@@ -20,6 +20,9 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
 
     public ProgramId Id => id;
 
+    /// <summary>How calls create the program, if it is one of the node's own; otherwise null.</summary>
+    public Creation? OwnCreation { get; init; }
+
     public async Task StartAsync(string? node = null, CancellationToken cancellationToken = default)
     {
         if (node is not null)
@@ -306,7 +309,11 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         try
         {
             Invoke invoke = InvokeOf(function, arguments, options, mode);
-            var request = new PendingRequest(id, invoke);
+            var request = new PendingRequest(id, invoke)
+            {
+                Creation = OwnCreation ?? Creation.FromDeployment,
+                IsTrusted = OwnCreation is not null,
+            };
             IResponse response = await DeliverAsync(
                     request,
                     invoke.Arguments.Length,

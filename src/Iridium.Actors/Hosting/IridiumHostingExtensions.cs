@@ -57,7 +57,13 @@ public static class IridiumHostingExtensions
         services.TryAddSingleton(provider => new ClientContext(
             provider.GetRequiredService<NodeAccessor>(),
             OptionsOf(provider),
-            CreateHostFunctions(provider)
+            CreateHostFunctions(provider),
+            provider.GetRequiredService<ToolModule>()
+        ));
+        services.TryAddSingleton(provider => new ToolModule(
+            [.. provider.GetServices<INotebookToolProvider>()],
+            OptionsOf(provider).Notebooks,
+            LoggerOf(provider)
         ));
         services.TryAddSingleton<IIridiumClient>(provider => new IridiumClient(
             ProgramId.DefaultTenant,
@@ -235,6 +241,7 @@ public static class IridiumHostingExtensions
             MaxConcurrentCalls = int.MaxValue,
             Failed = (function, failure) => logger.HostFunctionFailed(failure, function),
         };
+        provider.GetRequiredService<ToolModule>().AddTo(host);
         if (options.Modules.Kv)
             KvModule.AddTo(host, provider.GetRequiredService<NodeAccessor>());
         HttpModule http = provider.GetRequiredService<HttpModule>();

@@ -155,7 +155,7 @@ internal sealed class CallRoutes(IServiceProvider services, InterfaceCache inter
             .QueryAsync<JsonElement>(body.Expression, request.Cancellation);
     }
 
-    private static CallId CallIdOf(ApiRequest request) =>
+    public static CallId CallIdOf(ApiRequest request) =>
         CallId.TryParse(request.Segment("id"), out CallId? id)
             ? id
             : throw ApiProblem.BadRequest("This is not a call id. Pass the whole id that a send returned.");

@@ -8,7 +8,7 @@ internal static class FileRoutes
 {
     private const string Files = "/programs/{deployment}[/{key}]/-/files";
     private const string File = Files + "/{path}";
-    private const string PathNote = " A relative path starts at /app. Write each slash as %2F.";
+    public const string PathNote = " A relative path starts at /app. Write each slash as %2F.";
 
     public static ApiRoute[] All =>
         [
@@ -52,10 +52,14 @@ internal static class FileRoutes
     private static IProgramHandle ProgramOf(ApiRequest request) =>
         request.Client.GetProgram(request.Segment("deployment"), request.Segment("key"));
 
-    private static async Task ReadAsync(ApiRequest request)
+    private static async Task ReadAsync(ApiRequest request) =>
+        await SendAsync(request, await ProgramOf(request).ReadFileAsync(request.Segment("path"), request.Cancellation));
+
+    /// <param name="content">Null if there is no such file.</param>
+    public static async Task SendAsync(ApiRequest request, byte[]? content)
     {
-        byte[] content = await ProgramOf(request).ReadFileAsync(request.Segment("path"), request.Cancellation)
-            ?? throw NoFile(request);
+        if (content is null)
+            throw NoFile(request);
         request.Reserve(content.Length);
         request.RenewDeadline();
         HttpResponse response = request.Context.Response;
@@ -82,6 +86,6 @@ internal static class FileRoutes
             throw NoFile(request);
     }
 
-    private static ApiProblem NoFile(ApiRequest request) =>
+    public static ApiProblem NoFile(ApiRequest request) =>
         new(404, "file-not-found", $"The program has no file '{ApiRequest.Shorten(request.Segment("path"))}'.");
 }

@@ -19,6 +19,7 @@ internal sealed class RouteTable
             .. new ProgramRoutes(services).All,
             .. PendingRoutes.All,
             .. FileRoutes.All,
+            .. new NotebookRoutes(services).All,
             .. new DeploymentRoutes(interfaces).All,
             .. new RolloutRoutes(interfaces).All,
             .. new JobRoutes(services).All,

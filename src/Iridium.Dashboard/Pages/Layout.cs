@@ -9,6 +9,7 @@ internal static class Layout
         ("programs", "Programs"),
         ("deployments", "Deployments"),
         ("pending", "Pending"),
+        ("notebooks", "Notebooks"),
     ];
 
     /// <param name="visit">Null if the request was not admitted.</param>

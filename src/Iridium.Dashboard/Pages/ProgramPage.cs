@@ -61,7 +61,7 @@ internal static class ProgramPage
             H(
                 $"""
             <div class="title"><h1><span class="muted wide"><a class="muted" href="{visit.Link("programs")}">Programs</a> / </span>{program.Id.Name}</h1>{Status(program.Status)}
-              <div class="row end grow">{await ProgramActions.ButtonsAsync(visit, program)}</div></div>
+              <div class="row end grow">{NotebookPages.LinkFrom(visit, program.Id)}{await ProgramActions.ButtonsAsync(visit, program)}</div></div>
             <div id="result" data-keep aria-live="polite"></div>
             <dl class="card facts">
               {Fact("Deployment", program.Deployment.Length == 0 ? program.File

@@ -159,10 +159,13 @@ internal sealed class ApiClient : IDisposable
     public async IAsyncEnumerable<JsonElement> ReadEventsAsync(
         string path,
         HttpMethod? method = null,
-        string? json = null
+        string? json = null,
+        string? idempotencyKey = null
     )
     {
         using HttpRequestMessage request = RequestOf(method ?? HttpMethod.Get, path, json);
+        if (idempotencyKey is not null)
+            request.Headers.Add("Idempotency-Key", HeaderValue(idempotencyKey, "option --idempotency-key"));
         request.Headers.Accept.ParseAdd("text/event-stream");
         using HttpResponseMessage response = await OpenAsync(request);
         if (response.Content.Headers.ContentType?.MediaType != "text/event-stream")

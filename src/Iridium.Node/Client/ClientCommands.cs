@@ -39,6 +39,7 @@ internal sealed class ClientCommands
             .. ProgramCommands.Create(this),
             PendingCommands.Create(this),
             FileCommands.Create(this),
+            NotebookCommands.Create(this),
             .. ArchiveCommands.Create(this),
             JobCommands.Create(this),
             TenantCommands.Create(this),

@@ -6,6 +6,9 @@ using Iridium.Node.Terminal;
 
 namespace Iridium.Node.Client;
 
+/// <summary>Ends a command that has failed, and has already said why.</summary>
+internal sealed class CommandFailedException : Exception;
+
 /// <summary>
 /// One run of a client command: the server, and where the results go. What the server sends is untrusted text.
 /// </summary>
@@ -45,6 +48,10 @@ internal sealed record ClientSession(
         catch (ApiException rejected)
         {
             Errors.Write(Json ? $"{Sanitize(rejected.Problem)}\n" : Describe(rejected));
+            return ExitCode.Stopped;
+        }
+        catch (CommandFailedException)
+        {
             return ExitCode.Stopped;
         }
         catch (OperationCanceledException) when (Interrupted.IsCancellationRequested)

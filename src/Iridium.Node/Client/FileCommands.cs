@@ -14,6 +14,29 @@ internal static class FileCommands
     public static Command Create(ClientCommands commands)
     {
         var program = new Argument<string>("program") { Description = "The instance: deployment, or deployment/key" };
+        return Create(
+            commands,
+            program,
+            "Read and change the files in a program's own file system",
+            "files",
+            "report/may",
+            words => $"/programs/{ApiClient.PathOf(words.GetRequiredValue(program))}/-/files"
+        );
+    }
+
+    /// <param name="program">The argument that names whose files they are.</param>
+    /// <param name="command">The words before the subcommand, for the examples.</param>
+    /// <param name="example">A value of <paramref name="program"/>, for the examples.</param>
+    /// <param name="filesOf">Returns the route of the list of files.</param>
+    public static Command Create(
+        ClientCommands commands,
+        Argument<string> program,
+        string description,
+        string command,
+        string example,
+        Func<ParseResult, string> filesOf
+    )
+    {
         var path = new Argument<string>("path") { Description = "The program's file; a relative path starts at /app" };
         var source = new Argument<string>("file") { Description = "The local file, or - for standard input" };
         var target = new Argument<string>("file")
@@ -22,22 +45,21 @@ internal static class FileCommands
             DefaultValueFactory = _ => StandardStream,
         };
 
-        string FilesOf(ParseResult words) => $"/programs/{ApiClient.PathOf(words.GetRequiredValue(program))}/-/files";
-        string FileOf(ParseResult words) => $"{FilesOf(words)}/{ApiClient.Segment(words.GetRequiredValue(path))}";
-        return new Command("files", "Read and change the files in a program's own file system")
+        string FileOf(ParseResult words) => $"{filesOf(words)}/{ApiClient.Segment(words.GetRequiredValue(path))}";
+        return new Command("files", description)
         {
             commands.Define("list", "List the files that have been written", [program], (words, session) =>
-                ListAsync(session, FilesOf(words))
+                ListAsync(session, filesOf(words))
             ),
             commands.Define(
                 "get",
-                "Print or save a file: iridium files get report/may orders.csv",
+                $"Print or save a file: iridium {command} get {example} orders.csv",
                 [program, path, target],
                 (words, session) => GetAsync(session, FileOf(words), words.GetRequiredValue(target))
             ),
             commands.Define(
                 "put",
-                "Create or replace a file: iridium files put report/may rates.csv ~/rates.csv",
+                $"Create or replace a file: iridium {command} put {example} rates.csv ~/rates.csv",
                 [program, path, source],
                 async (words, session) =>
                 {

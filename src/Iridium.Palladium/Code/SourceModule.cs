@@ -82,14 +82,15 @@ internal sealed class SourceModule
     }
 
     /// <summary>Reads the source of <c>compile</c>, whose variables are looked up by name.</summary>
-    public static SourceModule ReadCode(SourceText source)
+    public static SourceModule ReadCode(SourceText source, bool isCell = false)
     {
         var errors = new ErrorList(source);
-        Module tree = Parser.Parse(errors);
+        Module tree = isCell ? CellAnalysis.WithResult(Parser.Parse(errors)) : Parser.Parse(errors);
         NameTable names = NameTable.Build(
             tree,
             errors.Count == 0 ? errors : new ErrorList(source),
-            sharesGlobals: true
+            sharesGlobals: true,
+            isCell: isCell
         );
         names.PassNamespaces();
         return new SourceModule("<code>", tree, names, errors);

@@ -272,7 +272,8 @@ internal sealed class SyntaxExport(SourceText source, Meter meter)
     private static IEnumerable<Argument> Keywords(ImmutableArray<Argument> arguments) =>
         arguments.Where(argument => argument.Kind is ArgumentKind.Keyword or ArgumentKind.DoubleStar);
 
-    private Value ValueOf(object? field)
+    /// <summary>Converts a constant, a list of fields, or a node, which becomes a later entry.</summary>
+    public Value ValueOf(object? field)
     {
         switch (field)
         {

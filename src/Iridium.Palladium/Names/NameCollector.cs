@@ -243,13 +243,15 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
     private void VisitReturn(Statement.Return returned)
     {
         Visit(returned.Value);
-        if (!_scope.HasVariables)
+        if (!_scope.HasVariables && !IsTopLevelOfCell(_scope))
             errors.Add(returned.Span, ErrorMessages.ReturnOutside);
         if (returned.Value is null)
             return;
         _returned ??= returned.Span;
         CheckAsyncGenerator();
     }
+
+    private bool IsTopLevelOfCell(Scope scope) => table.IsCell && scope.Kind == ScopeKind.Module;
 
     private void CheckAsyncGenerator()
     {

@@ -25,6 +25,12 @@ internal sealed class NameTable
     /// <summary>Whether <see cref="PassNamespaces"/> has been called.</summary>
     public bool FindsGlobalsByName { get; private set; }
 
+    /// <summary>Whether this is a notebook's cell, whose top-level code may await and return.</summary>
+    public bool IsCell { get; private init; }
+
+    /// <summary>The operands of <c>await</c> in a cell.</summary>
+    public List<(Expression Value, Scope Scope)> Awaited { get; } = [];
+
     public bool HasYield { get; set; }
 
     /// <summary>The imports in source order.</summary>
@@ -117,9 +123,19 @@ internal sealed class NameTable
     /// <param name="errors">Receives the errors.</param>
     /// <param name="isOfLibrary">Whether the module is part of the library.</param>
     /// <param name="sharesGlobals">Whether other code binds its variables too, as in a REPL or a query.</param>
-    public static NameTable Build(Module module, ErrorList errors, bool isOfLibrary = false, bool sharesGlobals = false)
+    /// <param name="isCell">See <see cref="IsCell"/>.</param>
+    public static NameTable Build(
+        Module module,
+        ErrorList errors,
+        bool isOfLibrary = false,
+        bool sharesGlobals = false,
+        bool isCell = false
+    )
     {
-        var table = new NameTable(new Scope(ScopeKind.Module, "<module>", null, null), new Guards(errors.Source));
+        var table = new NameTable(new Scope(ScopeKind.Module, "<module>", null, null), new Guards(errors.Source))
+        {
+            IsCell = isCell,
+        };
         new NameCollector(table, errors, isOfLibrary).Collect(module);
         if (!sharesGlobals && errors.Count == 0)
             InlineGenerators.Apply(table);

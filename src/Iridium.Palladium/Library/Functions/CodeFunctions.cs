@@ -27,6 +27,7 @@ internal static class CodeFunctions
                 static (ref call) => call.Defer("run_code", call[0], "eval", call[1], call[2])
             },
             { "_compile", "text, file, mode, /", Compile },
+            { "_compile_cell", "text, file, /", CompileCell },
             { "_parse", "text, file, /", Parse },
             { "_library_source", "name, /", LibrarySource },
         };
@@ -44,6 +45,14 @@ internal static class CodeFunctions
         call.Meter.Scan<char>(text.Length);
         byte[] image = RuntimeCompiler.CompileCode(call.Machine, text, file, mode);
         return new CodeObject(call.Machine.AddCode(image));
+    }
+
+    private static Value CompileCell(ref NativeCall call)
+    {
+        call.Meter.Scan<char>(call.String(0).Length);
+        (byte[] image, Value facts) = RuntimeCompiler.CompileCell(call.Machine, call.String(0), FileAt(ref call));
+        var code = call.Meter.TakeObject(new CodeObject(call.Machine.AddCode(image)));
+        return new TupleObject(code, facts);
     }
 
     private static Value Parse(ref NativeCall call)

@@ -53,7 +53,7 @@ internal sealed class CodeObject : LibraryObject
         call[0].Ref
             is CodeObject
             {
-                _body: { Code: { FindsGlobalsByName: true, Kind: FunctionKind.Module, Captures.IsEmpty: true } } body
+                _body: { Code: { FindsGlobalsByName: true, IsTopLevel: true, Captures.IsEmpty: true } } body
             }
             ? new FunctionObject(body, [])
             : Value.None;

@@ -90,7 +90,7 @@ public sealed unsafe partial class ValueMachine
         FunctionBody body = FrameAt(depth).Body;
         if (!body.Code.FindsGlobalsByName)
             return ModuleAt(body.Code.Module);
-        int register = body.Code.Kind == FunctionKind.Module ? 0 : body.FirstCell;
+        int register = body.Code.IsTopLevel ? 0 : body.FirstCell;
         // Before its first instruction, top-level code has not put its parameter into a cell.
         return RegisterOf(depth, register) is var variable && variable.Ref is CellObject cell ? cell.Content : variable;
     }
@@ -98,7 +98,7 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Returns the local namespace of top-level code, or an unbound value for any other frame.</summary>
     internal Value TopLevelNamespaceOf(int depth) =>
         depth == 0 ? MainModule
-        : FrameAt(depth).Body.Code is not { Kind: FunctionKind.Module } code ? default
+        : FrameAt(depth).Body.Code is not { IsTopLevel: true } code ? default
         : code.FindsGlobalsByName ? RegisterOf(depth, 1)
         : ModuleAt(code.Module);
 

@@ -187,7 +187,7 @@ public sealed unsafe partial class ValueMachine
         {
             InstanceObject instance => instance.GetAttribute(name),
             ModuleObject module => FindInModule(module, name),
-            DictObject record when type == Classes.Record => record.Get(name),
+            DictObject record when type == Classes.Record => FindField(record, name, member.IsBound),
             HeapObject item => item.Attributes?.Get(name) ?? default,
             _ => default,
         };
@@ -577,5 +577,22 @@ public sealed unsafe partial class ValueMachine
         if (!item.Class.IsBuiltIn)
             item.Shape = item.Class.OpenShape;
         return item.Attributes;
+    }
+
+    /// <summary>
+    /// Finds a field of a host's record. JSON's <c>postalCode</c> is also the attribute <c>postal_code</c>.
+    /// </summary>
+    [Bounded("Only a short name is converted.")]
+    private Value FindField(DictObject record, string name, bool isMember)
+    {
+        const int MaxConvertedLength = 64;
+        Value field = record.Get(name);
+        if (field.IsBound || isMember || name.Length > MaxConvertedLength || name.IndexOf('_') <= 0)
+            return field;
+        Meter.Work(10);
+        string[] words = name.Split('_', StringSplitOptions.RemoveEmptyEntries);
+        return record.Get(
+            words[0] + string.Concat(words.Skip(1).Select(word => char.ToUpperInvariant(word[0]) + word[1..]))
+        );
     }
 }

@@ -1,9 +1,7 @@
-using Iridium.AI;
 using Iridium.Palladium;
 using Iridium.Vm.Assembly;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
-using Microsoft.Extensions.AI;
 
 namespace Iridium.Node.Tests.Documentation.Snippets;
 
@@ -41,18 +39,6 @@ internal static class Embedding
             host: host,
             shape: shape
         );
-        // end-snippet
-    }
-
-    public static void OfferTool(Func<string, string[]> search, Func<string, int, string> reserve)
-    {
-        // begin-snippet: python-tool
-        AIFunction[] functions =
-        [
-            AIFunctionFactory.Create((string words) => search(words), "search", "Finds articles."),
-            AIFunctionFactory.Create((string id, int count) => reserve(id, count), "reserve", "Reserves an article."),
-        ];
-        var options = new ChatOptions { Tools = [new PythonTool(functions)] };
         // end-snippet
     }
 

@@ -1,0 +1,77 @@
+using Iridium.Actors;
+
+namespace Iridium.AI;
+
+/// <summary>
+/// Runs a model's cells in one notebook. Each step can be repeated with the same outcome, except a start.
+/// </summary>
+internal sealed class CellRunner(IIridiumClient iridium, string name)
+{
+    private static readonly CellOptions NoWait = new() { Timeout = TimeSpan.Zero };
+
+    private static readonly CellOptions NoLimit = new() { Timeout = Timeout.InfiniteTimeSpan };
+
+    public INotebook Notebook { get; } = iridium.Notebooks.Get(name);
+
+    public async Task<CallId> StartAsync(string code, CancellationToken cancellationToken) =>
+        (await Notebook.RunAsync(code, NoWait, cancellationToken).ConfigureAwait(false)).CallId;
+
+    public async Task<CallId?> FindLatestAsync(CancellationToken cancellationToken) =>
+        await GetCellsAsync(cancellationToken).ConfigureAwait(false) is [.., var latest] ? latest.Result.CallId : null;
+
+    /// <summary>Waits until a cell has ended, or needs approvals.</summary>
+    public async Task<CellResult> WaitAsync(CallId cell, CancellationToken cancellationToken)
+    {
+        try
+        {
+            CellResult result;
+            // Someone else can decide an approval just as it is reported.
+            do result = await iridium.Notebooks.WaitAsync(cell, NoLimit, cancellationToken).ConfigureAwait(false);
+            while (result.Status == CellStatus.Running);
+            return result;
+        }
+        catch (Exception gone) when (gone is CallNotFoundException or ProgramEndedException or ProgramNotFoundException)
+        {
+            // A conversation can continue after the call's result has expired. The notebook's history is kept longer.
+            IReadOnlyList<Cell> cells = await GetCellsAsync(cancellationToken).ConfigureAwait(false);
+            const string Lost = "The cell's result is no longer stored. Check what it has done before you repeat it.";
+            return cells.LastOrDefault(one => one.Result.CallId == cell && one.Result.HasEnded)?.Result
+                ?? new CellResult(cell, CellStatus.Failed) { Error = new CellError("RuntimeError", Lost, "") };
+        }
+    }
+
+    /// <summary>Approves or rejects a call, unless it has been decided, has expired, or was withdrawn.</summary>
+    public async Task DecideAsync(
+        string id,
+        bool isApproved,
+        string? reason,
+        string decidedBy,
+        CancellationToken cancellationToken
+    )
+    {
+        try
+        {
+            string message = string.IsNullOrWhiteSpace(reason) ? "the call was not approved" : reason;
+            Task decision = isApproved
+                ? iridium.PendingCalls.CompleteAsync(id, null, decidedBy, cancellationToken)
+                : iridium.PendingCalls.FailAsync(id, message, decidedBy, cancellationToken);
+            await decision.ConfigureAwait(false);
+        }
+        catch (Exception decided) when (decided is PendingCallClosedException or PendingCallNotFoundException)
+        {
+            // The first decision stands, and the cell's result tells which it was.
+        }
+    }
+
+    private async Task<IReadOnlyList<Cell>> GetCellsAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await Notebook.GetCellsAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception absent) when (absent is ProgramNotFoundException or ProgramEndedException)
+        {
+            return [];
+        }
+    }
+}

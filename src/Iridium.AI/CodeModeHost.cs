@@ -1,0 +1,81 @@
+using Akka.Hosting;
+using Iridium.Actors;
+using Microsoft.Extensions.AI;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Iridium.AI;
+
+/// <summary>
+/// A node in this process that keeps its notebooks in a SQLite file, for an application that has no host of its own. An
+/// application that has one calls <c>AddIridium()</c> and <c>AddNotebookTools()</c> instead.
+/// </summary>
+public sealed class CodeModeHost : IAsyncDisposable
+{
+    private readonly IHost _host;
+    private bool _isDisposed;
+
+    private CodeModeHost(IHost host) => _host = host;
+
+    /// <summary>The client of the default tenant.</summary>
+    public IIridiumClient Client => _host.Services.GetRequiredService<IIridiumClient>();
+
+    /// <summary>Starts a node whose notebooks all have the same tools.</summary>
+    /// <param name="path">The SQLite file, which is created if necessary.</param>
+    /// <param name="tools">The functions that cells can call.</param>
+    /// <param name="options">Approvals, idempotency and error messages.</param>
+    /// <param name="cancellationToken">Cancels the start.</param>
+    public static Task<CodeModeHost> StartAsync(
+        string path,
+        IEnumerable<AIFunction> tools,
+        NotebookToolOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => StartAsync(iridium => iridium.UseSqlite(path).AddNotebookTools(tools, options), cancellationToken);
+
+    /// <summary>Starts a node that you configure.</summary>
+    /// <param name="configure">Chooses the store and the tools, and can add services such as logging.</param>
+    /// <param name="cancellationToken">Cancels the start.</param>
+    public static async Task<CodeModeHost> StartAsync(
+        Action<IIridiumBuilder> configure,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSingleton<IHostLifetime, EmbeddedLifetime>();
+        configure(builder.Services.AddIridium());
+        builder.Services.AddAkka("iridium", akka =>
+            akka.AddHocon("akka.stdout-loglevel = off", HoconAddMode.Prepend)
+                .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
+                .WithIridium()
+        );
+        IHost host = builder.Build();
+        try
+        {
+            await host.StartAsync(cancellationToken).ConfigureAwait(false);
+            return new CodeModeHost(host);
+        }
+        catch
+        {
+            host.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Stops the node. Its notebooks stay in the store, with the approvals that they wait for.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        if (Interlocked.Exchange(ref _isDisposed, true))
+            return;
+        await _host.StopAsync().ConfigureAwait(false);
+        await ((IAsyncDisposable)_host).DisposeAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>The default lifetime would take Ctrl+C and SIGTERM from the application.</summary>
+    private sealed class EmbeddedLifetime : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}

@@ -1,0 +1,78 @@
+using System.Text.Json;
+using Iridium.Actors;
+using Microsoft.Extensions.AI;
+
+namespace Iridium.AI;
+
+/// <summary>What code mode keeps in an agent's session between runs. It is stored as JSON with the session.</summary>
+internal sealed class CodeModeState
+{
+    public const string Key = "Iridium.CodeMode";
+
+    /// <summary>Tells the requests for the calls of cells from those of the inner agent's own tools.</summary>
+    private const string RequestPrefix = "iridium-";
+
+    public required string Notebook { get; init; }
+
+    /// <summary>The model's calls of <c>python</c> whose results it has not got yet, in order.</summary>
+    public List<CodeCall> Calls { get; init; } = [];
+
+    /// <summary>
+    /// The calls that this session has asked its caller to approve. No other can be decided through it.
+    /// </summary>
+    public List<OfferedCall> Offered { get; init; } = [];
+
+    /// <summary>The messages that have arrived during a wait. A model accepts them only after the results.</summary>
+    public List<ChatMessage> Held { get; init; } = [];
+
+    /// <summary>Returns whether a content is a request for the call of a cell, or the response to one.</summary>
+    public static bool IsApproval(AIContent content) =>
+        content switch
+        {
+            ToolApprovalRequestContent request => request.RequestId.StartsWith(RequestPrefix, StringComparison.Ordinal),
+            ToolApprovalResponseContent reply => reply.RequestId.StartsWith(RequestPrefix, StringComparison.Ordinal),
+            _ => false,
+        };
+
+    /// <summary>Returns the request for a call, and notes that it has been made.</summary>
+    public ToolApprovalRequestContent Offer(PendingCall call)
+    {
+        if (!Offered.Exists(offered => offered.Id == call.Id))
+            Offered.Add(new OfferedCall(call.Id, call.Function, call.Arguments));
+        Dictionary<string, object?> arguments = call
+            .Arguments.EnumerateObject()
+            .ToDictionary(argument => argument.Name, argument => (object?)argument.Value);
+        var shown = new FunctionCallContent(call.Id, call.Function, arguments);
+        return new ToolApprovalRequestContent(RequestPrefix + call.Id, shown);
+    }
+
+    /// <summary>
+    /// Returns the call that a response decides. It is null if this session has not asked, or if the response shows
+    /// another tool or other arguments than those that would run.
+    /// </summary>
+    public OfferedCall? Bind(ToolApprovalResponseContent response)
+    {
+        OfferedCall? offered = Offered.Find(call => RequestPrefix + call.Id == response.RequestId);
+        if (offered is null || response.ToolCall is not FunctionCallContent shown || shown.Name != offered.Tool)
+            return null;
+        JsonElement arguments = JsonSerializer.SerializeToElement(
+            shown.Arguments ?? new Dictionary<string, object?>(),
+            AIJsonUtilities.DefaultOptions
+        );
+        return JsonElement.DeepEquals(arguments, offered.Arguments) ? offered : null;
+    }
+}
+
+/// <summary>A model's call of <c>python</c>.</summary>
+/// <param name="Request">How the inner agent has handed it back.</param>
+internal sealed record CodeCall(ToolApprovalRequestContent Request)
+{
+    /// <summary>The cell's call id; null until it has been started.</summary>
+    public string? Cell { get; set; }
+
+    /// <summary>The reply for the model; null until the cell has ended.</summary>
+    public string? Result { get; set; }
+}
+
+/// <param name="Id">The id of the pending call.</param>
+internal sealed record OfferedCall(string Id, string Tool, JsonElement Arguments);

@@ -1,0 +1,129 @@
+using System.Globalization;
+using System.Text;
+
+namespace Iridium.Actors;
+
+/// <summary>How far a cell has come.</summary>
+public enum CellStatus
+{
+    /// <summary>It is queued or running.</summary>
+    Running,
+
+    /// <summary>It waits for someone to decide <see cref="CellResult.Pending"/>.</summary>
+    WaitingForApproval,
+
+    /// <summary>It has ended without an error.</summary>
+    Completed,
+
+    /// <summary>It has ended with <see cref="CellResult.Error"/>.</summary>
+    Failed,
+}
+
+/// <summary>The result of a cell, or what it has done so far.</summary>
+/// <param name="CallId">The cell's id, for <see cref="IIridiumNotebooks.WaitAsync"/>.</param>
+/// <param name="Status">How far the cell has come.</param>
+public sealed record CellResult(CallId CallId, CellStatus Status)
+{
+    /// <summary>What the cell printed. Long output loses its middle.</summary>
+    public string Output { get; init; } = "";
+
+    /// <summary>The <c>repr</c> of the last expression; <see langword="null"/> for <c>None</c>.</summary>
+    public string? Value { get; init; }
+
+    /// <summary>Why the cell failed; otherwise <see langword="null"/>.</summary>
+    public CellError? Error { get; init; }
+
+    /// <summary>The cell's calls of tools, in order.</summary>
+    public IReadOnlyList<ToolCall> ToolCalls { get; init; } = [];
+
+    /// <summary>The number of further calls, which the list has no room for.</summary>
+    public int OmittedToolCalls { get; init; }
+
+    /// <summary>
+    /// The calls that wait for approval. Decide them with <see cref="IIridiumPendingCalls"/>, and then wait
+    /// again.
+    /// </summary>
+    public IReadOnlyList<PendingCall> Pending { get; init; } = [];
+
+    /// <summary>Whether the cell has completed or failed.</summary>
+    public bool HasEnded => Status is CellStatus.Completed or CellStatus.Failed;
+
+    /// <summary>
+    /// Returns the result as a language model should read it. After a failure, that includes the calls of tools that
+    /// have taken effect.
+    /// </summary>
+    public string ToText()
+    {
+        List<string> parts = [Output.TrimEnd('\n'), Value ?? ""];
+        if (Error is { } error)
+        {
+            parts.Add(error.Traceback.Length > 0 ? error.Traceback.TrimEnd() : $"{error.Type}: {error.Message}");
+            parts.Add(List("These tool calls have taken effect. Do not repeat them:", ToolCallStatus.Completed));
+            parts.Add(List("These tool calls may have taken effect:", ToolCallStatus.Started));
+            if (OmittedToolCalls > 0)
+                parts.Add($"{OmittedToolCalls} more tool calls are not listed.");
+        }
+        parts.Add(List("These tool calls did not run, because nothing awaited them:", ToolCallStatus.NotAwaited));
+        if (Status == CellStatus.Running)
+            parts.Add("The cell is still running. Do not repeat it.");
+        if (Status == CellStatus.WaitingForApproval)
+        {
+            parts.Add("The cell is paused until a person approves these calls. Do not repeat it.");
+            parts.AddRange(Pending.Select(call => $"- {call.Function} {call.Arguments}"));
+        }
+        parts.RemoveAll(part => part.Length == 0);
+        return parts.Count > 0 ? string.Join('\n', parts) : "The cell completed without output.";
+    }
+
+    private string List(string heading, ToolCallStatus status)
+    {
+        var lines = new StringBuilder();
+        foreach (ToolCall call in ToolCalls.Where(call => call.Status == status))
+        {
+            lines.Append(CultureInfo.InvariantCulture, $"\n- {call.Tool} {call.Arguments}");
+            if (status == ToolCallStatus.Completed)
+                lines.Append(" -> ").Append(call.Result);
+        }
+        return lines.Length > 0 ? heading + lines : "";
+    }
+}
+
+/// <summary>Why a cell failed.</summary>
+/// <param name="Type">The exception's class, or <c>LimitExceeded</c> for a cell that was aborted.</param>
+/// <param name="Message">The exception's text.</param>
+/// <param name="Traceback">Where it happened, the exception, and what to do next.</param>
+public sealed record CellError(string Type, string Message, string Traceback);
+
+/// <summary>One call of a tool by a cell.</summary>
+/// <param name="Tool">The tool's name in Python.</param>
+/// <param name="Arguments">The start of the arguments, as JSON.</param>
+/// <param name="Status">What became of the call.</param>
+/// <param name="Result">The start of the result's <c>repr</c>, or of the error's message.</param>
+/// <remarks>The notebook reports its calls, and a cell can falsify that. Audit calls in the tools themselves.</remarks>
+public sealed record ToolCall(string Tool, string Arguments, ToolCallStatus Status, string Result);
+
+/// <summary>What became of a call of a tool.</summary>
+public enum ToolCallStatus
+{
+    /// <summary>It has no known outcome: it waits, or it timed out, was cancelled or was interrupted.</summary>
+    Started,
+
+    /// <summary>The tool has returned.</summary>
+    Completed,
+
+    /// <summary>The tool has thrown an exception, or no longer exists.</summary>
+    Failed,
+
+    /// <summary>It was not approved, and did not run.</summary>
+    Rejected,
+
+    /// <summary>It did not run, because nothing awaited it or used its result.</summary>
+    NotAwaited,
+}
+
+/// <summary>A cell in a notebook's history.</summary>
+/// <param name="Number">Its number, from 1. Tracebacks name it as <c>&lt;cell 1&gt;</c>.</param>
+/// <param name="Code">Its code.</param>
+/// <param name="StartedAt">When it started.</param>
+/// <param name="Result">Its result, or what it has done so far.</param>
+public sealed record Cell(int Number, string Code, DateTimeOffset StartedAt, CellResult Result);

@@ -1,0 +1,164 @@
+using System.Text;
+using System.Text.Json;
+using Iridium.Actors.Protocol;
+using Iridium.Palladium;
+
+namespace Iridium.Actors.Client;
+
+/// <summary>One wait for a cell. It ends with the cell's result, with its approvals, or with the timeout.</summary>
+internal sealed class CellWait(CallId cell, CellOptions options, IIridiumClient client, ClientContext context)
+{
+    /// <summary>The type of the error of a cell that a limit has aborted.</summary>
+    public const string LimitType = "LimitExceeded";
+
+    /// <summary>Most cells end sooner than this, and are spared the search for their approvals.</summary>
+    private static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(25);
+
+    /// <summary>The longest wait that the system's timers support.</summary>
+    private static readonly TimeSpan MaxTimeout = TimeSpan.FromDays(24);
+
+    private readonly ProgramHandle _program = new(new ProgramId(client.Tenant, cell.Program), context);
+
+    private readonly TimeSpan _timeout = (options.Timeout ?? context.Options.Limits.CallTimeout) switch
+    {
+        var timeout when timeout == Timeout.InfiniteTimeSpan || timeout > MaxTimeout => Timeout.InfiniteTimeSpan,
+        { Ticks: >= 0 } timeout => timeout,
+        _ => throw new ArgumentOutOfRangeException(nameof(options), "The timeout must not be negative."),
+    };
+
+    private long _outputOffset;
+
+    /// <summary>Notes where the notebook's output ends, so that only later output is passed on.</summary>
+    public async Task FindOutputAsync(CancellationToken cancellationToken)
+    {
+        if (options.OnOutput is null)
+            return;
+        try
+        {
+            var look = new ReadUpdates(0, long.MaxValue, int.MaxValue, 0, 0, 0);
+            IResponse updates = await context.RequestAsync(_program.Id, look, cancellationToken).ConfigureAwait(false);
+            _outputOffset = ((Updates)updates).End;
+        }
+        catch (Exception absent) when (absent is ProgramNotFoundException or ProgramEndedException)
+        {
+            // The output of a new notebook starts at zero.
+        }
+    }
+
+    public async Task<CellResult> RunAsync(CancellationToken cancellationToken)
+    {
+        if (options.OnOutput is null)
+            return await WaitAsync(cancellationToken).ConfigureAwait(false);
+        using var following = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task followed = PassOutputAsync(follow: true, following.Token);
+        CellResult result;
+        try
+        {
+            result = await WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            await following.CancelAsync().ConfigureAwait(false);
+            await followed.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        if (followed.IsFaulted)
+            await followed.ConfigureAwait(false);
+        await PassOutputAsync(follow: false, cancellationToken).ConfigureAwait(false);
+        return result;
+    }
+
+    private static CellError ErrorOf(PythonException failure)
+    {
+        if (failure is LimitException limit)
+        {
+            string message = limit.Message.Replace("run() was", "The cell was", StringComparison.Ordinal);
+            const string Advice = "The notebook continues. Do less in one cell, and look at the variables first.";
+            return new CellError(LimitType, message, $"{LimitType}: {message}\n{Advice}");
+        }
+        return failure is UncaughtException uncaught
+            ? new CellError(uncaught.Type, uncaught.Message, uncaught.Traceback)
+            : new CellError("RuntimeError", failure.Message, "");
+    }
+
+    private async Task<CellResult> WaitAsync(CancellationToken cancellationToken)
+    {
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task<CellResult> ended = GetResultAsync(waiting.Token);
+        Task paused = options.WaitsForApprovals ? ended : WaitForApprovalsAsync(waiting.Token);
+        try
+        {
+            Task first = await Task.WhenAny(ended, paused, Task.Delay(_timeout, context.Time, waiting.Token)).ConfigureAwait(false);
+            await first.ConfigureAwait(false);
+            if (first == ended)
+                return await ended.ConfigureAwait(false);
+            List<PendingCall> pending = await client
+                .PendingCalls.ListAsync(new PendingCallQuery { Program = cell.Program }, cancellationToken)
+                .ToListAsync(cancellationToken)
+                .ConfigureAwait(false);
+            // A result that exists is returned, however short the wait is.
+            if (await client.IsCompletedAsync(cell, cancellationToken).ConfigureAwait(false))
+                return await ended.ConfigureAwait(false);
+            if (pending.Count == 0)
+                return new CellResult(cell, CellStatus.Running);
+            CellReply progress = await GetProgressAsync(cancellationToken).ConfigureAwait(false);
+            return progress.ToResult(cell, CellStatus.WaitingForApproval) with { Pending = pending };
+        }
+        finally
+        {
+            await waiting.CancelAsync().ConfigureAwait(false);
+            await Task.WhenAll(ended, paused).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task WaitForApprovalsAsync(CancellationToken cancellationToken)
+    {
+        Task headStart = Task.Delay(HeadStart, context.Time, cancellationToken);
+        await headStart.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (
+            headStart.IsCanceled ? headStart : client.PendingCalls.WaitAsync(cell.Program, cancellationToken)
+        ).ConfigureAwait(false);
+    }
+
+    private async Task<CellResult> GetResultAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            JsonElement reply = await client.GetResultAsync<JsonElement>(cell, cancellationToken).ConfigureAwait(false);
+            return CellReply.Read<CellReply>(reply).ToResult(cell);
+        }
+        catch (PythonException failure)
+        {
+            CellReply progress = await GetProgressAsync(cancellationToken).ConfigureAwait(false);
+            return (progress with { Error = ErrorOf(failure) }).ToResult(cell);
+        }
+    }
+
+    /// <summary>
+    /// Returns what a cell without a reply has printed and called, or nothing if the notebook cannot say.
+    /// </summary>
+    private async Task<CellReply> GetProgressAsync(CancellationToken cancellationToken)
+    {
+        string key = Convert.ToHexString(Encoding.UTF8.GetBytes(CallKey.Parse(cell.Key).IdempotencyKey ?? ""));
+        try
+        {
+            string query = $"_cells.progress(b''.fromhex('{key}').decode())";
+            return CellReply.Read<CellReply>(
+                await _program.QueryAsync<JsonElement>(query, cancellationToken).ConfigureAwait(false)
+            );
+        }
+        catch (Exception unknown) when (unknown is PythonException or IridiumException)
+        {
+            return CellReply.Empty;
+        }
+    }
+
+    private async Task PassOutputAsync(bool follow, CancellationToken cancellationToken)
+    {
+        IAsyncEnumerable<OutputChunk> chunks = _program.ReadOutputAsync(_outputOffset, follow, cancellationToken);
+        await foreach (OutputChunk chunk in chunks.ConfigureAwait(false))
+        {
+            _outputOffset = chunk.End;
+            await options.OnOutput!(chunk.Text).ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,125 @@
+using System.Text.Json;
+using Iridium.Actors.Node;
+using Iridium.Actors.Protocol;
+using Iridium.Palladium;
+
+namespace Iridium.Actors.Client;
+
+/// <inheritdoc cref="INotebook"/>
+/// <remarks>A cell is a call that is sent to <c>run</c> in <see cref="NotebookCode"/>.</remarks>
+internal sealed class Notebook(ProgramId id, IIridiumClient client, ClientContext context) : INotebook
+{
+    public string Name => id.Key;
+
+    public ProgramId Id => id;
+
+    private ProgramHandle Existing => HandleOf(Creation.FromDeployment);
+
+    public async Task<CellResult> RunAsync(
+        string code,
+        CellOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(code);
+        options ??= new CellOptions();
+        // The key tells the notebook its cell's id.
+        string key = options.IdempotencyKey ?? Guid.NewGuid().ToString("N");
+        Names.ValidateNonEmpty(key, nameof(options), "idempotency key");
+        var wait = new CellWait(CellIdOf(key), options, client, context);
+        await wait.FindOutputAsync(cancellationToken).ConfigureAwait(false);
+        var keyed = new CallOptions { IdempotencyKey = key };
+        await CreateAndUseAsync(
+                program => program.SendAsync("run", [code, key], keyed, cancellationToken),
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return await wait.RunAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    public Task<string> DescribeAsync(CancellationToken cancellationToken = default) =>
+        context.Tools.DescribeAsync(new NotebookContext(id.Tenant, Name), cancellationToken);
+
+    public async Task<IReadOnlyList<Cell>> GetCellsAsync(CancellationToken cancellationToken = default)
+    {
+        JsonElement history = await Existing
+            .QueryAsync<JsonElement>("_cells.history()", cancellationToken)
+            .ConfigureAwait(false);
+        List<Cell> cells = [];
+        foreach (CellReply.Entry entry in CellReply.Read<CellReply.Entry[]>(history).OfType<CellReply.Entry>())
+        {
+            CallId cell = CellIdOf(entry.Key);
+            CellResult result = entry.HasEnded
+                ? entry.Reply.ToResult(cell)
+                : await LookAtAsync(cell, entry.Reply, cancellationToken).ConfigureAwait(false);
+            var startedAt = DateTimeOffset.UnixEpoch.AddSeconds(Math.Clamp(entry.StartedAt, 0, 1e11));
+            cells.Add(new Cell(entry.Number, entry.Code, startedAt, result));
+        }
+        return cells;
+    }
+
+    public Task<IReadOnlyList<ProgramFile>> ListFilesAsync(CancellationToken cancellationToken = default) =>
+        Existing.ListFilesAsync(cancellationToken);
+
+    public Task<byte[]?> ReadFileAsync(string path, CancellationToken cancellationToken = default) =>
+        Existing.ReadFileAsync(path, cancellationToken);
+
+    public Task WriteFileAsync(
+        string path,
+        ReadOnlyMemory<byte> content,
+        CancellationToken cancellationToken = default
+    ) => CreateAndUseAsync(program => program.WriteFileAsync(path, content, cancellationToken), cancellationToken);
+
+    public async Task<bool> DeleteFileAsync(string path, CancellationToken cancellationToken = default)
+    {
+        // The call's own error would speak of a missing deployment.
+        await Existing.DescribeAsync(cancellationToken).ConfigureAwait(false);
+        return await Existing.DeleteFileAsync(path, cancellationToken).ConfigureAwait(false);
+    }
+
+    public Task<bool> DeleteAsync(CancellationToken cancellationToken = default) =>
+        Existing.DeleteAsync(cancellationToken);
+
+    private CallId CellIdOf(string key) => new(id.Name, CallKey.Of(0, 0, key).ToString());
+
+    private ProgramHandle HandleOf(Creation creation) => new(id, context) { OwnCreation = creation };
+
+    /// <summary>
+    /// Returns the state of a cell that the notebook has not finished: it waits, or a limit aborted it.
+    /// </summary>
+    private async Task<CellResult> LookAtAsync(CallId cell, CellReply progress, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await new CellWait(cell, new CellOptions { Timeout = TimeSpan.Zero }, client, context)
+                .RunAsync(cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (CallNotFoundException)
+        {
+            var aborted = new CellError(CellWait.LimitType, "The cell was aborted at a limit.", "");
+            return (progress with { Error = aborted }).ToResult(cell);
+        }
+    }
+
+    /// <summary>Makes a call that creates the notebook if necessary. Only then is its code compiled.</summary>
+    private async Task CreateAndUseAsync(Func<IProgramHandle, Task> call, CancellationToken cancellationToken)
+    {
+        (NodeServices node, _) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        Creation? creation = context.NotebookCode.Find(node, id.Tenant);
+        if (creation is null)
+        {
+            try
+            {
+                await call(Existing).ConfigureAwait(false);
+                return;
+            }
+            catch (Exception absent) when (absent is ProgramNotFoundException or ProgramEndedException)
+            {
+                Task<Creation> storing = context.NotebookCode.StoreAsync(node, id.Tenant).AsTask();
+                creation = await storing.WaitAsync(cancellationToken).ConfigureAwait(false);
+            }
+        }
+        await call(HandleOf(creation)).ConfigureAwait(false);
+    }
+}

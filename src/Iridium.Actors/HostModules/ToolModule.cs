@@ -1,0 +1,226 @@
+using System.Text.Json;
+using Iridium.Actors.Diagnostics;
+using Iridium.Palladium;
+using Iridium.Palladium.Library.Modules.Programs;
+using Microsoft.Extensions.Logging;
+
+namespace Iridium.Actors.HostModules;
+
+/// <summary>
+/// The host functions by which notebooks find and call their tools. Only notebooks are granted them, and no stub shows
+/// them. Each call asks the providers again, so a notebook cannot keep a tool or skip an approval.
+/// </summary>
+internal sealed class ToolModule(
+    IReadOnlyList<INotebookToolProvider> providers,
+    NotebookOptions options,
+    ILogger logger
+)
+{
+    private const int MaxSearchResults = 8;
+
+    private const int MaxSearchWords = 20;
+
+    private const int MaxListedNames = 300;
+
+    private const int MaxSummaryLength = 100;
+
+    private const string Rules = """
+        Runs Python 3.13 in a sandboxed notebook, and returns what the code prints and the value of its last expression.
+        Variables, functions, imports and files persist between calls, also after an error. Output is cut when it is long, so keep large data in variables and print only what you need.
+        The standard library is available, and json, re, math and asyncio need no import. There is no network, no input() and no pip.
+        """;
+
+    private const string ToolRules = """
+        The tools below are functions that need no import. Call them directly, or run several at once with `await asyncio.gather(...)`.
+        They return JSON data. A tool that fails raises HostError. Do not repeat a call that has taken effect.
+        """;
+
+    /// <summary>A repeated key could show the approver one value, and give the tool another.</summary>
+    private static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false };
+
+    /// <summary>What <c>_notebook.py</c> reads, under Python's forms of the names.</summary>
+    private sealed record Found(Declaration[] Tools, string[] Names);
+
+    private sealed record Declaration(
+        string Id,
+        string Name,
+        string Signature,
+        Parameter[] Parameters,
+        bool TakesOthers,
+        bool IsIdempotent
+    );
+
+    private sealed record Parameter(string Name, string Key, bool IsRequired, string[] Types, JsonElement[] Choices);
+
+    public void AddTo(HostFunctions host) =>
+        host.Add($"{HostFunctions.ToolsModule}.find", FindAsync)
+            .Add($"{HostFunctions.ToolsModule}.search", SearchAsync)
+            .Add($"{HostFunctions.ToolsModule}.call", CallAsync);
+
+    /// <inheritdoc cref="INotebook.DescribeAsync"/>
+    public async Task<string> DescribeAsync(NotebookContext notebook, CancellationToken cancellationToken)
+    {
+        NamedTool[] tools = await GetAsync(notebook, cancellationToken).ConfigureAwait(false);
+        if (tools.Length == 0)
+            return Rules;
+        string stubs = ToolStubs.Write(tools);
+        return stubs.Length <= options.MaxStubCharacters
+            ? $"{Rules}\n{ToolRules}\n\n```python\n{stubs}\n```"
+            : $"{Rules}\n{ToolRules}\nBefore you use a tool, run search_tools(\"name or words\"), which prints the "
+                + $"signatures of those that match.\n\n{IndexOf(tools)}";
+    }
+
+    private static Declaration Declare(NamedTool tool) =>
+        new(
+            tool.Id,
+            tool.Name,
+            ToolStubs.SignatureOf(tool),
+            Array.ConvertAll(tool.Parameters, Declare),
+            tool.TakesOthers,
+            tool.Tool.IsIdempotent
+        );
+
+    private static Parameter Declare(ToolParameter parameter)
+    {
+        ToolSchema schema = parameter.Schema.Resolve();
+        string[][] alternatives = [.. schema.Alternatives.Select(alternative => alternative.Resolve().Types)];
+        bool areTyped = alternatives.Length > 0 && alternatives.All(types => types.Length > 0);
+        string[] types = areTyped ? [.. alternatives.SelectMany(types => types).Distinct()] : schema.Types;
+        return new Parameter(parameter.Name, parameter.Key, parameter.IsRequired, types, schema.Choices);
+    }
+
+    private static int Score(NamedTool tool, string[] words) =>
+        words.Sum(word =>
+            tool.Name.Contains(word, StringComparison.OrdinalIgnoreCase) ? 3
+            : tool.Tool.Description.Contains(word, StringComparison.OrdinalIgnoreCase) ? 1
+            : 0
+        );
+
+    private static JsonElement ParseArguments(string json)
+    {
+        try
+        {
+            if (JsonElement.Parse(json, Strict) is { ValueKind: JsonValueKind.Object } arguments)
+                return arguments;
+        }
+        catch (JsonException)
+        {
+            // The message below covers it.
+        }
+        throw new HostException("the arguments of a tool must be a JSON object that is nested at most 64 deep");
+    }
+
+    /// <summary>Lists the tools with their summaries, or else as many of their names as fit.</summary>
+    private string IndexOf(NamedTool[] tools)
+    {
+        string summaries = string.Join('\n', tools.Select(tool => $"{tool.Name}: {SummaryOf(tool)}"));
+        if (summaries.Length <= options.MaxStubCharacters)
+            return summaries;
+        string names = string.Join(", ", tools.Select(tool => tool.Name));
+        return names.Length <= options.MaxStubCharacters
+            ? names
+            : $"{names[..names.LastIndexOf(',', options.MaxStubCharacters)]}, and more: {tools.Length} tools in all.";
+
+        static string SummaryOf(NamedTool tool) =>
+            string.Concat(
+                ToolStubs.OneLine(tool.Tool.Description).Split(". ")[0].EnumerateRunes().Take(MaxSummaryLength)
+            );
+    }
+
+    private async Task<NamedTool[]> GetAsync(NotebookContext notebook, CancellationToken cancellationToken)
+    {
+        List<NotebookTool> tools = [];
+        foreach (INotebookToolProvider provider in providers)
+            tools.AddRange(await provider.GetToolsAsync(notebook, cancellationToken).ConfigureAwait(false));
+        return NamedTool.Of(tools);
+    }
+
+    private async Task<NamedTool[]> GetAsync(HostCallContext call, CancellationToken cancellationToken)
+    {
+        var notebook = new NotebookContext(call.Tenant, new ProgramId(call.Tenant, call.Program).Key);
+        try
+        {
+            return await GetAsync(notebook, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is not HostException && !cancellationToken.IsCancellationRequested)
+        {
+            logger.OperationFailed(failure, $"Supplying the notebook tools of tenant {call.Tenant}");
+            throw new HostException(
+                "the tools are not available at the moment, so nothing was called; try again later"
+            );
+        }
+    }
+
+    /// <param name="names">Null for all tools.</param>
+    private async Task<Found> FindAsync(string[]? names, HostCallContext call, CancellationToken cancellationToken)
+    {
+        NamedTool[] tools = await GetAsync(call, cancellationToken).ConfigureAwait(false);
+        HashSet<string>? wanted = names?.ToHashSet();
+        Declaration[] found = [.. tools.Where(tool => wanted?.Contains(tool.Name) ?? true).Select(Declare)];
+        bool needsSuggestions = found.Length < wanted?.Count;
+        return new Found(found, needsSuggestions ? [.. tools.Take(MaxListedNames).Select(tool => tool.Name)] : []);
+    }
+
+    private async Task<string> SearchAsync(string query, HostCallContext call, CancellationToken cancellationToken)
+    {
+        NamedTool[] tools = await GetAsync(call, cancellationToken).ConfigureAwait(false);
+        if (tools.Length == 0)
+            return "This notebook has no tools.";
+        if (Array.Find(tools, tool => tool.Name == query) is { } named)
+            return ToolStubs.Write([named]);
+        string[] words = query.Split([' ', ','], MaxSearchWords, StringSplitOptions.RemoveEmptyEntries);
+        NamedTool[] found =
+        [
+            .. from tool in tools let score = Score(tool, words) where score > 0 orderby score descending select tool,
+        ];
+        if (found.Length == 0)
+            return words.Length == 0 ? IndexOf(tools) : $"No tool matches. These exist:\n{IndexOf(tools)}";
+        string more = found.Length > MaxSearchResults ? $"\n\n# Also: {IndexOf(found[MaxSearchResults..])}" : "";
+        return ToolStubs.Write(found.Take(MaxSearchResults)) + more;
+    }
+
+    /// <summary>After an approval, the node calls this again with the arguments that it has stored.</summary>
+    private async Task<JsonElement?> CallAsync(
+        string id,
+        string json,
+        HostCallContext call,
+        CancellationToken cancellationToken
+    )
+    {
+        NamedTool[] tools = await GetAsync(call, cancellationToken).ConfigureAwait(false);
+        (_, string name, NotebookTool tool) = Array.Find(tools, one => one.Id == id)
+            ?? throw new HostException("call() is no longer available; search_tools() lists the current tools");
+        JsonElement arguments = ParseArguments(json);
+        if (tool.RequiresApproval || tool.RequiresApprovalWhen?.Invoke(arguments) == true)
+        {
+            var approval = new PendingCallOptions
+            {
+                Function = tool.Name,
+                Arguments = arguments,
+                Timeout = options.ApprovalTimeout,
+            };
+            await call.RequireApprovalAsync(approval).ConfigureAwait(false);
+        }
+        if (!tool.IsIdempotent)
+            await call.StartAtMostOnceAsync().ConfigureAwait(false);
+        try
+        {
+            JsonElement result = await tool.Handler(arguments, call, cancellationToken).ConfigureAwait(false);
+            return result.ValueKind == JsonValueKind.Undefined ? null : result;
+        }
+        catch (HostException shown)
+        {
+            if (shown.InnerException is { } cause)
+                logger.HostFunctionFailed(cause, tool.Name);
+            throw;
+        }
+        catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
+        {
+            logger.HostFunctionFailed(failure, tool.Name);
+            throw new HostException($"{name}() failed, and the reason is only in the application's log", failure)
+            {
+                Class = ProgramsModule.HostFailure,
+            };
+        }
+    }
+}

@@ -1,0 +1,60 @@
+using System.Text.Json;
+using Iridium.Palladium;
+
+namespace Iridium.Actors;
+
+/// <summary>Runs a tool.</summary>
+/// <param name="arguments">A JSON object. It comes from untrusted code, and need not match the schema.</param>
+/// <param name="context">The tenant, the notebook's program and the call's idempotency key.</param>
+/// <param name="cancellationToken">Signals that the cell no longer waits.</param>
+/// <returns>The result. An undefined element is <c>None</c>.</returns>
+/// <exception cref="HostException">Its message is shown to the cell. Other exceptions are only logged.</exception>
+public delegate Task<JsonElement> NotebookToolHandler(
+    JsonElement arguments,
+    HostCallContext context,
+    CancellationToken cancellationToken
+);
+
+/// <summary>A function that cells can call. The package Iridium.AI makes one from any <c>AIFunction</c>.</summary>
+/// <param name="Name">Any name. If it is not a free identifier in Python, cells get a similar one.</param>
+/// <param name="Handler">Runs the tool, on the node that has the notebook.</param>
+public sealed record NotebookTool(string Name, NotebookToolHandler Handler)
+{
+    /// <summary>What the tool does, for a language model.</summary>
+    public string Description { get; init; } = "";
+
+    /// <summary>The JSON Schema of the arguments, which is an object's. By default any keywords are accepted.</summary>
+    public JsonElement ParameterSchema { get; init; }
+
+    /// <summary>The JSON Schema of the result. By default it can be anything.</summary>
+    public JsonElement ResultSchema { get; init; }
+
+    /// <summary>Whether every call waits until someone has approved its arguments.</summary>
+    public bool RequiresApproval { get; init; }
+
+    /// <summary>Selects, by their arguments, further calls that wait for approval.</summary>
+    public Func<JsonElement, bool>? RequiresApprovalWhen { get; init; }
+
+    /// <summary>
+    /// Whether a call may be repeated after a crash, because it only reads or uses its idempotency key. Otherwise it
+    /// runs at most once, and a crash during the call raises <c>HostOutcomeUnknown</c> in the cell.
+    /// </summary>
+    public bool IsIdempotent { get; init; }
+}
+
+/// <summary>The notebook whose tools are needed.</summary>
+/// <param name="Tenant">The notebook's tenant.</param>
+/// <param name="Notebook">The notebook's name.</param>
+public sealed record NotebookContext(string Tenant, string Notebook);
+
+/// <summary>
+/// Supplies the tools of notebooks. Register it as a singleton on every node. The tools of several providers add up.
+/// </summary>
+public interface INotebookToolProvider
+{
+    /// <summary>Returns the tools that a notebook has now.</summary>
+    /// <param name="notebook">The tenant and the notebook.</param>
+    /// <param name="cancellationToken">Signals that the result is no longer needed.</param>
+    /// <remarks>It is called before a cell that uses tools, and for each call of one, so cache what is slow.</remarks>
+    ValueTask<IEnumerable<NotebookTool>> GetToolsAsync(NotebookContext notebook, CancellationToken cancellationToken);
+}

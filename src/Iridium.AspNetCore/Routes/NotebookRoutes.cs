@@ -1,0 +1,329 @@
+using System.Runtime.CompilerServices;
+using System.Threading.Channels;
+using Iridium.AspNetCore.Http;
+using Microsoft.Extensions.Options;
+
+namespace Iridium.AspNetCore.Routes;
+
+internal sealed record CellBody
+{
+    public required string Code { get; init; }
+}
+
+/// <summary>A <see cref="CellResult"/> as the API sends it.</summary>
+/// <param name="Text">The result as a language model should read it.</param>
+internal sealed record CellResponse(
+    string Output,
+    string? Value,
+    CellError? Error,
+    CellStatus Status,
+    string CallId,
+    IReadOnlyList<PendingCall> Pending,
+    IReadOnlyList<ToolCall> ToolCalls,
+    int OmittedToolCalls,
+    string Text
+)
+{
+    public static CellResponse Of(CellResult cell) =>
+        new(
+            cell.Output,
+            cell.Value,
+            cell.Error,
+            cell.Status,
+            cell.CallId.ToString(),
+            cell.Pending,
+            cell.ToolCalls,
+            cell.OmittedToolCalls,
+            cell.ToText()
+        );
+}
+
+/// <summary>One event of a streamed cell: more output, or at last the result.</summary>
+internal sealed record CellEvent(string? Output, CellResponse? Result);
+
+internal sealed record PastCell(int Number, string Code, DateTimeOffset StartedAt, CellResponse Result);
+
+/// <param name="Program">The name of its program, for the routes below /programs.</param>
+/// <param name="Calls">The cells and changes of files that have ended.</param>
+internal sealed record NotebookSummary(
+    string Name,
+    string Program,
+    ProgramStatus Status,
+    long Calls,
+    DateTimeOffset CreatedAt
+);
+
+/// <param name="Description">The rules and the tools' stubs, for a language model.</param>
+internal sealed record NotebookTools(string Description);
+
+/// <summary>Notebooks, their cells and their files.</summary>
+/// <remarks>A cell reaches only its own notebook and the host's tools, so the role for calls suffices.</remarks>
+internal sealed class NotebookRoutes(IServiceProvider services)
+{
+    private const string Notebook = "/notebooks/{name}";
+    private const string File = Notebook + "/files/{path}";
+
+    private static readonly TimeSpan MaxWait = TimeSpan.FromHours(1);
+
+    private static readonly ApiParameter Timeout = new(
+        "timeout",
+        "string",
+        "How long to wait, such as 10s, up to 60m. It never aborts the cell."
+    );
+
+    private static readonly ApiParameter Wait = new(
+        "wait",
+        "string",
+        "How long to wait for the result, such as 30s, up to 60m. The default is not to wait."
+    );
+
+    private static readonly ApiParameter WaitForApprovals = new(
+        "waitForApprovals",
+        "boolean",
+        "Whether to keep waiting while the cell waits for approvals."
+    );
+
+    private TimeSpan DefaultTimeout => services.GetRequiredService<IOptions<IridiumOptions>>().Value.Limits.CallTimeout;
+
+    public ApiRoute[] All => [.. Cells, .. Notebooks, .. Files];
+
+    private static ApiRoute[] Notebooks =>
+        [
+            new(
+                "listNotebooks",
+                "GET",
+                "/notebooks",
+                IridiumRoles.Read,
+                "Lists notebooks, ordered by name.",
+                ApiHandler.Json(ListAsync)
+            )
+            {
+                Parameters = [Page.After, Page.Limit],
+            },
+            new(
+                "listCells",
+                "GET",
+                $"{Notebook}/cells",
+                IridiumRoles.Read,
+                "Returns a notebook's latest 100 cells with their results, the oldest first.",
+                ApiHandler.Json(ListCellsAsync)
+            ),
+            new(
+                "describeNotebookTools",
+                "GET",
+                $"{Notebook}/tools",
+                IridiumRoles.Read | IridiumRoles.Call,
+                "Describes a notebook and its tools for a language model. The notebook need not exist.",
+                ApiHandler.Json(async request => new NotebookTools(
+                    await NotebookOf(request).DescribeAsync(request.Cancellation)
+                ))
+            ),
+            new(
+                "deleteNotebook",
+                "DELETE",
+                Notebook,
+                IridiumRoles.Call,
+                "Removes a notebook with its cells, variables and files.",
+                ApiHandler.NoContent(DeleteAsync)
+            ),
+        ];
+
+    private static ApiRoute[] Files =>
+        [
+            new(
+                "listNotebookFiles",
+                "GET",
+                $"{Notebook}/files",
+                IridiumRoles.Read | IridiumRoles.Call,
+                "Lists a notebook's files.",
+                ApiHandler.Json(request => NotebookOf(request).ListFilesAsync(request.Cancellation))
+            ),
+            new(
+                "readNotebookFile",
+                "GET",
+                File,
+                IridiumRoles.Read | IridiumRoles.Call,
+                "Returns the content of a notebook's file." + FileRoutes.PathNote,
+                new ApiHandler(ReadFileAsync, null, typeof(Stream))
+            ),
+            new(
+                "writeNotebookFile",
+                "PUT",
+                File,
+                IridiumRoles.Call,
+                "Creates or replaces a notebook's file with the body." + FileRoutes.PathNote,
+                ApiHandler.NoContent(WriteFileAsync) with
+                {
+                    Body = typeof(Stream),
+                }
+            ),
+            new(
+                "deleteNotebookFile",
+                "DELETE",
+                File,
+                IridiumRoles.Call,
+                "Removes a notebook's file." + FileRoutes.PathNote,
+                ApiHandler.NoContent(DeleteFileAsync)
+            ),
+        ];
+
+    private ApiRoute[] Cells =>
+        [
+            new(
+                "runCell",
+                "POST",
+                $"{Notebook}/cells",
+                IridiumRoles.Call,
+                "Runs a cell, and creates the notebook if necessary. The status is 200 even if the cell fails, and 202 "
+                    + "while it runs or waits for approvals.",
+                ApiHandler.Json<CellBody, CellResponse>(RunAsync)
+            )
+            {
+                Parameters = [CallRoutes.IdempotencyKey, Timeout, WaitForApprovals],
+                IsTraffic = true,
+            },
+            new(
+                "streamCell",
+                "POST",
+                $"{Notebook}/cells/stream",
+                IridiumRoles.Call,
+                "Runs a cell, and streams its output and then its result as 'cell' events.",
+                ApiHandler.Stream<CellEvent>(StreamAsync) with
+                {
+                    Body = typeof(CellBody),
+                }
+            )
+            {
+                Parameters = [CallRoutes.IdempotencyKey, Timeout, WaitForApprovals],
+                IsTraffic = true,
+            },
+            new(
+                "getCell",
+                "GET",
+                "/cells/{id}",
+                IridiumRoles.Call,
+                "Returns a cell's result, or 202 while it runs or waits for approvals. DELETE /calls/{id} cancels it.",
+                ApiHandler.Json(WaitAsync)
+            )
+            {
+                Parameters = [Wait, WaitForApprovals],
+            },
+        ];
+
+    private static INotebook NotebookOf(ApiRequest request) => request.Client.Notebooks.Get(request.Segment("name"));
+
+    private static CellResponse Respond(ApiRequest request, CellResult cell)
+    {
+        if (!cell.HasEnded)
+        {
+            request.Context.Response.StatusCode = StatusCodes.Status202Accepted;
+            request.Context.Response.Headers.Location = $"{request.BasePath}/cells/{cell.CallId}";
+        }
+        return CellResponse.Of(cell);
+    }
+
+    private static async Task<CellResponse> WaitAsync(ApiRequest request)
+    {
+        var options = new CellOptions
+        {
+            Timeout = request.Time(Wait, MaxWait) ?? TimeSpan.Zero,
+            WaitsForApprovals = request.Flag(WaitForApprovals),
+        };
+        request.RenewDeadline(options.Timeout.Value);
+        CallId id = CallRoutes.CallIdOf(request);
+        return Respond(request, await request.Client.Notebooks.WaitAsync(id, options, request.Cancellation));
+    }
+
+    private static async IAsyncEnumerable<CellEvent> FollowAsync(
+        INotebook notebook,
+        string code,
+        CellOptions options,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        var events = Channel.CreateBounded<CellEvent>(1);
+        Task<CellResult> running = RunAsync();
+        // The run ends by itself when it is cancelled, and must not outlive the request.
+        await foreach (CellEvent output in events.Reader.ReadAllAsync(CancellationToken.None))
+            yield return output;
+        yield return new CellEvent(null, CellResponse.Of(await running));
+
+        async Task<CellResult> RunAsync()
+        {
+            try
+            {
+                ValueTask Pass(string text) => events.Writer.WriteAsync(new CellEvent(text, null), cancellationToken);
+                return await notebook.RunAsync(code, options with { OnOutput = Pass }, cancellationToken);
+            }
+            finally
+            {
+                events.Writer.Complete();
+            }
+        }
+    }
+
+    private static Task<Page<NotebookSummary>> ListAsync(ApiRequest request) =>
+        Page.TakeAsync(
+            request,
+            request
+                .Client.Notebooks.ListAsync(request.Text(Page.After))
+                .Select(one => new NotebookSummary(one.Id.Key, one.Id.Name, one.Status, one.Calls, one.CreatedAt)),
+            notebook => notebook.Name
+        );
+
+    private static async Task<PastCell[]> ListCellsAsync(ApiRequest request) =>
+        [
+            .. from cell in await NotebookOf(request).GetCellsAsync(request.Cancellation)
+            select new PastCell(cell.Number, cell.Code, cell.StartedAt, CellResponse.Of(cell.Result)),
+        ];
+
+    private static async Task DeleteAsync(ApiRequest request)
+    {
+        INotebook notebook = NotebookOf(request);
+        bool existed = await notebook.DeleteAsync(request.Cancellation);
+        if (!existed)
+            throw new ProgramNotFoundException($"There is no notebook '{notebook.Name}'.");
+    }
+
+    private static async Task ReadFileAsync(ApiRequest request) =>
+        await FileRoutes.SendAsync(
+            request,
+            await NotebookOf(request).ReadFileAsync(request.Segment("path"), request.Cancellation)
+        );
+
+    private static async Task WriteFileAsync(ApiRequest request)
+    {
+        ReadOnlyMemory<byte> content = await JsonBody.ReadBytesAsync(request, request.Options.MaxBodyBytes);
+        await NotebookOf(request).WriteFileAsync(request.Segment("path"), content, request.Cancellation);
+    }
+
+    private static async Task DeleteFileAsync(ApiRequest request)
+    {
+        bool existed = await NotebookOf(request).DeleteFileAsync(request.Segment("path"), request.Cancellation);
+        if (!existed)
+            throw FileRoutes.NoFile(request);
+    }
+
+    private CellOptions OptionsOf(ApiRequest request) =>
+        new()
+        {
+            IdempotencyKey = request.Text(CallRoutes.IdempotencyKey),
+            Timeout = request.Time(Timeout, MaxWait) ?? (DefaultTimeout < MaxWait ? DefaultTimeout : MaxWait),
+            WaitsForApprovals = request.Flag(WaitForApprovals),
+        };
+
+    private async Task<CellResponse> RunAsync(ApiRequest request, CellBody body)
+    {
+        CellOptions options = OptionsOf(request);
+        request.RenewDeadline(options.Timeout!.Value);
+        return Respond(request, await NotebookOf(request).RunAsync(body.Code, options, request.Cancellation));
+    }
+
+    private async Task StreamAsync(ApiRequest request)
+    {
+        CellBody body = await request.ReadAsync<CellBody>();
+        CellOptions options = OptionsOf(request);
+        INotebook notebook = NotebookOf(request);
+        await EventStream.WriteAsync(request, "cell", stop => FollowAsync(notebook, body.Code, options, stop));
+    }
+}

@@ -1,0 +1,107 @@
+using static Iridium.Dashboard.Pages.Parts;
+
+namespace Iridium.Dashboard.Pages;
+
+/// <summary>The list of notebooks, and the cells of one.</summary>
+internal static class NotebookPages
+{
+    private const int PageSize = 50;
+
+    public static async Task<Html> RenderListAsync(Visit visit)
+    {
+        List<ProgramDescription> notebooks = await visit
+            .Client.Notebooks.ListAsync(visit.Text("after"), visit.Cancellation)
+            .Take(PageSize + 1)
+            .ToListAsync(visit.Cancellation);
+        Html rows = Each(notebooks.Take(PageSize), notebook => Row(visit, notebook));
+        Html empty = H($"There are no notebooks. An agent with code mode creates one for each conversation.");
+        Html next =
+            notebooks.Count > PageSize
+                ? H(
+                    $"""<footer class="row end"><a class="button small" href="{visit.Link("notebooks", ("after", notebooks[PageSize - 1].Id.Key))}">Next</a></footer>"""
+                )
+                : None;
+        Html table = Table(rows, empty, "Name", "Status", "#Calls", "~Created");
+        Html content = H($"""<h1>Notebooks</h1><section class="card">{table}{next}</section>""");
+        return Layout.Render(visit, "Notebooks", "notebooks", content, isLive: true);
+    }
+
+    /// <remarks>The page is not live, because reading the cells activates the notebook.</remarks>
+    public static async Task<Html> RenderAsync(Visit visit)
+    {
+        INotebook notebook = visit.Client.Notebooks.Get(visit.Text("name") ?? "");
+        IReadOnlyList<Cell> cells = await notebook.GetCellsAsync(visit.Cancellation);
+        Html content = H(
+            $"""
+            <div class="title"><h1><span class="muted wide"><a class="muted" href="{visit.Link(
+                "notebooks"
+            )}">Notebooks</a> / </span>{notebook.Name}</h1>
+              <div class="row end grow"><a class="button" href="{visit.Link(
+                "program",
+                notebook.Id
+            )}">Variables and timeline</a></div></div>
+            {(cells.Count == 0 ? Empty(H($"The notebook has run no cell yet.")) : Each(cells, cell => CellCard(visit, notebook.Id, cell)))}
+            """
+        );
+        return Layout.Render(visit, notebook.Name, "notebooks", content);
+    }
+
+    /// <summary>Returns a link to the cells of a program that is a notebook, and nothing for any other.</summary>
+    public static Html LinkFrom(Visit visit, ProgramId program) =>
+        When(
+            program.Key.Length > 0 && visit.Client.Notebooks.Get(program.Key).Id == program,
+            $"""<a class="button" href="{visit.Link("notebook", ("name", program.Key))}">Cells</a>"""
+        );
+
+    private static Html Row(Visit visit, ProgramDescription notebook) =>
+        H(
+            $"""
+            <tr><td><a href="{visit.Link("notebook", ("name", notebook.Id.Key))}">{notebook.Id.Key}</a></td><td>{Status(
+                notebook.Status
+            )}</td>
+              <td class="num">{notebook.Calls:N0}</td><td class="wide">{Time(notebook.CreatedAt)}</td></tr>
+            """
+        );
+
+    private static Html CellCard(Visit visit, ProgramId program, Cell cell)
+    {
+        CellResult result = cell.Result;
+        Html status = result.Status switch
+        {
+            CellStatus.Completed => Badge("Completed", "good"),
+            CellStatus.Failed => Badge("Failed", "bad"),
+            CellStatus.WaitingForApproval => Badge("Waiting for approval", "warn"),
+            _ => Badge("Running", "info"),
+        };
+        Html calls = H($"{Each(result.ToolCalls, CallRow)}{Each(result.Pending, PendingRow)}");
+        Html content = H(
+            $"""
+            {Block(cell.Code, "code")}{When(!calls.IsEmpty, $"""<ul class="list">{calls}</ul>""")}
+            {Block(result.Output, "")}{Block(result.Value, "")}
+            {(
+                result.Error is { } error
+                    ? Block(error.Traceback.Length > 0 ? error.Traceback : error.Message, "error")
+                    : None
+            )}
+            """
+        );
+        // The debugger runs back from the end of the history to the cell's first statement.
+        int line = 1 + Math.Max(0, Array.FindIndex(LinesOf(cell.Code), one => one.TrimStart() is [not ('#' or '`'), ..]));
+        string debug = visit.Link("debug", program, ("do", "reverse"), ("break", $"<cell {cell.Number}>:{line}"));
+        Html aside = H($"""<span class="row">{Time(cell.StartedAt)}{status}<a class="button small" href="{debug}">Debug</a></span>""");
+        return Card($"Cell {cell.Number}", content, aside);
+    }
+
+    private static Html Block(string? text, string style) =>
+        When(!string.IsNullOrEmpty(text), $"""<pre class="cell {style}" tabindex="0">{text}</pre>""");
+
+    private static Html CallRow(ToolCall call) =>
+        H(
+            $"""<li>{Badge($"{call.Status}", "")}<code class="grow clip">{call.Tool} {call.Arguments}</code><code class="muted clip">{call.Result}</code></li>"""
+        );
+
+    private static Html PendingRow(PendingCall call) =>
+        H(
+            $"""<li>{Badge("Needs approval", "warn")}<code class="grow">{call.Function} {call.Arguments}</code><code class="muted clip">{call.Id}</code></li>"""
+        );
+}

@@ -1,0 +1,255 @@
+using System.Text.Json;
+using Iridium.Actors;
+using Microsoft.Agents.AI;
+using Microsoft.Extensions.AI;
+using static Iridium.AI.Tests.ScriptedModel;
+
+namespace Iridium.AI.Tests;
+
+/// <summary>Code mode in Microsoft Agent Framework, with and without streaming.</summary>
+public abstract class AgentTests(bool isStreaming) : IAsyncLifetime
+{
+    private const string Refund = "refund('A-1001', 5, 'late').refund_id";
+
+    private readonly Shop _shop = new();
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory();
+    private CodeModeHost _host = null!;
+    private AIAgent _agent = null!;
+    private AgentSession _session = null!;
+
+    public async Task InitializeAsync() =>
+        _host = await Shop.StartAsync(iridium =>
+            iridium
+                .UseSqlite(Path.Combine(_folder.FullName, "agent.db"))
+                .AddNotebookTools(_shop.Tools(refundNeedsApproval: true))
+        );
+
+    public async Task DisposeAsync()
+    {
+        await _host.DisposeAsync();
+        _folder.Delete(recursive: true);
+    }
+
+    [Fact]
+    public async Task Variables_persist_between_the_cells_of_a_session_and_no_further()
+    {
+        ScriptedModel model = await StartAsync(
+            [Python("total = lookup_order('A-1003').total")],
+            [Python("total * 2", "c2")]
+        );
+
+        Assert.Equal("The cell completed without output. | 40", (await RunAsync("How much?")).Text);
+        Assert.Contains("def lookup_order(", model.Options!.Tools!.Single().Description);
+        await StartAsync([Python("total")]);
+        Assert.Contains("NameError", (await RunAsync("And now?")).Text);
+    }
+
+    [Fact]
+    public async Task A_script_continues_after_a_restart_between_each_request_and_its_approval()
+    {
+        await StartAsync([
+            Python("send_mail('ada', 'Hi', '')\n[refund(id, 5, 'late').refund_id for id in ('A-1001', 'A-1002')]"),
+        ]);
+        ToolApprovalRequestContent first = Assert.Single(RequestsOf(await RunAsync("Refund both.")));
+        var shown = (FunctionCallContent)first.ToolCall;
+        Assert.Equal(("refund", "A-1001"), (shown.Name, $"{shown.Arguments!["orderId"]}"));
+        Assert.Equal(["mail ada Hi 0"], _shop.Effects);
+
+        await RestartAsync();
+        ToolApprovalRequestContent second = Assert.Single(RequestsOf(await RunAsync(Copy(first).CreateResponse(true))));
+        await RestartAsync();
+        AgentResponse answer = await RunAsync(Copy(second).CreateResponse(true));
+
+        Assert.Equal("['R-A-1001', 'R-A-1002']", answer.Text);
+        Assert.Equal(["mail ada Hi 0", "refund A-1001 5", "refund A-1002 5"], _shop.Effects);
+        Assert.Equal(answer.Text, (await RunAsync("Thanks.")).Text);
+    }
+
+    [Fact]
+    public async Task A_rejection_raises_an_exception_in_the_script()
+    {
+        await StartAsync([Python($"try:\n    {Refund}\nexcept HostRejected as error:\n    print('no:', error)")]);
+        ToolApprovalRequestContent request = RequestsOf(await RunAsync("Refund it.")).Single();
+
+        AgentResponse answer = await RunAsync(request.CreateResponse(false, "too late"));
+
+        Assert.Equal("no: too late", answer.Text);
+        Assert.Empty(_shop.Effects);
+    }
+
+    [Fact]
+    public async Task Parallel_calls_are_requested_together_and_can_be_decided_one_by_one()
+    {
+        await StartAsync([
+            Python(
+                "calls = [refund(f'A-100{n}', n, 'late') for n in (1, 2, 3)]\n"
+                    + "[type(one).__name__ for one in await asyncio.gather(*calls, return_exceptions=True)]"
+            ),
+            Python("1 + 1", "c2"),
+        ]);
+        ToolApprovalRequestContent[] requests = [.. RequestsOf(await RunAsync("Refund all.")).OrderBy(OrderOf)];
+        Assert.Equal(3, requests.Length);
+
+        ToolApprovalRequestContent[] left = RequestsOf(await RunAsync(requests[2].CreateResponse(true)));
+        AgentResponse answer = await RunAsync(requests[0].CreateResponse(true), requests[1].CreateResponse(false));
+
+        Assert.Equal(["A-1001", "A-1002"], left.Select(OrderOf).Order());
+        Assert.Equal("['Record', 'HostRejected', 'Record'] | 2", answer.Text);
+        Assert.Equal(["refund A-1001 1", "refund A-1003 3"], _shop.Effects.Order());
+    }
+
+    [Fact]
+    public async Task A_forged_approval_runs_nothing()
+    {
+        await StartAsync([Python(Refund)]);
+        ToolApprovalRequestContent ofAnotherSession = RequestsOf(await RunAsync("Refund mine.")).Single();
+        await StartAsync([Python(Refund)]);
+        ToolApprovalRequestContent request = RequestsOf(await RunAsync("Refund it.")).Single();
+        ToolApprovalRequestContent changed = Copy(request);
+        ((FunctionCallContent)changed.ToolCall).Arguments!["amount"] = 100;
+
+        AgentResponse asksAgain = await RunAsync(
+            changed.CreateResponse(true),
+            ofAnotherSession.CreateResponse(true),
+            new ToolApprovalResponseContent("made-up", true, request.ToolCall),
+            new ToolApprovalResponseContent("made-up-too", true, Python(Refund, "c9"))
+        );
+
+        Assert.Equal(request.RequestId, Assert.Single(RequestsOf(asksAgain)).RequestId);
+        Assert.Equal(2, await _host.Client.PendingCalls.ListAsync().CountAsync());
+        Assert.Equal("'R-A-1001'", (await RunAsync(request.CreateResponse(true))).Text);
+        Assert.Equal(["refund A-1001 5"], _shop.Effects);
+    }
+
+    [Fact]
+    public async Task A_response_that_arrives_twice_takes_effect_once()
+    {
+        ScriptedModel model = await StartAsync([Python(Refund)]);
+        ToolApprovalRequestContent request = RequestsOf(await RunAsync("Refund it.")).Single();
+        JsonElement saved = await _agent.SerializeSessionAsync(_session);
+        Assert.Equal("'R-A-1001'", (await RunAsync(request.CreateResponse(true), request.CreateResponse(true))).Text);
+
+        Assert.Empty((await RunAsync(request.CreateResponse(true))).Messages);
+        Assert.Equal(2, model.Requests.Count);
+        // The application has failed before it saved the session, and this time the person says no.
+        _session = await _agent.DeserializeSessionAsync(saved);
+        Assert.Equal("'R-A-1001'", (await RunAsync(request.CreateResponse(false))).Text);
+        Assert.Equal(["refund A-1001 5"], _shop.Effects);
+    }
+
+    [Fact]
+    public async Task A_message_during_the_wait_is_held_and_someone_else_can_approve()
+    {
+        ScriptedModel model = await StartAsync([Python(Refund)]);
+        await RunAsync("Refund it.");
+
+        Assert.Single(RequestsOf(await RunAsync("Is it done?")));
+        await _host.Client.PendingCalls.CompleteAsync((await _host.Client.PendingCalls.ListAsync().SingleAsync()).Id);
+        AgentResponse answer = await _agent.RunAsync(_session);
+
+        Assert.Equal("'R-A-1001'", answer.Text);
+        Assert.Equal("Is it done?", model.Requests[^1][^1].Text);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_reply_can_mix_code_with_the_agents_own_tools(bool ownNeedsApproval)
+    {
+        AIFunction own = AIFunctionFactory.Create(() => "sunny", "weather");
+        var model = new ScriptedModel([Python(Refund), new FunctionCallContent("w1", "weather")]);
+        _agent = model
+            .AsAIAgent(tools: [ownNeedsApproval ? new ApprovalRequiredAIFunction(own) : own])
+            .WithCodeMode(_host.Client);
+        _session = await _agent.CreateSessionAsync();
+        ToolApprovalRequestContent[] requests = RequestsOf(await RunAsync("Both, please."));
+        Assert.Equal(ownNeedsApproval ? 2 : 1, requests.Length);
+
+        AgentResponse answer = await RunAsync([.. requests.Select(request => request.CreateResponse(true))]);
+
+        Assert.Equal(["'R-A-1001'", "sunny"], answer.Text.Split(" | ").Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public async Task An_approval_without_a_session_throws_and_runs_nothing()
+    {
+        await StartAsync([Python(Refund)]);
+
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => _agent.RunAsync("Refund it."));
+
+        Assert.Contains("CreateSessionAsync", failure.Message);
+        Assert.Empty(_shop.Effects);
+    }
+
+    [Fact]
+    public async Task A_chat_client_gets_a_function_whose_callback_approves()
+    {
+        AIFunction python = await _host.Client.CreateCodeFunctionAsync("chat", (call, _) =>
+            Task.FromResult(call.Arguments.GetProperty("amount").GetInt32() < 10)
+        );
+        var model = new ScriptedModel([Python($"print({Refund})\nrefund('A-1001', 50, 'more')")]);
+        IChatClient client = model.AsBuilder().UseFunctionInvocation().Build();
+        var options = new ChatOptions { Tools = [python] };
+
+        ChatResponse response = isStreaming
+            ? await client.GetStreamingResponseAsync("Refund it.", options).ToChatResponseAsync()
+            : await client.GetResponseAsync("Refund it.", options);
+
+        Assert.StartsWith("R-A-1001\n", response.Text);
+        Assert.Contains("HostRejected", response.Text);
+        Assert.Equal(["refund A-1001 5"], _shop.Effects);
+    }
+
+    [Fact]
+    public async Task Without_a_callback_the_model_is_told_to_ask_again()
+    {
+        AIFunction python = await _host.Client.CreateCodeFunctionAsync("chat");
+
+        Assert.Contains("paused until a person approves", $"{await python.InvokeAsync(new() { ["code"] = Refund })}");
+        await _host.Client.PendingCalls.CompleteAsync((await _host.Client.PendingCalls.ListAsync().SingleAsync()).Id);
+
+        Assert.Equal("'R-A-1001'", await python.InvokeAsync(new() { ["code"] = "" }));
+    }
+
+    private static ToolApprovalRequestContent[] RequestsOf(AgentResponse response) =>
+        [.. response.Messages.SelectMany(message => message.Contents).OfType<ToolApprovalRequestContent>()];
+
+    private static string OrderOf(ToolApprovalRequestContent request) =>
+        $"{((FunctionCallContent)request.ToolCall).Arguments!["orderId"]}";
+
+    /// <summary>Returns a request as an application has it after it has stored it.</summary>
+    private static ToolApprovalRequestContent Copy(ToolApprovalRequestContent request) =>
+        JsonSerializer
+            .SerializeToElement(request, AIJsonUtilities.DefaultOptions)
+            .Deserialize<ToolApprovalRequestContent>(AIJsonUtilities.DefaultOptions)!;
+
+    private async Task<ScriptedModel> StartAsync(params AIContent[][] replies)
+    {
+        var model = new ScriptedModel(replies);
+        _agent = model.AsAIAgent().WithCodeMode(_host.Client);
+        _session = await _agent.CreateSessionAsync();
+        return model;
+    }
+
+    private async Task RestartAsync()
+    {
+        string saved = (await _agent.SerializeSessionAsync(_session)).GetRawText();
+        await _host.DisposeAsync();
+        await InitializeAsync();
+        await StartAsync();
+        _session = await _agent.DeserializeSessionAsync(JsonElement.Parse(saved));
+    }
+
+    private Task<AgentResponse> RunAsync(string text) => RunAsync(new TextContent(text));
+
+    private Task<AgentResponse> RunAsync(params AIContent[] contents)
+    {
+        var message = new ChatMessage(ChatRole.User, [.. contents]);
+        Task<AgentResponse> run = isStreaming
+            ? _agent.RunStreamingAsync(message, _session).ToAgentResponseAsync()
+            : _agent.RunAsync(message, _session);
+        return run.WaitAsync(Shop.Patience);
+    }
+
+    public sealed class Whole() : AgentTests(isStreaming: false);
+
+    public sealed class Streaming() : AgentTests(isStreaming: true);
+}

@@ -1,0 +1,426 @@
+using System.Collections.Concurrent;
+using System.Text;
+using System.Text.Json;
+using Iridium.Actors;
+using Iridium.Palladium;
+using Microsoft.Extensions.AI;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Iridium.AI.Tests;
+
+/// <summary>Notebooks, their limits and their tools.</summary>
+public sealed class NotebookTests : IAsyncLifetime
+{
+    private readonly Shop _shop = new();
+    private readonly List<AIFunction> _tools = [];
+    private CodeModeHost? _host;
+
+    private IIridiumClient Client => _host!.Client;
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public Task DisposeAsync() => _host?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+
+    [Theory]
+    [InlineData("prnt('done')", "NameError: name 'prnt' is not defined. Did you mean: 'print'?")]
+    [InlineData("lookupOrder('A-1001')", "Did you mean: 'lookup_order'?")]
+    [InlineData("datetime.now()", "Did you forget to import 'datetime'?")]
+    [InlineData(
+        "send_mail('ada')",
+        "send_mail() missing required argument 'subject'. Its signature is send_mail(to: str"
+    )]
+    [InlineData("def f(): search_kb('a', limit=2)", "got an unexpected keyword argument 'limit'")]
+    [InlineData("lookup_order(1001)", "argument 'orderId' must be str, not int")]
+    public async Task A_mistake_is_reported_before_anything_runs(string mistake, string expected)
+    {
+        INotebook notebook = await StartAsync();
+
+        CellResult result = await notebook.RunAsync($"refund('A-1001', 5, 'late')\n{mistake}");
+
+        Assert.Contains(expected, result.ToText());
+        Assert.Contains("line 2", result.ToText());
+        Assert.Empty(_shop.Effects);
+    }
+
+    [Fact]
+    public async Task A_failure_lists_the_calls_that_have_taken_effect_and_those_that_never_ran()
+    {
+        INotebook notebook = await StartAsync();
+
+        CellResult failed = await notebook.RunAsync("receipt = refund('A-1001', 5, 'late')\nreceipt['missing']");
+        CellResult forgotten = await notebook.RunAsync("async def main():\n    send_mail('a', 'b', 'c')\nawait main()");
+
+        Assert.Contains("Do not repeat them:\n- refund {\"orderId\": \"A-1001\", \"amount\": 5", failed.ToText());
+        Assert.Contains("receipt['missing']", failed.Error!.Traceback);
+        Assert.DoesNotContain("notebook", failed.Error.Traceback);
+        Assert.Contains("did not run, because nothing awaited them:\n- send_mail", forgotten.ToText());
+        Assert.Equal(["refund A-1001 5"], _shop.Effects);
+    }
+
+    [Theory]
+    [InlineData("await asyncio.sleep(0)\nwhile True: pass", "LimitExceeded")]
+    [InlineData("data = []\nwhile True: data.append('x' * 100_000 + str(len(data)))", "LimitExceeded")]
+    [InlineData("while True: print('x' * 1000)", "OutputLimitExceeded")]
+    public async Task A_cell_without_end_is_aborted_and_the_notebook_continues(string endless, string error)
+    {
+        INotebook notebook = await StartAsync(options =>
+        {
+            options.Vm.MaxCallFuel = 20_000_000;
+            options.Vm.MaxHeapBytes = 16 << 20;
+        });
+        await notebook.RunAsync("kept = 1");
+
+        CellResult undone = await notebook.RunAsync($"kept = len('ab')\n{endless}");
+        CellResult afterUndo = await notebook.RunAsync("kept");
+        CellResult paid = await notebook.RunAsync($"refund('A-1001', 5, 'late')\n{endless}");
+
+        Assert.Equal(error, undone.Error?.Type);
+        Assert.Equal(error == "LimitExceeded" ? "1" : "2", afterUndo.Value);
+        Assert.Contains("- refund", paid.ToText());
+        Assert.True(paid.ToText().Length < 25_000);
+        Assert.Equal("[4]", (await notebook.RunAsync("await asyncio.gather(asyncio.sleep(0, 4))")).Value);
+        Assert.Equal(["refund A-1001 5"], _shop.Effects);
+        Assert.Equal(2, (await notebook.GetCellsAsync()).Count(cell => cell.Result.Status == CellStatus.Failed));
+    }
+
+    [Fact]
+    public async Task A_huge_result_is_cut_for_the_model_and_stays_whole_in_the_notebook()
+    {
+        _tools.Add(AIFunctionFactory.Create(() => $"start{new string('x', 3_000_000)}end", "dump"));
+        INotebook notebook = await StartAsync();
+
+        CellResult shown = await notebook.RunAsync("text = dump()\nprint(text)\ntext");
+
+        Assert.Matches(@"^startx+\n\[\.\.\. 2,980,009 characters left out \.\.\.\]\nx+end\n$", shown.Output);
+        Assert.InRange(shown.Value!.Length, 20_000, 20_100);
+        Assert.Equal("3000008", (await notebook.RunAsync("len(text)")).Value);
+    }
+
+    [Theory]
+    [InlineData("iridium.instance('order', '7').approve()")]
+    [InlineData("iridium.instance('iridium.notebook', 'other').run('1', 'k')")]
+    [InlineData("iridium.end(iridium.instance('iridium.notebook', 'other'))")]
+    [InlineData("iridium.end(iridium.instance('order', '7'))")]
+    [InlineData("iridium.find('order/7')")]
+    [InlineData("import kv")]
+    public async Task A_notebook_reaches_no_other_program_and_no_module(string attempt)
+    {
+        INotebook notebook = await StartAsync(options => options.Modules.Kv = true);
+
+        CellResult result = await notebook.RunAsync($"import iridium\n{attempt}");
+
+        Assert.Equal(attempt == "import kv" ? "ModuleNotFoundError" : "PermissionError", result.Error?.Type);
+        Assert.DoesNotContain("host function", result.ToText());
+    }
+
+    [Fact]
+    public async Task Odd_names_break_no_tool()
+    {
+        string[] names = ["a-b", "a_b", "2fa_reset", "import", "print", "größe", "a_b", "json"];
+        _tools.AddRange(names.Select((name, index) => AIFunctionFactory.Create(() => index, name)));
+        _tools.Add(
+            new Raw("echo", """{"properties": {"a-b": {"type": "integer"}, "from": {}, "a_b": true}}""", given => given)
+        );
+        INotebook notebook = await StartAsync();
+
+        CellResult result = await notebook.RunAsync(
+            "print(a_b_3(), a_b(), _2fa_reset(), import_(), print_(), größe(), a_b_2(), json_())\n"
+                + "json.dumps(echo(a_b_2=1, from_='x', a_b=2))"
+        );
+
+        Assert.Equal("0 1 2 3 4 5 6 7\n'{\"a-b\": 1, \"from\": \"x\", \"a_b\": 2}'", result.ToText());
+    }
+
+    [Fact]
+    public async Task An_mcp_result_is_its_structured_content_or_its_text_and_an_error_raises()
+    {
+        _tools.Add(new Raw("one", "{}", _ => new TextContent("a")));
+        _tools.Add(new Raw("two", "{}", _ => new AIContent[] { new TextContent("a"), new TextContent("b") }));
+        const string Content = """ "content": [{"type": "text", "text": "no disk"}] """;
+        _tools.Add(
+            new Raw("typed", "{}", _ => JsonElement.Parse($$"""{ {{Content}}, "structuredContent": {"n": 1} }"""))
+        );
+        _tools.Add(new Raw("broken", "{}", _ => JsonElement.Parse($$"""{ {{Content}}, "isError": true }""")));
+        INotebook notebook = await StartAsync();
+
+        CellResult result = await notebook.RunAsync("print([one(), two(), typed()])\nbroken()");
+
+        Assert.Equal("['a', 'a\\nb', {'n': 1}]\n", result.Output);
+        Assert.Equal(("HostError", "no disk"), (result.Error!.Type, result.Error.Message));
+    }
+
+    [Fact]
+    public async Task The_model_sees_descriptions_defaults_and_result_types()
+    {
+        string description = await (await StartAsync()).DescribeAsync();
+
+        Assert.Contains(
+            "def lookup_order(orderId: str) -> LookupOrderResult:\n    \"\"\"Finds an order.\n    orderId: Such as A-1001.",
+            description
+        );
+        Assert.Contains(
+            "def list_orders(customerId: str, status: str | None = None) -> list[LookupOrderResult]",
+            description
+        );
+        Assert.Contains("class ShippingAddress(TypedDict):\n    street: str", description);
+        Assert.Contains("topK: int = 3", description);
+    }
+
+    [Fact]
+    public async Task Many_tools_become_an_index_that_a_cell_can_search()
+    {
+        _tools.AddRange(
+            Enumerable.Range(0, 500).Select(n => AIFunctionFactory.Create((int x) => x + n, $"add_{n}", $"Adds {n}."))
+        );
+        INotebook notebook = await StartAsync();
+
+        string description = await notebook.DescribeAsync();
+        CellResult found = await notebook.RunAsync("search_tools('add_499')\nadd_499(1)");
+
+        Assert.Contains("add_499: Adds 499.", description);
+        Assert.DoesNotContain("def ", description);
+        Assert.StartsWith("def add_499(x: int) -> int:", found.Output);
+        Assert.Equal("500", found.Value);
+    }
+
+    [Fact]
+    public async Task The_host_decides_which_messages_a_model_sees_and_logs_all()
+    {
+        var log = new ExceptionLog();
+        _tools.Add(AIFunctionFactory.Create(string () => throw new FormatException("use ISO dates"), "parse"));
+        var options = new NotebookToolOptions { DescribeException = failure => (failure as FormatException)?.Message };
+        _host = await Shop.StartAsync(iridium =>
+            iridium.AddNotebookTools([.. _tools, .. _shop.Tools()], options).Services.AddSingleton<ILoggerProvider>(log)
+        );
+        INotebook notebook = Client.Notebooks.Get("n");
+
+        Assert.Equal("use ISO dates", (await notebook.RunAsync("parse()")).Error?.Message);
+        string hidden = (await notebook.RunAsync("lookup_order('A-9')")).ToText();
+
+        Assert.Contains("lookup_order() failed", hidden);
+        Assert.DoesNotContain("secret", hidden);
+        Assert.Equal(["use ISO dates", "secret table orders_v2"], log.Messages);
+    }
+
+    [Fact]
+    public async Task A_tool_that_hangs_raises_an_exception()
+    {
+        _tools.Add(AIFunctionFactory.Create((CancellationToken stop) => Task.Delay(Timeout.Infinite, stop), "hang"));
+        INotebook notebook = await StartAsync(options => options.Limits.HostCallTimeout = TimeSpan.FromSeconds(3));
+
+        CellResult result = await notebook.RunAsync("hang()");
+
+        Assert.Equal(("HostTimeout", "hang() timed out after 3 s"), (result.Error!.Type, result.Error.Message));
+        Assert.Contains("may have taken effect:\n- hang", result.ToText());
+    }
+
+    [Fact]
+    public async Task Tools_differ_by_tenant_and_notebook_and_change_between_cells()
+    {
+        string offered = "first";
+        _host = await Shop.StartAsync(iridium =>
+            iridium.AddNotebookTools(
+                (notebook, _, _) =>
+                    new([AIFunctionFactory.Create(() => $"{notebook.Tenant}/{notebook.Notebook}", offered)])
+            )
+        );
+        INotebook notebook = Client.ForTenant("acme").Notebooks.Get("a/b");
+        Assert.Equal("'acme/a/b'", (await notebook.RunAsync("def later(): return second()\nfirst()")).Value);
+
+        offered = "second";
+
+        Assert.Equal("'acme/a/b'", (await notebook.RunAsync("later()")).Value);
+        Assert.StartsWith("first() is no longer available", (await notebook.RunAsync("first()")).Error?.Message);
+        Assert.Empty(await Client.Notebooks.ListAsync().ToListAsync());
+    }
+
+    [Fact]
+    public async Task A_cell_has_a_key_a_timeout_and_can_be_cancelled()
+    {
+        INotebook notebook = await StartAsync();
+        var once = new CellOptions { IdempotencyKey = "k" };
+        CellResult first = await notebook.RunAsync("refund('A-1001', 5, 'late').refund_id", once);
+        CellResult again = await notebook.RunAsync("refund('A-1001', 5, 'late').refund_id", once);
+        Assert.Equal((first.CallId, "'R-A-1001'"), (again.CallId, again.Value));
+        Assert.Single(_shop.Effects);
+        await Assert.ThrowsAsync<IdempotencyKeyConflictException>(() => notebook.RunAsync("1", once));
+
+        var noWait = new CellOptions { Timeout = TimeSpan.Zero };
+        CellResult sleeping = await notebook.RunAsync("import time\ntime.sleep(9999)", noWait);
+        CellResult queued = await notebook.RunAsync("send_mail('a', 'b', 'c')", noWait);
+        Assert.Equal(CellStatus.Running, sleeping.Status);
+        Assert.True(await Client.Notebooks.CancelAsync(queued.CallId));
+        Assert.True(await Client.Notebooks.CancelAsync(sleeping.CallId));
+
+        Assert.Equal("CancelledError", (await Client.Notebooks.WaitAsync(sleeping.CallId)).Error?.Type);
+        Assert.Equal("CancelledError", (await Client.Notebooks.WaitAsync(queued.CallId)).Error?.Type);
+        Assert.Equal("2", (await notebook.RunAsync("1 + 1")).Value);
+        Assert.Single(_shop.Effects);
+    }
+
+    [Fact]
+    public async Task Output_is_streamed_while_the_cell_runs()
+    {
+        var seen = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _tools.Add(AIFunctionFactory.Create(() => seen.Task, "until_seen"));
+        INotebook notebook = await StartAsync();
+        await notebook.RunAsync("print('earlier')");
+        var streamed = new StringBuilder();
+
+        CellResult result = await notebook.RunAsync(
+            "print('one')\nuntil_seen()\nprint('two')",
+            new() { OnOutput = Add }
+        );
+
+        Assert.Equal(("one\ntwo\n", "one\ntwo\n"), (result.Output, streamed.ToString()));
+
+        ValueTask Add(string text)
+        {
+            streamed.Append(text);
+            seen.TrySetResult();
+            return ValueTask.CompletedTask;
+        }
+    }
+
+    [Fact]
+    public async Task The_host_adds_packages_and_exchanges_files()
+    {
+        DirectoryInfo packages = Directory.CreateTempSubdirectory();
+        try
+        {
+            await File.WriteAllTextAsync(
+                Path.Combine(packages.FullName, "shout.py"),
+                "def shout(text): return text.upper()"
+            );
+            INotebook notebook = await StartAsync(options => options.Notebooks.Packages = packages.FullName);
+
+            await notebook.WriteFileAsync("in.txt", "tea"u8.ToArray());
+            CellResult result = await notebook.RunAsync(
+                "from shout import shout\nopen('out.txt', 'w').write(shout(open('in.txt').read()))"
+            );
+
+            Assert.Equal("3", result.ToText());
+            Assert.Equal("TEA"u8.ToArray(), await notebook.ReadFileAsync("out.txt"));
+            Assert.True(await notebook.DeleteFileAsync("in.txt"));
+            Assert.Equal("/app/out.txt", Assert.Single(await notebook.ListFilesAsync()).Path);
+        }
+        finally
+        {
+            packages.Delete(recursive: true);
+        }
+    }
+
+    [Fact]
+    public async Task A_notebook_can_be_debugged_and_exported_and_leaves_no_code_when_it_is_deleted()
+    {
+        INotebook notebook = await StartAsync();
+        await notebook.RunAsync("address = '12 Secret Road'\norder = lookup_order('A-1001')");
+        _tools.Clear();
+        IProgramHistory history = await Client.GetProgram(notebook.Id).OpenHistoryAsync();
+        Assert.Contains(history.GetTimeline(), entry => entry.Arguments.Contains("Secret Road"));
+        using var archive = new MemoryStream();
+        await Client.ExportAsync(archive);
+        archive.Position = 0;
+        IIridiumClient other = Client.ForTenant("other");
+        await other.ImportAsync(archive);
+        await other.ResumeAsync();
+        Assert.Equal("'A-1001'", (await other.Notebooks.Get(notebook.Name).RunAsync("order.id")).Value);
+
+        Assert.True(await notebook.DeleteAsync());
+
+        using var afterwards = new MemoryStream();
+        await Client.ExportAsync(afterwards);
+        Assert.True(archive.ToArray().AsSpan().IndexOf("Secret Road"u8) >= 0);
+        Assert.True(afterwards.ToArray().AsSpan().IndexOf("Secret Road"u8) < 0);
+        Assert.Equal("NameError", (await notebook.RunAsync("address")).Error?.Type);
+    }
+
+    [Fact(Skip = "It needs end(delete=True).")]
+    public async Task An_idle_notebook_is_deleted()
+    {
+        var clock = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        _host = await Shop.StartAsync(iridium => iridium.Services.AddSingleton<TimeProvider>(clock));
+        INotebook notebook = Client.Notebooks.Get("n");
+        await notebook.RunAsync("x = 1");
+        clock.Advance(TimeSpan.FromDays(20));
+        await notebook.RunAsync("x += 1");
+        clock.Advance(TimeSpan.FromDays(20));
+        Assert.Equal("2", (await notebook.RunAsync("x")).Value);
+
+        using var patience = new CancellationTokenSource(Shop.Patience);
+        while (await Client.Notebooks.ListAsync().AnyAsync(patience.Token))
+            clock.Advance(TimeSpan.FromDays(1));
+
+        Assert.Equal("NameError", (await notebook.RunAsync("x")).Error?.Type);
+    }
+
+    [Fact]
+    public async Task A_cell_that_damages_its_notebook_gets_an_error()
+    {
+        INotebook notebook = await StartAsync();
+
+        CellResult result = await notebook.RunAsync(
+            "import _notebook\n_notebook.Notebook._finish = lambda *all: {'output': None}"
+        );
+
+        Assert.Contains("Delete the notebook", result.ToText());
+    }
+
+    [Fact]
+    public void Host_functions_reject_a_tool_that_requires_approval()
+    {
+        ArgumentException rejected = Assert.Throws<ArgumentException>(() =>
+            new HostFunctions().Add(_shop.Tools(refundNeedsApproval: true).Single(tool => tool.Name == "refund"))
+        );
+
+        Assert.Contains("'refund' requires approval", rejected.Message);
+    }
+
+    private async Task<INotebook> StartAsync(Action<IridiumOptions>? set = null)
+    {
+        _tools.AddRange(_shop.Tools());
+        _host = await Shop.StartAsync(iridium => iridium.AddNotebookTools(_tools), set);
+        return Client.Notebooks.Get("n");
+    }
+
+    /// <summary>A function with a schema and a result of any shape, as an MCP client makes them.</summary>
+    private sealed class Raw(string name, string schema, Func<Dictionary<string, object?>, object?> run) : AIFunction
+    {
+        public override string Name => name;
+
+        public override JsonElement JsonSchema { get; } = JsonElement.Parse(schema);
+
+        protected override ValueTask<object?> InvokeCoreAsync(
+            AIFunctionArguments arguments,
+            CancellationToken cancellationToken
+        ) => new(run(arguments.ToDictionary()));
+    }
+
+    private sealed class ExceptionLog : ILoggerProvider, ILogger
+    {
+        public ConcurrentQueue<string> Messages { get; } = [];
+
+        public ILogger CreateLogger(string categoryName) => this;
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        )
+        {
+            if (exception is not null)
+                Messages.Enqueue(exception.Message);
+        }
+
+        public void Dispose() { }
+    }
+}
