@@ -50,6 +50,7 @@ public static class Program
         {
             Invocation.Node node => RunNode(node.Settings),
             Invocation.Dev dev => RunDev(dev),
+            Invocation.Mcp mcp => McpService.RunAsync(Resolve(mcp.Settings), mcp.Settings.File.Config),
             Invocation.RunProgram program => Task.FromResult(RunProgram(program)),
             Invocation.Debug debug when RecordedDebugCommand.CanOpen(debug.File) => RunRecordedDebug(debug),
             Invocation.Debug debug => Task.FromResult(RunDebug(debug)),

@@ -36,8 +36,10 @@ public sealed class DependencyTests
         ["Iridium.Actors"] = ["Iridium.Runtime", "Iridium.Palladium", "Iridium.Vm"],
         ["Iridium.AspNetCore"] = ["Iridium.Actors", "Iridium.Palladium", "Iridium.Vm"],
         ["Iridium.Dashboard"] = ["Iridium.AspNetCore", "Iridium.Actors", "Iridium.Palladium", "Iridium.Vm"],
+        ["Iridium.Mcp"] = ["Iridium.AspNetCore", "Iridium.Actors", "Iridium.Palladium", "Iridium.Vm"],
         ["Iridium.Node"] =
         [
+            "Iridium.Mcp",
             "Iridium.Dashboard",
             "Iridium.AspNetCore",
             "Iridium.Actors",

@@ -34,6 +34,7 @@ public sealed class BoundaryTests
     [InlineData("Iridium.Actors")]
     [InlineData("Iridium.AspNetCore")]
     [InlineData("Iridium.Dashboard")]
+    [InlineData("Iridium.Mcp")]
     public void A_package_of_the_node_refers_to_nothing_that_handles_source_or_state(string package) =>
         Assert.Empty(ReferencesOf(package).Intersect(Forbidden));
 

@@ -4,6 +4,8 @@ using Akka.Cluster;
 using Iridium.Actors;
 using Iridium.AspNetCore;
 using Iridium.Dashboard;
+using Iridium.Mcp;
+using Iridium.Node.Hosting;
 using Iridium.Node.Options;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
@@ -21,7 +23,7 @@ using Microsoft.Extensions.Options;
 namespace Iridium.Node.Endpoints;
 
 /// <summary>
-/// Serves the HTTP API, the dashboard, metrics and health checks, and the remote shell over plain TCP.
+/// Serves the HTTP API, the dashboard, MCP, metrics and health checks, and the remote shell over plain TCP.
 /// </summary>
 /// <remarks>It is a host of its own, so that the prompt does not wait for ASP.NET Core to start.</remarks>
 internal sealed class EndpointServer(WebApplication application) : IAsyncDisposable
@@ -79,6 +81,9 @@ internal sealed class EndpointServer(WebApplication application) : IAsyncDisposa
             "/",
             new IridiumDashboardOptions { AllowsTokenSignIn = true }
         );
+        IEndpointConventionBuilder mcp = application.MapIridiumMcp(
+            options: McpService.OptionsOf(node.GetRequiredService<NodeSettings>())
+        );
         IEndpointConventionBuilder? metrics = Telemetry.IsDisabled
             ? null
             : application.MapPrometheusScrapingEndpoint().RequireIridiumRole(IridiumRoles.Read);
@@ -86,6 +91,7 @@ internal sealed class EndpointServer(WebApplication application) : IAsyncDisposa
         {
             api.AllowAnonymous();
             dashboard.AllowAnonymous();
+            mcp.AllowAnonymous();
             metrics?.AllowAnonymous();
         }
         application.MapHealthChecks("/health/live", new HealthCheckOptions { Predicate = _ => false });

@@ -5,6 +5,7 @@ using Akka.Configuration;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
 using Iridium.Actors;
+using Iridium.Mcp;
 using Iridium.Node.Endpoints;
 using Iridium.Node.Options;
 using Iridium.Node.Terminal;
@@ -81,12 +82,15 @@ internal static class NodeApplication
             Telemetry.AddLogsTo(builder, log, resources.Alias);
         else
             builder.Services.AddSerilog(log);
-        builder.Services.AddIridium(iridium =>
+        IIridiumBuilder runtime = builder.Services.AddIridium(iridium =>
         {
             iridium.ReadHocon(config);
             iridium.Node.DataFolder = resources.Folder;
-            iridium.Store.Location = StoreCommand.LocationOf(options, () => resources.Folder);
+            iridium.Store.Location = options.HasOwnStore
+                ? Path.Combine(resources.Folder, $"programs-{resources.Alias}.db")
+                : StoreCommand.LocationOf(options, () => resources.Folder);
         });
+        runtime.AddMcpServers(options.McpServers);
         builder.Services.AddAkka(SystemName, akka =>
         {
             akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
@@ -110,6 +114,8 @@ internal static class NodeApplication
             .AddSingleton<IHostLifetime, SignalLifetime>()
             .AddSingleton<Sessions>()
             .AddHostedService<NodeService>();
+        if (options.ServesMcp)
+            builder.Services.AddHostedService<McpService>();
         IHost host = builder.Build();
         try
         {

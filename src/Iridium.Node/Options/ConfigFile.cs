@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Configuration;
+using Iridium.Mcp;
 using Iridium.Node.Endpoints;
 using Iridium.Node.Shell;
 using Iridium.Vm.Assembly;
@@ -34,6 +35,8 @@ public sealed class ConfigFile : FileSettings
     {
         HoconValue.Object file = Read(name, name, depth: 0);
         HoconValue.Object resolved = new HoconResolver(file, variable).Resolve();
+        McpServerDefinition[] servers = [.. McpServerSection.Read(resolved)];
+        resolved = resolved with { Fields = resolved.Fields.Remove(McpServerSection.Key) };
         ImmutableArray<UserError> errors =
         [
             .. new KeyCheck(ReferenceConfig.Everything.Root.GetObject()).Check(file, resolved),
@@ -43,7 +46,7 @@ public sealed class ConfigFile : FileSettings
             throw UserErrorException.Of(errors);
         Config config = ConfigurationFactory.ParseString(resolved.ToJson().ToJsonString());
         CheckRanges(name, config);
-        return new ConfigFile(name, config);
+        return new ConfigFile(name, config) { McpServers = servers };
     }
 
     public override SettingValue? ValueOf(Setting setting) =>

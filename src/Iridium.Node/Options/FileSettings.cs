@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using Iridium.Mcp;
 
 namespace Iridium.Node.Options;
 
@@ -10,6 +11,9 @@ public abstract class FileSettings
 
     /// <summary>The whole content of the file.</summary>
     public abstract Config Config { get; }
+
+    /// <summary>The file's <c>mcpServers</c>.</summary>
+    public IReadOnlyList<McpServerDefinition> McpServers { get; init; } = [];
 
     /// <summary>Returns a setting's value, or <see langword="null"/> if the file does not set it.</summary>
     /// <exception cref="UserErrorException">The value is not a scalar.</exception>

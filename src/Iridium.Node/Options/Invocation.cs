@@ -46,6 +46,9 @@ public abstract record Invocation
     /// <summary>Run a cluster of several nodes on this machine.</summary>
     public sealed record Dev(int Nodes, SettingResolver Settings, bool IsDemo = false) : Invocation;
 
+    /// <summary>Serve MCP on the standard streams, with a node of its own.</summary>
+    public sealed record Mcp(SettingResolver Settings) : Invocation;
+
     /// <summary>Send a command to a running node's HTTP API.</summary>
     public sealed record Pbm(string Endpoint, IReadOnlyList<string> Words, SettingResolver Settings) : Invocation;
 

@@ -118,6 +118,11 @@ public sealed class IridiumCommand
     private readonly Command _build;
     private readonly Command _debug;
     private readonly Command _dev;
+    private readonly Command _mcp = new(
+        "mcp",
+        "Serve Python notebooks to an MCP client on standard input and output, with a node of its own"
+    );
+
     private readonly Command _pbm;
     private readonly ClientCommands _clients;
     private readonly Command _storeToken = new(
@@ -217,6 +222,7 @@ public sealed class IridiumCommand
         _root.Subcommands.Add(_build);
         _root.Subcommands.Add(_debug);
         _root.Subcommands.Add(_dev);
+        _root.Subcommands.Add(Mcp());
         foreach (Command command in _clients.All)
             _root.Subcommands.Add(command);
         _root.Subcommands.Add(Store());
@@ -249,6 +255,14 @@ public sealed class IridiumCommand
         return new Command("store", "Manage the database of named programs") { _migrate, _storeToken, _verify };
     }
 
+    private Command Mcp()
+    {
+        foreach (Setting setting in McpSettings)
+            _mcp.Options.Add(_options[setting]);
+        _mcp.SetAction(_ => 0);
+        return _mcp;
+    }
+
     private Command Completion()
     {
         _shell.AcceptOnlyFromAmong([.. CompletionScripts.ByShell.Keys]);
@@ -267,6 +281,17 @@ public sealed class IridiumCommand
             SettingTable.ServerBindPort,
             SettingTable.HttpPort,
             SettingTable.Output,
+        ];
+
+    private static IEnumerable<Setting> McpSettings =>
+        [
+            SettingTable.ConfigFile,
+            SettingTable.McpDeployments,
+            SettingTable.DataRoot,
+            SettingTable.Store,
+            SettingTable.HttpPort,
+            SettingTable.LogLevel,
+            SettingTable.LogFile,
         ];
 
     private static IEnumerable<Setting> RunSettings => [SettingTable.ConfigFile, SettingTable.Output];
@@ -308,6 +333,8 @@ public sealed class IridiumCommand
             );
         if (_operators.Read(parsed, settings) is { } operation)
             return operation;
+        if (parsed.CommandResult.Command == _mcp)
+            return new Invocation.Mcp(settings);
         if (parsed.CommandResult.Command == _storeToken)
             return new Invocation.CreateAdminToken(parsed.GetValue(_tokenName)!, settings);
         if (parsed.CommandResult.Command == _verify)

@@ -1,4 +1,5 @@
 using Iridium.Actors;
+using Iridium.Mcp;
 
 namespace Iridium.Node.Options;
 
@@ -47,6 +48,19 @@ public sealed record NodeSettings
     public string? HttpKey { get; init; }
     public string? JwtAuthority { get; init; }
     public string? JwtAudience { get; init; }
+
+    /// <summary>The deployments that are published as MCP tools, separated by spaces or commas.</summary>
+    public string McpDeployments { get; init; } = "";
+
+    /// <summary>The MCP servers whose tools notebooks get. It is internal, because they can have credentials.</summary>
+    internal IReadOnlyList<McpServerDefinition> McpServers { get; init; } = [];
+
+    /// <summary>Whether the node serves MCP on its standard streams, as <c>iridium mcp</c> does.</summary>
+    public bool ServesMcp { get; init; }
+
+    /// <summary>Whether the default store is this node's alone, and is not shared within the data directory.</summary>
+    public bool HasOwnStore { get; init; }
+
     public string DataRoot { get; init; } = "/var/lib/iridium";
     public bool IsDataRootExplicit { get; init; }
 

@@ -70,6 +70,8 @@ public sealed class SettingResolver(
                 HttpKey = Optional(SettingTable.HttpKey),
                 JwtAuthority = Optional(SettingTable.JwtAuthority),
                 JwtAudience = Optional(SettingTable.JwtAudience),
+                McpDeployments = Text(SettingTable.McpDeployments),
+                McpServers = File.McpServers,
                 DataRoot = Text(SettingTable.DataRoot),
                 IsDataRootExplicit = values[SettingTable.DataRoot.Name].IsExplicit,
                 Store = Optional(SettingTable.Store),

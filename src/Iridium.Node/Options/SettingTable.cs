@@ -159,6 +159,14 @@ public static class SettingTable
         "Audience that those tokens must have"
     );
 
+    public static readonly Setting McpDeployments = new(
+        "mcp-deployments",
+        SettingKind.Text,
+        "iridium.mcp.deployments",
+        "",
+        "Deployments whose functions MCP clients get as tools, separated by spaces or commas; tool-* matches a prefix"
+    );
+
     public static readonly Setting DataRoot = new(
         "data-root-dir",
         SettingKind.Path,
@@ -262,6 +270,7 @@ public static class SettingTable
         HttpKey,
         JwtAuthority,
         JwtAudience,
+        McpDeployments,
         DataRoot,
         Store,
         SecretKeys,

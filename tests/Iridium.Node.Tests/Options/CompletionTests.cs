@@ -12,6 +12,8 @@ public sealed class CompletionTests
         var tool = new IridiumCommand(_ => null, _ => FileSettings.None);
         string[] Complete(string line) =>
             [.. tool.Root.Parse($"{tool.Root.Name} {line}").GetCompletions().Select(item => item.Label)];
+        IEnumerable<string> LinesOf(System.CommandLine.Command command) =>
+            command.Subcommands.SelectMany(LinesOf).Select(sub => $"{command.Name} {sub}").DefaultIfEmpty(command.Name);
 
         foreach (
             System.CommandLine.Command command in new ClientCommands(
@@ -20,11 +22,7 @@ public sealed class CompletionTests
         )
         {
             Assert.Contains(command.Name, Complete(command.Name[..^1]));
-            foreach (
-                string line in command
-                    .Subcommands.Select(sub => $"{command.Name} {sub.Name}")
-                    .DefaultIfEmpty(command.Name)
-            )
+            foreach (string line in LinesOf(command))
                 Assert.Superset(
                     new HashSet<string> { "--server", "--tenant", "--output" },
                     Complete($"{line} --").ToHashSet()

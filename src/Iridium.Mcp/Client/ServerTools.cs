@@ -1,0 +1,173 @@
+using System.Text.Json;
+using Iridium.Palladium;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using ModelContextProtocol;
+using ModelContextProtocol.Client;
+using ModelContextProtocol.Protocol;
+
+namespace Iridium.Mcp.Client;
+
+/// <summary>The tools of one other MCP server, as the functions of notebooks. It is thread-safe.</summary>
+/// <remarks>
+/// Only the first listing is waited for. Afterward cells use the last list that is known, so a server that is down
+/// delays only the calls of its own tools.
+/// </remarks>
+internal sealed class ServerTools : INotebookToolProvider, IHostedService, IDisposable
+{
+    /// <summary>
+    /// How long after the start cells wait for the first list. A server may first have to be downloaded.
+    /// </summary>
+    private static readonly TimeSpan FirstListTimeout = TimeSpan.FromSeconds(20);
+
+    private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxAge = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
+
+    private readonly McpServerDefinition _server;
+    private readonly string _prefix;
+    private readonly ILogger _logger;
+    private readonly ServerConnection _connection;
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly Lock _lock = new();
+    private volatile NotebookTool[] _tools = [];
+    private Task? _firstList;
+    private Task _listing = Task.CompletedTask;
+    private long _staleAt;
+
+    /// <param name="prefix">Starts the name of each tool.</param>
+    public ServerTools(McpServerDefinition server, string prefix, ILoggerFactory loggers)
+    {
+        _server = server;
+        _prefix = prefix;
+        _logger = loggers.CreateLogger(McpLog.Category);
+        _connection = new ServerConnection(server, loggers, () => StaleAfter(TimeSpan.Zero), _stopping.Token);
+    }
+
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        _ = RefreshIfStale();
+        return Task.CompletedTask;
+    }
+
+    public async Task StopAsync(CancellationToken cancellationToken)
+    {
+        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _connection
+            .CloseAsync()
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    public void Dispose() => _stopping.Dispose();
+
+    public async ValueTask<IEnumerable<NotebookTool>> GetToolsAsync(
+        NotebookContext notebook,
+        CancellationToken cancellationToken
+    )
+    {
+        if (!NamePattern.Matches(_server.Tenants, notebook.Tenant))
+            return [];
+        await RefreshIfStale().WaitAsync(cancellationToken).ConfigureAwait(false);
+        return _tools;
+    }
+
+    /// <summary>
+    /// Returns the structured content, or else the text. Other content makes the result a list of blocks.
+    /// </summary>
+    private static JsonElement ToJson(CallToolResult result)
+    {
+        string text = string.Join('\n', result.Content.OfType<TextContentBlock>().Select(block => block.Text));
+        if (result.IsError == true)
+            throw new HostException(text.Length > 0 ? text : "the tool reported an error, without a message");
+        if (result.StructuredContent is { ValueKind: not JsonValueKind.Null } structured)
+            return structured;
+        if (result.Content.Count == 0)
+            return default;
+        if (result.Content.All(block => block is TextContentBlock))
+            return JsonSerializer.SerializeToElement(text);
+        return JsonSerializer.SerializeToElement(
+            result.Content.Select(block =>
+                block is TextContentBlock part
+                    ? JsonSerializer.SerializeToElement(part.Text)
+                    : JsonSerializer.SerializeToElement(block, McpJsonUtilities.DefaultOptions)
+            )
+        );
+    }
+
+    /// <returns>A task that completes when the first list has been read or given up. It never fails.</returns>
+    private Task RefreshIfStale()
+    {
+        lock (_lock)
+        {
+            if (_listing.IsCompleted && Environment.TickCount64 >= Volatile.Read(ref _staleAt))
+                _listing = ListAsync();
+            return _firstList ??= Task.WhenAny(_listing, Task.Delay(FirstListTimeout));
+        }
+    }
+
+    private void StaleAfter(TimeSpan time) =>
+        Volatile.Write(ref _staleAt, Environment.TickCount64 + (long)time.TotalMilliseconds);
+
+    private async Task ListAsync()
+    {
+        McpClient? client = null;
+        StaleAfter(MaxAge);
+        try
+        {
+            client = await _connection.GetAsync().ConfigureAwait(false);
+            using var patience = new CancellationTokenSource(ListTimeout);
+            IList<McpClientTool> listed = await client
+                .ListToolsAsync(cancellationToken: patience.Token)
+                .ConfigureAwait(false);
+            _tools = [.. listed.Select(tool => Adapt(tool.ProtocolTool))];
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            if (!_stopping.IsCancellationRequested)
+                _logger.ServerUnavailable(_server.Name, failure.Message);
+            StaleAfter(RetryDelay);
+            // A server that does not even list its tools is started again.
+            if (client is not null)
+                await _connection.CloseAsync(client).ConfigureAwait(false);
+        }
+    }
+
+    private NotebookTool Adapt(Tool tool) =>
+        new(_prefix + tool.Name, (arguments, _, cancellationToken) =>
+            CallAsync(tool.Name, arguments, cancellationToken)
+        )
+        {
+            Description = tool.Description ?? "",
+            ParameterSchema = tool.InputSchema,
+            ResultSchema = tool.OutputSchema ?? default,
+            RequiresApproval = NamePattern.Matches(_server.RequireApproval, tool.Name),
+            IsIdempotent = tool.Annotations is { ReadOnlyHint: true } or { IdempotentHint: true },
+        };
+
+    private async Task<JsonElement> CallAsync(string tool, JsonElement arguments, CancellationToken cancellationToken)
+    {
+        var request = new CallToolRequestParams
+        {
+            Name = tool,
+            Arguments = arguments.EnumerateObject().ToDictionary(argument => argument.Name, argument => argument.Value),
+        };
+        McpClient? client = null;
+        try
+        {
+            client = await _connection.GetAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+            return ToJson(await client.CallToolAsync(request, cancellationToken).ConfigureAwait(false));
+        }
+        catch (McpProtocolException rejected) when (client is not null)
+        {
+            throw new HostException(rejected.Message, rejected);
+        }
+        catch (Exception failure) when (failure is not HostException && !cancellationToken.IsCancellationRequested)
+        {
+            // The next listing finds out whether the connection still works.
+            StaleAfter(TimeSpan.Zero);
+            string outcome = client is null ? "was not called" : "may or may not have taken effect";
+            throw new HostException($"the MCP server {_server.Name} is unavailable, and {tool}() {outcome}", failure);
+        }
+    }
+}

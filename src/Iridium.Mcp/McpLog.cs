@@ -1,0 +1,22 @@
+using Microsoft.Extensions.Logging;
+
+namespace Iridium.Mcp;
+
+/// <summary>The log messages of this package.</summary>
+internal static partial class McpLog
+{
+    public const string Category = "Iridium.Mcp";
+
+    [LoggerMessage(10, LogLevel.Information, "{Caller} over MCP, tenant {Tenant}: {Change}")]
+    public static partial void Decided(this ILogger logger, string caller, string tenant, string change);
+
+    [LoggerMessage(
+        11,
+        LogLevel.Warning,
+        "The tools of the MCP server {Server} could not be listed, and will be tried again: {Reason}"
+    )]
+    public static partial void ServerUnavailable(this ILogger logger, string server, string reason);
+
+    [LoggerMessage(12, LogLevel.Information, "The MCP server {Server} wrote: {Line}")]
+    public static partial void ServerWrote(this ILogger logger, string server, string line);
+}

@@ -1,0 +1,147 @@
+using System.Text.Json.Nodes;
+using System.Threading.RateLimiting;
+using Iridium.AspNetCore;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Iridium.Mcp.Server;
+
+/// <summary>Admits an HTTP request, and has the SDK serve it with a <see cref="ToolServer"/> for its caller.</summary>
+/// <remarks>
+/// The SDK keeps its options in dependency injection, one set for the whole application. Here it gets a container of
+/// its own, so that an application's other MCP server and this one never see each other's tools or settings.
+/// </remarks>
+internal sealed class HttpEndpoint
+{
+    /// <summary>With the next two, this bounds the memory of requests, which the SDK reads whole.</summary>
+    private const int MaxBodyBytes = 1 << 20;
+
+    private const int MaxRequestsPerCaller = 64;
+    private const int MaxRequests = 1024;
+
+    /// <summary>The code of JSON-RPC for an error that the server defines.</summary>
+    private const int ServerError = -32000;
+
+    private readonly IServiceProvider _application;
+    private readonly IridiumMcpOptions _options;
+    private readonly IridiumAccess _access;
+    private readonly DeploymentTools _deployments;
+    private readonly RequestDelegate _transport;
+    private readonly PartitionedRateLimiter<string> _limiter = PartitionedRateLimiter.CreateChained(
+        Limit(account => account, MaxRequestsPerCaller),
+        Limit(_ => "", MaxRequests)
+    );
+
+    public HttpEndpoint(IServiceProvider application, IridiumMcpOptions options)
+    {
+        _application = application;
+        _options = options;
+        _access = new IridiumAccess(application);
+        _deployments = new DeploymentTools(options.Deployments);
+        var lifetime = application.GetRequiredService<IHostApplicationLifetime>();
+        IServiceCollection services = new ServiceCollection()
+            .AddSingleton(application.GetRequiredService<ILoggerFactory>())
+            .AddSingleton(lifetime)
+            .AddLogging()
+            .AddRoutingCore();
+        services
+            .AddMcpServer()
+            .WithHttpTransport(transport =>
+            {
+                transport.Stateless = true;
+                transport.ConfigureSessionOptions = (context, server, _) =>
+                {
+                    context.Features.GetRequiredFeature<ToolServer>().Configure(server);
+                    return Task.CompletedTask;
+                };
+            });
+        ServiceProvider container = services.BuildServiceProvider();
+        var routes = new PrivateRoutes(container);
+        routes.MapMcp();
+        _transport = routes.DataSources.SelectMany(source => source.Endpoints).Single().RequestDelegate!;
+        lifetime.ApplicationStopped.Register(() =>
+        {
+            container.Dispose();
+            _deployments.Dispose();
+            _limiter.Dispose();
+        });
+    }
+
+    public async Task ServeAsync(HttpContext context)
+    {
+        try
+        {
+            IridiumCaller caller = await _access.AdmitAsync(context, IridiumRoles.Call);
+            string account = caller.BoundTenants.IsEmpty ? $"user {caller.Name}" : $"tenant {caller.Tenant}";
+            using RateLimitLease lease = _limiter.AttemptAcquire(account);
+            if (!lease.IsAcquired)
+                throw new BadHttpRequestException(
+                    "Too many requests are in flight. Retry later.",
+                    StatusCodes.Status429TooManyRequests
+                );
+            if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
+                limit.MaxRequestBodySize = MaxBodyBytes;
+            var calls = new CallerCalls(ClientOf(caller), caller, _options, change =>
+                _access.LogChange(context, caller, change)
+            );
+            context.Features.Set(new ToolServer(calls, _deployments, _options));
+            await _transport(context);
+        }
+        catch (BadHttpRequestException rejected) when (!context.Response.HasStarted)
+        {
+            await RejectAsync(context.Response, rejected.StatusCode, rejected.Message);
+        }
+        catch (StoreUnavailableException outage) when (!context.Response.HasStarted)
+        {
+            await RejectAsync(context.Response, StatusCodes.Status503ServiceUnavailable, outage.Message);
+        }
+    }
+
+    private static Task RejectAsync(HttpResponse response, int status, string message)
+    {
+        response.StatusCode = status;
+        if (status == StatusCodes.Status401Unauthorized)
+            response.Headers.WWWAuthenticate = "Bearer";
+        if (status is StatusCodes.Status429TooManyRequests or StatusCodes.Status503ServiceUnavailable)
+            response.Headers.RetryAfter = "1";
+        var error = new JsonObject
+        {
+            ["jsonrpc"] = "2.0",
+            ["id"] = null,
+            ["error"] = new JsonObject { ["code"] = ServerError, ["message"] = message },
+        };
+        response.ContentType = "application/json";
+        return response.WriteAsync(error.ToJsonString());
+    }
+
+    private static PartitionedRateLimiter<string> Limit(Func<string, string> partition, int permits) =>
+        PartitionedRateLimiter.Create<string, string>(account =>
+            RateLimitPartition.GetConcurrencyLimiter(partition(account), _ => new() { PermitLimit = permits })
+        );
+
+    private IIridiumClient ClientOf(IridiumCaller caller)
+    {
+        try
+        {
+            return _application.GetRequiredService<IIridiumClient>().ForTenant(caller.Tenant);
+        }
+        catch (ArgumentException invalid)
+        {
+            throw new BadHttpRequestException(Replies.MessageOf(invalid));
+        }
+    }
+
+    /// <summary>Receives the SDK's endpoint, which is not part of the application's routes.</summary>
+    private sealed class PrivateRoutes(IServiceProvider services) : IEndpointRouteBuilder
+    {
+        public IServiceProvider ServiceProvider => services;
+
+        public ICollection<EndpointDataSource> DataSources { get; } = [];
+
+        public IApplicationBuilder CreateApplicationBuilder() => new ApplicationBuilder(services);
+    }
+}

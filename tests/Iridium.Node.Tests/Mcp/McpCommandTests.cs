@@ -1,0 +1,126 @@
+using System.Diagnostics;
+using System.Text.Json;
+using Iridium.Mcp;
+using Iridium.Node.Options;
+using Iridium.Node.Tests.Client;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using ModelContextProtocol;
+using ModelContextProtocol.Client;
+using ModelContextProtocol.Protocol;
+using ModelContextProtocol.Server;
+
+namespace Iridium.Node.Tests.Mcp;
+
+/// <summary><c>iridium mcp</c>, and the servers that its configuration lists.</summary>
+public sealed class McpCommandTests : IAsyncLifetime
+{
+    private readonly Daemon _tool = new();
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public Task DisposeAsync() => _tool.DisposeAsync();
+
+    [Fact]
+    public async Task The_command_wraps_other_servers_asks_for_approvals_and_ends_with_its_input()
+    {
+        await using WebApplication other = await StartOtherServerAsync();
+        var shop = new { url = other.Urls.Single(), requireApproval = new[] { "refund" } };
+        var servers = new { shop, gone = new { command = "/no/such/program" } };
+        string config = _tool.Folder.File("mcp.json", JsonSerializer.Serialize(new { mcpServers = servers }));
+        using Process process = _tool.Start(["mcp", $"--config={config}", "--http-port=0"]);
+        try
+        {
+            Task<string> errors = process.StandardError.ReadToEndAsync();
+            var streams = new StreamClientTransport(
+                process.StandardInput.BaseStream,
+                process.StandardOutput.BaseStream
+            );
+            List<string> asked = [];
+            McpClientOptions options = McpClients.Options(Answer, version: "2025-11-25");
+            await using McpClient client = await McpClient.CreateAsync(streams, options);
+
+            Assert.Contains("def shop_add(", (await client.ListToolsAsync())[0].Description);
+            Assert.Equal("'5'", await client.RunAsync("shop_add(a=2, b=3)"));
+            Assert.Contains("out of stock", await client.RunAsync("shop_order()"));
+            Assert.Equal("'refunded A1'", await client.RunAsync("shop_refund(order='A1')"));
+            Assert.Matches("""Arguments: \{"order": ?"A1"\}""", Assert.Single(asked));
+            await other.StopAsync();
+            Assert.Contains("the MCP server shop is unavailable", await client.RunAsync("shop_add(a=2, b=3)"));
+
+            process.StandardInput.Close();
+            await process.WaitForExitAsync().WaitAsync(Daemon.Patience);
+            Assert.Equal(0, process.ExitCode);
+            Assert.Contains("The tools of the MCP server gone could not be listed", await errors);
+
+            string Answer(ElicitRequestParams request)
+            {
+                asked.Add(request.Message);
+                return "accept";
+            }
+        }
+        finally
+        {
+            process.Kill();
+        }
+    }
+
+    [Fact]
+    public void The_servers_are_read_in_the_usual_form()
+    {
+        const string Text = """
+            { "mcpServers": {
+                "files.local": { "command": "npx", "args": ["-y", "a b"], "env": { "KEY": ${KEY} }, "requireApproval": true },
+                "crm": { "type": "http", "url": "https://example.com/mcp", "headers": { "X-Key": "1" }, "tenants": ["*"] },
+                "old": { "command": "old", "disabled": true } } }
+            """;
+
+        IReadOnlyList<McpServerDefinition> servers = ConfigFile
+            .Open(_tool.Folder.File("mcp.json", Text), _ => "7")
+            .McpServers;
+
+        Assert.Equal(["crm", "files.local"], servers.Select(server => server.Name));
+        Assert.Equal(["*"], servers[0].Tenants);
+        Assert.Equal(["-y", "a b"], servers[1].Arguments);
+        Assert.Equal("7", servers[1].Environment["KEY"]);
+        Assert.Equal(["*"], servers[1].RequireApproval);
+        Assert.Equal(["default"], servers[1].Tenants);
+    }
+
+    [Theory]
+    [InlineData("""{ command = a, requiresApproval = true }""", "did you mean requireApproval?")]
+    [InlineData("""{ command = a, requireApproval = refund }""", "`mcpServers.a.requireApproval` must be a list")]
+    [InlineData("""{ command = a, url = "https://example.com" }""", "either a command or a url")]
+    [InlineData("""{ url = "ftp://example.com" }""", "not an HTTP URL")]
+    [InlineData("[]", "`mcpServers.a` must be an object")]
+    public void An_invalid_server_is_an_error_with_its_line(string entry, string expected)
+    {
+        string file = _tool.Folder.File("bad.conf", $"\nmcpServers.a = {entry}");
+
+        string error = Assert.Throws<UserErrorException>(() => ConfigFile.Open(file, _ => null)).Errors[0].ToText();
+
+        Assert.Contains(expected, error);
+        Assert.Contains("line 2", error);
+    }
+
+    private static async Task<WebApplication> StartOtherServerAsync()
+    {
+        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        builder
+            .Services.AddMcpServer()
+            .WithHttpTransport()
+            .WithTools([
+                McpServerTool.Create((int a, int b) => a + b, new() { Name = "add" }),
+                McpServerTool.Create((string order) => $"refunded {order}", new() { Name = "refund" }),
+                McpServerTool.Create(string () => throw new McpException("out of stock"), new() { Name = "order" }),
+            ]);
+        WebApplication application = builder.Build();
+        application.MapMcp();
+        await application.StartAsync();
+        return application;
+    }
+}
