@@ -5,12 +5,12 @@ namespace Iridium.Palladium;
 
 /// <remarks>
 /// The event loop. It has no thread of its own: each thread that calls the program, or waits for an async call, runs
-/// its steps.
+/// its steps, by the rules of <see cref="LoopDriver"/>.
 /// </remarks>
 public sealed partial class PythonProgram
 {
-    /// <summary>After this many steps in a row, timers, results and other callers get their turn.</summary>
-    private const int MaxStreak = 100;
+    /// <summary>After this many steps in a row, other callers get their turn.</summary>
+    private const int MaxStreak = LoopDriver.MaxStreak;
 
     /// <summary>The tasks, the timers and the host calls in flight that a program may have, each.</summary>
     private const int MaxTasks = 20_000;
@@ -27,6 +27,8 @@ public sealed partial class PythonProgram
     /// left the log.
     /// </summary>
     private const int RequestFuel = 24;
+
+    private readonly LoopDriver _driver = new();
 
     private LocalTasks? _tasks;
 
@@ -67,7 +69,7 @@ public sealed partial class PythonProgram
         {
             Task changed = Tasks.Changed;
             if (next.Step == LoopStep.None)
-                next = NextStep(yields: streak % MaxStreak == 0);
+                next = NextStep();
             if (next.Step != LoopStep.None)
                 await RunStep(next, call, usage, began, blocks, cancellationToken).ConfigureAwait(false);
             if (caller.Task.IsCompleted)
@@ -142,23 +144,19 @@ public sealed partial class PythonProgram
         CallUsage? usage = null;
         for (int count = 1; count <= 10 * MaxStreak && FuelUsed - fuelBefore < _limits.Fuel; count++)
         {
-            if (NextStep(yields: count % MaxStreak == 0) is not { Step: not LoopStep.None } next)
+            if (NextStep() is not { Step: not LoopStep.None } next)
                 return;
             await RunStep(next, 0, usage ??= new CallUsage(), _host.Time.GetTimestamp(), blocks, CancellationToken.None)
                 .ConfigureAwait(false);
         }
     }
 
-    private (LoopStep Step, long Argument) NextStep(bool yields)
+    private (LoopStep Step, long Argument) NextStep()
     {
         ProgramLoop loop = _calls.Loop;
-        if (loop.HasReady && !yields)
-            return (LoopStep.Run, 0);
-        if (Tasks.NextResult is not 0 and var number)
-            return (LoopStep.Deliver, number);
-        if (loop.NextTimer is { } due && Math.Max(Microseconds, _waitedUntil) is var now && due <= now)
-            return (LoopStep.Fire, now);
-        return (loop.HasReady ? LoopStep.Run : LoopStep.None, 0);
+        long now = loop.NextTimer is null ? 0 : Math.Max(Microseconds, _waitedUntil);
+        long result = Tasks.NextResult;
+        return _driver.Choose(loop, new LoopInputs(now) { Result = result == 0 ? null : (result, 0) });
     }
 
     /// <param name="driver">
@@ -201,26 +199,24 @@ public sealed partial class PythonProgram
             bool isUndone = failure is not UncaughtException;
             if (!isUndone)
                 _calls.Abandon();
-            else if (failure is not LimitException { Limit: not nameof(Limits.Time) })
+            else if (failure is not LimitException)
                 _calls.RollBack();
             if (isUndone)
+            {
                 Tasks.Undo();
-            if (isUndone)
                 _undoFuel += _machine.Values!.Meter.Used / UndoneBytesPerFuel;
-            if (Tasks.Remove(owner) is { } caller)
-                caller.SetException(failure);
-            else
-                PrintError($"{failure.Message}\n");
-            if (next.Step == LoopStep.Run && isUndone)
-            {
-                await RunStep((LoopStep.Abort, 0), 0, new CallUsage(), began, blocks, CancellationToken.None)
-                    .ConfigureAwait(false);
             }
-            else if (next.Step != LoopStep.Adopt)
-            {
-                // The memory is full, or the program has corrupted its loop. The same step would fail for ever.
-                _calls.DropTasks();
+            StepFailure outcome = LoopDriver.Recover(_calls, next.Argument, isUndone);
+            if (Tasks.Remove(outcome.Call) is { } caller)
+                caller.SetException(failure);
+            else if (!outcome.IsDeferred)
+                PrintError($"{failure.Message}\n");
+            if (outcome.HasDroppedAll)
                 Tasks.FailAll(failure);
+            if (outcome.Next != LoopStep.None)
+            {
+                await RunStep((outcome.Next, 0), 0, new CallUsage(), began, blocks, CancellationToken.None)
+                    .ConfigureAwait(false);
             }
         }
         usage.Fuel += FuelUsed - before;
@@ -241,6 +237,22 @@ public sealed partial class PythonProgram
             case HostCallRequest.Invalid invalid:
                 reply = invalid.Error;
                 break;
+            case LoopRequest.StartCall call when _host.Time is VirtualEnvironment environment:
+                var replied = new TaskCompletionSource<object?>();
+                Tasks.Start(_calls.HostCallCount + 1, _ => replied.Task);
+                environment.StartCall(_calls.HostCallCount + 1, call, replied.SetResult);
+                reply = HostResultData.OfNumber(_calls.HostCallCount + 1);
+                break;
+            case LoopRequest.Cancel cancel when _host.Time is VirtualEnvironment environment:
+                reply = HostResultData.OfObject(environment.CancelCall(cancel.Number).TotalSeconds);
+                break;
+            case LoopRequest.WasAbsorbed asked:
+                reply = HostResultData.OfObject(Tasks.PeekReply(asked.Number) is { HasAbsorbedCancellation: true });
+                break;
+            case LoopRequest.Take take when Tasks.PeekReply(take.Number) is { } ofProgram:
+                _ = Tasks.Take(take.Number);
+                reply = ofProgram;
+                break;
             case LoopRequest.StartCall:
                 reply = HostResultData.Error(
                     "HostError",
@@ -253,6 +265,7 @@ public sealed partial class PythonProgram
                 );
                 break;
             case LoopRequest.StartFunction start:
+                _calls.Effects.Add(start.Name);
                 Tasks.Start(_calls.HostCallCount + 1, token => StartHostCall(start, token));
                 reply = HostResultData.OfNumber(_calls.HostCallCount + 1);
                 break;
@@ -297,6 +310,12 @@ public sealed partial class PythonProgram
         CancellationToken cancellationToken
     )
     {
+        if (_host.Time is VirtualEnvironment { HasCalls: true } environment)
+        {
+            environment.RunUntil(() => Tasks.NextResult != 0, timeout);
+            if (Tasks.NextResult == 0)
+                return timeout is null ? VirtualEnvironment.Deadlock : HostResultData.None;
+        }
         while (true)
         {
             Task changed = Tasks.Changed;

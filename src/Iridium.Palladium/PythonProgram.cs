@@ -144,6 +144,7 @@ public sealed partial class PythonProgram
         {
             RollBackIfNeeded();
             _calls.Set(variable, value);
+            _calls.Loop.NoteChange();
         }
         finally
         {
@@ -176,6 +177,7 @@ public sealed partial class PythonProgram
         try
         {
             RollBackIfNeeded();
+            _calls.EndCall();
             UpgradeResult result = Upgrader.Run(
                 new UpgradeRequest(_machine, script.Verified, new StandaloneUpgradeHost(ReplyTo))
                 {
@@ -195,6 +197,7 @@ public sealed partial class PythonProgram
                 HostCallCount = _calls.HostCallCount,
             };
             (_machine, _version) = (upgraded.Machine, _version + 1);
+            _calls.Loop.NoteChange();
             return upgraded.Report;
         }
         finally
@@ -252,8 +255,7 @@ public sealed partial class PythonProgram
                 _calls.ReleaseGarbage();
             return result;
         }
-        catch (LimitException exceeded)
-            when (exceeded.Limit != nameof(Limits.Time) && _calls is { Step: LoopStep.None, WasUndone: true })
+        catch (LimitException) when (_calls is { Step: LoopStep.None, WasUndone: true })
         {
             _tasks?.Undo();
             throw;
@@ -340,7 +342,13 @@ public sealed partial class PythonProgram
                 _machine.Reply(ReplyTo(request));
                 continue;
             }
-            if (_calls.Host.ReadLoopRequest(request, maxBytes: null) is { } ofLoop)
+            if (
+                _calls.Host.ReadLoopRequest(
+                    request,
+                    maxBytes: _host.Time is VirtualEnvironment ? int.MaxValue : null
+                ) is
+                { } ofLoop
+            )
             {
                 await Serve(ofLoop, left, blocks, cancellationToken).ConfigureAwait(false);
                 continue;
@@ -354,6 +362,8 @@ public sealed partial class PythonProgram
                 _calls.CompleteHostCall(environment.Perform(name, _calls));
                 continue;
             }
+            if (_calls.Sleep is null)
+                _calls.Effects.Add(request.Call![0].String ?? "");
             using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             Task<object?> call = _calls.Sleep is { } time
                 ? HostCalls.Sleep(time, _host.Time, cancellationToken)
@@ -372,12 +382,12 @@ public sealed partial class PythonProgram
 
     private LimitException TooLate()
     {
-        _calls.Abandon();
-        return TimedOut();
+        _calls.AbortForTime();
+        return TimedOut(_calls.Effects.ToText());
     }
 
-    private LimitException TimedOut() =>
-        new(nameof(Limits.Time), $"The call timed out after {_limits.Time.TotalSeconds} s: see Limits.Time.");
+    private LimitException TimedOut(string effects = "") =>
+        new(nameof(Limits.Time), $"The call timed out after {_limits.Time.TotalSeconds} s: see Limits.Time.{effects}");
 
     // A separate async method, so that its change to the AsyncLocal is undone when it returns.
     private async Task<object?> CallHost(CancellationToken cancellationToken)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Palladium.Tracebacks;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Values;
@@ -63,18 +64,35 @@ public static class PythonTraceback
 
     /// <summary>Describes an exception that ended a task.</summary>
     /// <param name="messages">The program's own text for each exception of the chain.</param>
+    /// <param name="hasCaller">Whether someone receives the exception itself.</param>
     internal static UncaughtException Describe(
         ValueMachine values,
         ExceptionObject exception,
         Value messages,
-        Exception? cause
+        Exception? cause,
+        bool hasCaller
     ) =>
         new(
             exception.Class.Name,
             MessageOf(values, exception, messages, 0, hasFrames: false),
             Of(values, exception, messages, hasFrames: false),
             cause
-        );
+        )
+        {
+            Serialized = hasCaller ? Serialize(values, exception, messages, hasFrames: false) : null,
+        };
+
+    /// <summary>Serializes an exception for a caller, with the traceback of each exception in it.</summary>
+    /// <param name="hasFrames">Whether the machine's frames are those that the exception passed through.</param>
+    internal static byte[] Serialize(ValueMachine values, ExceptionObject exception, Value messages, bool hasFrames) =>
+        ExceptionWriter.ToBytes(exception, messages, (one, text) =>
+        {
+            string message = string.IsNullOrEmpty(text) ? one.Class.Name : $"{one.Class.Name}: {Truncate(text)}";
+            var frames = new StringBuilder();
+            Append(frames, values, one, EscapeControls(message), isLast: hasFrames && one == exception);
+            // An exception that was never raised in the program's own code has only its message.
+            return frames.Length == EscapeControls(message).Length + 1 ? "" : frames.ToString();
+        });
 
     /// <param name="hasFrames">Whether the machine's frames are those that the exception passed through.</param>
     private static string Of(ValueMachine values, ExceptionObject? exception, Value messages, bool hasFrames)
@@ -185,12 +203,25 @@ public static class PythonTraceback
         exception.Cause ?? (exception.SuppressContext ? null : exception.Context);
 
     private static string? ReportedMessage(Value messages, int number) =>
-        messages.Ref is ListObject reported && number < reported.Count ? reported[number].String ?? "" : null;
+        messages.Ref is ListObject reported && number < reported.Count ? reported[number].String : null;
 
     private static string? ArgumentOf(ExceptionObject exception) =>
         exception.Arguments.Items is [{ String: { } text }] ? text : null;
 
     private static void Append(
+        StringBuilder text,
+        ValueMachine values,
+        ExceptionObject exception,
+        string message,
+        bool isLast
+    )
+    {
+        AppendFrames(text, values, exception, message, isLast);
+        if (exception.Details?.Get(TasksModule.RemoteTraceback).String is { } remote)
+            text.Append(EscapeControls(remote));
+    }
+
+    private static void AppendFrames(
         StringBuilder text,
         ValueMachine values,
         ExceptionObject exception,

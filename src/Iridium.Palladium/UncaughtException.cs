@@ -1,3 +1,6 @@
+using System.Text.Json;
+using Iridium.Palladium.Exchange;
+
 namespace Iridium.Palladium;
 
 /// <summary>
@@ -16,6 +19,16 @@ public sealed class UncaughtException(string type, string message, string traceb
 
     /// <summary>The Python traceback, with source lines and their values.</summary>
     public string Traceback => traceback;
+
+    /// <summary>
+    /// The public attributes of the Python exception, such as <c>code</c> after <c>self.code = 51</c>. Those that have
+    /// no JSON form are left out.
+    /// </summary>
+    public IReadOnlyDictionary<string, JsonElement> Attributes =>
+        field ??= Serialized is { Length: > 0 } bytes ? ExceptionReader.AttributesOf(bytes) : [];
+
+    /// <summary>The exception as <see cref="ExceptionWriter"/> has written it; null if it was not.</summary>
+    internal byte[]? Serialized { get; init; }
 
     /// <inheritdoc/>
     public override string ToString() => $"{base.ToString()}\n{traceback}";

@@ -12,7 +12,10 @@ internal static class Responses
     public static Exception ToException(this Failed failure) =>
         failure.Kind switch
         {
-            FailureKind.Raised => new UncaughtException(failure.Type, failure.Message, failure.Traceback),
+            FailureKind.Raised => new UncaughtException(failure.Type, failure.Message, failure.Traceback)
+            {
+                Serialized = failure.Exception,
+            },
             FailureKind.Limit => new LimitException(failure.Type, failure.Message) { Traceback = failure.Traceback },
             FailureKind.MissingFunction => new MissingFunctionException(failure.Type, failure.Message),
             FailureKind.Ended => new ProgramEndedException(failure.Message),

@@ -19,6 +19,12 @@ internal sealed class CatalogRow(
     ILogger logger
 )
 {
+    /// <summary>
+    /// Marks an in-memory instance that has ended with <c>delete=True</c>. A durable one is activated, and starts
+    /// again.
+    /// </summary>
+    public const string FreeNameDetail = "its name is free";
+
     /// <summary>How often a program that commits anyway also updates its row, in milliseconds.</summary>
     private const long StateInterval = 10_000;
 
@@ -218,8 +224,16 @@ internal sealed class CatalogRow(
             commit = commit with { PinsHistory = true };
             _hasFailedSinceSnapshot = false;
         }
+        if (program.End is { IsNameFree: true })
+            commit = commit with { DropsWatches = true };
         bool hasJustEnded = program.End is not null && _state.Status != program.Status;
-        bool isRowDue = IsChanged || !IsClaimed || hasJustEnded || milliseconds - _stateWrittenAt > StateInterval;
+        bool hasStartedAgain = program.End is null && _state.Status >= ProgramStatus.Completed;
+        bool isRowDue =
+            IsChanged
+            || !IsClaimed
+            || hasJustEnded
+            || hasStartedAgain
+            || milliseconds - _stateWrittenAt > StateInterval;
         if (!isRowDue && !isPassivated && taken.Snapshot is null)
             return commit;
         long usedCalls = _meteredCalls - _state.Calls;
@@ -293,13 +307,15 @@ internal sealed class CatalogRow(
             Tasks = null,
             MemoryBytes = MemoryBytes < MemoryBudget.BaseBytes ? 0 : MemoryBytes,
             ExitCode = program.End?.Code ?? _state.ExitCode,
-            EndedAt = program.End?.At ?? _state.EndedAt,
+            EndedAt = program.End?.At,
         };
 
     private CatalogState Passivated(CatalogState state, ProgramState program, DateTimeOffset now) =>
         state with
         {
             Status = program.End is null ? ProgramStatus.Passivated : state.Status,
+            Detail =
+                program.End is { IsNameFree: true } && !activation.Template.IsDurable ? FreeNameDetail : state.Detail,
             Owner = null,
             Tasks = Tasks.IsEmpty ? null : Tasks,
             Crashes = state.Crashes is { IsOnProbation: true } unproven

@@ -108,7 +108,8 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
             StepInput.HostCallCompleted { Result.Value: { } value } => value.Length,
             StepInput.MessageCompleted { Response: Returned returned } => returned.Value.Length,
             StepInput.MessageCompleted { Response: Failed failed } => sizeof(char)
-                * ((long)failed.Message.Length + failed.Type.Length + failed.Traceback.Length),
+                * ((long)failed.Message.Length + failed.Type.Length + failed.Traceback.Length)
+                + (failed.Exception?.Length ?? 0),
             _ => 0,
         };
         _waitingResultBytes += resultBytes;
@@ -168,12 +169,15 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         _sentResultBytes = 0;
     }
 
-    public void Abandon(long number)
+    /// <param name="isWithdrawn">Whether the call need not be delivered any more.</param>
+    public void Abandon(long number, bool isWithdrawn)
     {
         if (!_messages.TryGetValue(number, out PendingRequest? request))
             return;
         bool isFirstTime = _abandoned.Add(number);
-        if (isFirstTime)
+        if (isFirstTime && isWithdrawn)
+            node.Outbox.Withdraw(request);
+        else if (isFirstTime)
             node.Outbox.Detach(request);
     }
 
@@ -189,7 +193,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         if (request?.Body is Invoke sent)
             Hold(-CallBytes - sent.Arguments.Length);
         if (
-            request?.Body is not Invoke { Mode: CallMode.OneWay } send
+            request?.Body is not Invoke { Mode: CallMode.OneWay, Cancels: 0 } send
             || completed.Response is not Failed { Kind: not FailureKind.Ended } failure
         )
             return null;
@@ -331,7 +335,7 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
                         HostCallRequest.Start start => StartAsync(start, call, code, stopped),
                         HostCallRequest.Find find => FindAsync(find.Program),
                         HostCallRequest.Watch watch => WatchAsync(watch, call),
-                        HostCallRequest.End end => EndAsync(end.Program, stopped),
+                        HostCallRequest.End end => EndAsync(end, call.Cause, stopped),
                         _ => throw new InvalidOperationException(
                             $"{call.Request} is not performed outside the runtime."
                         ),
@@ -495,9 +499,10 @@ internal sealed class HostCallRunner(Activation activation, NodeServices node, I
         return HostResultData.None;
     }
 
-    private async Task<HostResultData> EndAsync(string name, CancellationToken stopped)
+    private async Task<HostResultData> EndAsync(HostCallRequest.End end, Guid cause, CancellationToken stopped)
     {
-        var request = new PendingRequest(ProgramId.Parse(Id.Tenant, name), new Terminate())
+        var terminate = new Terminate { Graceful = new GracefulEnd(cause, end.FreesName, end.Waits) };
+        var request = new PendingRequest(ProgramId.Parse(Id.Tenant, end.Program), terminate)
         {
             Generation = _generation,
         };

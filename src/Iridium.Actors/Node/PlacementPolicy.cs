@@ -215,6 +215,7 @@ internal static class PlacementPolicy
         && creation is not null
         && (
             record.State.Status == ProgramStatus.Failed
+            || record.State.Detail == CatalogRow.FreeNameDetail
             || (record.State.Status >= ProgramStatus.Completed && creation.Template is not null)
         );
 

@@ -78,7 +78,7 @@ internal sealed class ProgramEffects(Activation activation, NodeServices node, I
                 HostCalls.Send(send, Resolve(send.Invoke.TraceParent ?? ""));
                 break;
             case StepEffect.Abandon abandon:
-                HostCalls.Abandon(abandon.Number);
+                HostCalls.Abandon(abandon.Number, abandon.IsWithdrawn);
                 break;
             case StepEffect.CancelHostCall cancel:
                 HostCalls.Cancel(cancel.Number);

@@ -76,7 +76,12 @@ internal sealed class Subscriptions(long start, Updates template)
             _exits.RemoveAt(0);
     }
 
-    public void Started(int run) => _run = run;
+    public void Started(int run)
+    {
+        _run = run;
+        // An instance that has freed its name starts again after its final exit.
+        _exits.RemoveAll(one => one.Exited.IsFinal && one.Exited.Exit.Run < run);
+    }
 
     public void Update(long inputRequest, long fuel) => (_inputRequest, _fuel) = (inputRequest, fuel);
 

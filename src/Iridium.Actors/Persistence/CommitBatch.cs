@@ -227,6 +227,8 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
                 OriginTable.Assign(transaction, pending.Origin!, pending.Instance);
             if (commit.State?.Status >= ProgramStatus.Completed)
                 WatchTable.MakeDue(transaction, commit.Program.Id);
+            if (commit.DropsWatches)
+                WatchTable.DeleteByTarget(transaction, commit.Program.Id);
         }
     }
 }

@@ -155,6 +155,11 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     /// </summary>
     public bool IsFromDeployment { get; init; }
 
+    /// <summary>
+    /// Whether the watches that would call the program are deleted, so that its successor does not get them.
+    /// </summary>
+    public bool DropsWatches { get; init; }
+
     /// <summary>The next journal entry. Its predecessor must be stored.</summary>
     public StoredEntry? Entry { get; init; }
 

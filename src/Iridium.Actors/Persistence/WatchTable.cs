@@ -102,6 +102,13 @@ internal static class WatchTable
             watched
         );
 
+    public static void DeleteByTarget(SqlTransaction transaction, ProgramId target) =>
+        transaction.Add(
+            $"DELETE FROM iridium_watch WHERE tenant = {TenantTable.IdByName} AND target = $2",
+            target.Tenant,
+            ColumnCodec.Encode(target.Name)
+        );
+
     public static void DeleteByTarget(SqlTransaction transaction, long tenant, string target) =>
         transaction.Add(
             "DELETE FROM iridium_watch WHERE tenant = $1 AND target = $2",

@@ -25,7 +25,12 @@ internal sealed record Problem(string Type, string Title, int Status, string Det
 /// <param name="Traceback">
 /// Null for a caller without the role <c>read</c>, because it shows source code and the values of variables.
 /// </param>
-internal sealed record ProgramError(string Type, string Message, string? Traceback);
+internal sealed record ProgramError(string Type, string Message, string? Traceback)
+{
+    /// <summary>The public attributes of a Python exception; null if it has none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, JsonElement>? Attributes { get; init; }
+}
 
 /// <param name="Text">The error as a compiler prints it, with its source line.</param>
 internal sealed record SourceProblem(string File, int Line, int Column, string Kind, string Message, string Text)
@@ -116,7 +121,12 @@ internal sealed class ApiProblem(int status, string code, string detail) : Excep
             StoreDamagedException or InvalidDataException => new(409, "store-damaged", failure.Message),
             InvalidArchiveException => new(400, "invalid-archive", failure.Message),
             PayloadTooLargeException => TooLarge(failure.Message),
-            UncaughtException raised => Failed(raised.Type, raised.Message, showsState ? raised.Traceback : null),
+            UncaughtException raised => Failed(
+                raised.Type,
+                raised.Message,
+                showsState ? raised.Traceback : null,
+                raised.Attributes
+            ),
             LimitException limit => Failed($"{limit.Limit}Limit", limit.Message, showsState ? limit.Traceback : null),
             InvalidResultException => Failed(
                 "TypeError",
@@ -139,8 +149,16 @@ internal sealed class ApiProblem(int status, string code, string detail) : Excep
             _ => null,
         };
 
-    private static ApiProblem Failed(string type, string message, string? traceback) =>
-        new(422, "function-failed", message) { Error = new(type, message, traceback) };
+    private static ApiProblem Failed(
+        string type,
+        string message,
+        string? traceback,
+        IReadOnlyDictionary<string, JsonElement>? attributes = null
+    ) =>
+        new(422, "function-failed", message)
+        {
+            Error = new(type, message, traceback) { Attributes = attributes is { Count: > 0 } ? attributes : null },
+        };
 
     public Problem ToBody() =>
         new(

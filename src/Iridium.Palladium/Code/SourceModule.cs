@@ -11,6 +11,8 @@ internal sealed class SourceModule
 {
     private const string GroupModule = "_groups";
 
+    private static readonly string[] GroupWords = ["ExceptionGroup", "except*", "except *"];
+
     private readonly Dictionary<string, string[]> _parts = [];
     private ImmutableArray<string> _publicNames;
 
@@ -67,7 +69,9 @@ internal sealed class SourceModule
     {
         var errors = new ErrorList(source);
         Module tree = Parser.Parse(errors);
-        if (name != GroupModule && source.Text.Contains("ExceptionGroup", StringComparison.Ordinal))
+        // A group from another program keeps its class only if that exists before the group arrives.
+        bool usesGroups = GroupWords.Any(word => source.Text.Contains(word, StringComparison.Ordinal));
+        if (name != GroupModule && usesGroups)
             tree = WithBuiltIns(tree, GroupModule, "BaseExceptionGroup", "ExceptionGroup");
         if (shape is not null)
             tree = ShapedModule.Of(tree, shape);

@@ -51,9 +51,11 @@ internal abstract record HostCallRequest
         /// <summary>The time of the call in Unix microseconds, in place of the delay.</summary>
         public long? At { get; init; }
 
-        /// <summary>The cron expression and time zone of a call that recurs.</summary>
-        public (string Expression, string Zone)? Cron { get; init; }
+        /// <summary>Null unless the call recurs.</summary>
+        public ScheduleOptions? Schedule { get; init; }
     }
+
+    public sealed record ListTimers : HostCallRequest;
 
     /// <param name="Program">The program that set the timer.</param>
     public sealed record CancelTimer(string Program, long Number) : HostCallRequest;
@@ -63,7 +65,11 @@ internal abstract record HostCallRequest
     /// </param>
     public sealed record Watch(string Watched, string? Program, string Function, byte[] Arguments) : HostCallRequest;
 
-    public sealed record End(string Program) : HostCallRequest;
+    public sealed record End(string Program, bool FreesName = false) : HostCallRequest
+    {
+        /// <summary>Whether the request completes only when the program has ended.</summary>
+        public bool Waits { get; init; } = true;
+    }
 
     /// <summary>Reads a request of the module <c>iridium</c>.</summary>
     /// <param name="function">Its name without <see cref="ProgramsModule.Prefix"/>.</param>
@@ -92,11 +98,18 @@ internal abstract record HostCallRequest
                 "schedule" => new Send(given.Items[1].String, Text(2), Bytes(3), TimeSpan.Zero)
                 {
                     ReturnsTimer = true,
-                    Cron = (Text(4), Text(5)),
+                    Schedule = new ScheduleOptions(
+                        given.Items[4].String,
+                        given.Items[5].IsFloat ? HostCalls.TimeOf(given.Items[5]) : TimeSpan.Zero,
+                        Text(6),
+                        given.Items[7].String,
+                        (Overlap)Math.Clamp(given.Items[8].Bits, 0, (long)Overlap.Allow)
+                    ),
                 },
+                "timers" => new ListTimers(),
                 "cancel" => new CancelTimer(Text(0), given.Items[1].Bits),
                 "watch" => new Watch(Text(0), given.Items[1].String, Text(2), Bytes(3)),
-                "end" => new End(Text(0)),
+                "end" => new End(Text(0), given.Items[1].Bits != 0),
                 _ => throw new InvalidCastException(),
             };
         }

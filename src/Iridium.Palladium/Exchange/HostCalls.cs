@@ -82,8 +82,8 @@ internal sealed class HostCalls(
         request.Call![0].String is { } name
         && name.StartsWith(TasksModule.Prefix, StringComparison.Ordinal)
         && request.Call[1].Ref is TupleObject given
-            ? LoopRequest.Read(name[TasksModule.Prefix.Length..], given, maxBytes, (error, messages) =>
-                PythonTraceback.Describe(machine.Values!, error, messages, CauseOf(error))
+            ? LoopRequest.Read(name[TasksModule.Prefix.Length..], given, maxBytes, (error, messages, hasCaller) =>
+                PythonTraceback.Describe(machine.Values!, error, messages, CauseOf(error), hasCaller)
             )
             : null;
 
@@ -380,8 +380,28 @@ internal sealed class HostCalls(
             : new HostReply.Failure(
                 data.Type == HostResultData.Cancelled.Type
                     ? new ExceptionObject(TasksModule.CancelledError)
-                    : new ExceptionObject(ClassOf(data.Type), data.Message)
+                    : CopyOfRemote(data) ?? new ExceptionObject(ClassOf(data.Type), data.Message)
             );
+
+    /// <returns>Null if the outcome has no exception of another program, or one that is corrupt.</returns>
+    private ExceptionObject? CopyOfRemote(HostResultData data)
+    {
+        if (data.Exception is not { Length: > 0 } bytes)
+            return null;
+        machine.Values!.Meter.BeginStep();
+        try
+        {
+            return new ExceptionReader(machine.Values, findClass, data.Origin).Read(bytes);
+        }
+        catch (InvalidDataException)
+        {
+            return null;
+        }
+        catch (Exception exceeded) when (exceeded is ProgramError || Meter.FaultOf(exceeded) is not null)
+        {
+            return ExceptionObject.OutOfMemory();
+        }
+    }
 
     /// <summary>Returns the host function's .NET exception that caused an uncaught exception, if any.</summary>
     public Exception? CauseOf(ExceptionObject uncaught) =>

@@ -26,6 +26,15 @@ internal sealed record HostResultData(byte[]? Value, string Type, string Message
 
     public static HostResultData Deferred(TimeSpan timeLeft) => new(null, "", "") { DeferredFor = timeLeft };
 
+    /// <summary>Another program's exception, as <see cref="ExceptionWriter"/> has written it.</summary>
+    public byte[]? Exception { get; init; }
+
+    /// <summary>The name of the program that has raised <see cref="Exception"/>.</summary>
+    public string Origin { get; init; } = "";
+
+    /// <summary>Whether the other program's call was cancelled in time, and has this outcome nevertheless.</summary>
+    public bool HasAbsorbedCancellation { get; init; }
+
     public static HostResultData OfNumber(long number) => Of((Value)number);
 
     /// <summary>Raises <c>iridium.LimitExceeded</c>.</summary>
@@ -36,6 +45,20 @@ internal sealed record HostResultData(byte[]? Value, string Type, string Message
     public static HostResultData OfProgram(string name) => Of((Value)new ProgramObject(name));
 
     public static HostResultData OfTimer(string program, long number) => Of((Value)new TimerObject(program, number));
+
+    /// <param name="program">The program that has set the timers.</param>
+    /// <param name="timers">The number of each, and an object whose properties describe it.</param>
+    public static HostResultData OfTimers(string program, IEnumerable<(long Number, object Description)> timers)
+    {
+        var meter = Meter.Unlimited();
+        var list = new ListObject(meter);
+        foreach ((long number, object description) in timers)
+        {
+            var fields = (DictObject)ValueReader.For(Naming.Default).Read(meter, description).Ref!;
+            list.Add(meter, new PendingTimer(new TimerObject(program, number), fields));
+        }
+        return Of((Value)list);
+    }
 
     /// <summary>Converts a .NET object with the default naming.</summary>
     public static HostResultData OfObject(object value) =>

@@ -116,6 +116,12 @@ internal sealed class LocalTasks
         );
     }
 
+    /// <summary>Returns the outcome of a test's call to another program, if it has one.</summary>
+    public HostResultData? PeekReply(long number) =>
+        _operations.GetValueOrDefault(number).Outcome is { IsCompletedSuccessfully: true } outcome
+            ? outcome.Result as HostResultData
+            : null;
+
     /// <returns>Null if the host call has not completed.</returns>
     public Task<object?>? Take(long number)
     {

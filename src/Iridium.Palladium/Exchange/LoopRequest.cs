@@ -41,6 +41,12 @@ internal abstract record LoopRequest : HostCallRequest
     /// <summary>No task awaits the host call any longer.</summary>
     public sealed record Abandon(long Number) : LoopRequest;
 
+    /// <summary>Cancels a call to another program. The reply is how many seconds to wait for its end.</summary>
+    public sealed record Cancel(long Number) : LoopRequest;
+
+    /// <summary>The reply is <see cref="HostResultData.HasAbsorbedCancellation"/> of a completed host call.</summary>
+    public sealed record WasAbsorbed(long Number) : LoopRequest;
+
     /// <summary>A plain call that runs the loop has let another task run. A limit must not undo that.</summary>
     public sealed record Checkpoint : LoopRequest;
 
@@ -48,7 +54,10 @@ internal abstract record LoopRequest : HostCallRequest
     public sealed record ReadLimit(bool IsOfTasks) : LoopRequest;
 
     /// <summary>An async call has returned.</summary>
-    public sealed record Returned(long CallNumber, Value Result) : LoopRequest
+    /// <param name="HasAbsorbed">
+    /// Whether the call was cancelled in time, and has ended in this way nevertheless.
+    /// </param>
+    public sealed record Returned(long CallNumber, Value Result, bool HasAbsorbed) : LoopRequest
     {
         /// <inheritdoc cref="ProgramCalls.Serialize"/>
         public byte[] Serialize(int maxBytes) => ProgramCalls.Serialize(Result, maxBytes);
@@ -57,20 +66,28 @@ internal abstract record LoopRequest : HostCallRequest
     /// <summary>An async call, or a background task that nothing awaits, has raised an exception.</summary>
     /// <param name="CallNumber">0 for a background task.</param>
     /// <param name="Function">The name of a background task's coroutine.</param>
-    public sealed record Failed(long CallNumber, string Function, ExceptionObject Error, UncaughtException Failure)
-        : LoopRequest;
+    /// <param name="HasAbsorbed">As in <see cref="Returned"/>.</param>
+    public sealed record Failed(
+        long CallNumber,
+        string Function,
+        ExceptionObject Error,
+        UncaughtException Failure,
+        bool HasAbsorbed
+    ) : LoopRequest;
 
     /// <param name="what">The request's name without <see cref="TasksModule.Prefix"/>.</param>
     /// <param name="maxBytes">
     /// The limit for the arguments of a call to another program; null if the host has no others, and needs no
     /// arguments.
     /// </param>
-    /// <param name="describe">Formats an exception, given the messages of its chain.</param>
+    /// <param name="describe">
+    /// Formats an exception, given the messages of its chain, and whether it has a caller.
+    /// </param>
     public static HostCallRequest Read(
         string what,
         TupleObject given,
         int? maxBytes,
-        Func<ExceptionObject, Value, UncaughtException> describe
+        Func<ExceptionObject, Value, bool, UncaughtException> describe
     )
     {
         try
@@ -92,16 +109,25 @@ internal abstract record LoopRequest : HostCallRequest
                 ("wait", [var seconds]) => new Wait(seconds.IsFloat ? HostCalls.TimeOf(seconds) : null),
                 ("take", [var number]) => new Take(number.Bits),
                 ("abandon", [var number]) => new Abandon(number.Bits),
+                ("cancel", [var number]) => new Cancel(number.Bits),
+                ("absorbed", [var number]) => new WasAbsorbed(number.Bits),
                 ("checkpoint", []) => new Checkpoint(),
                 ("limit", [var name]) => new ReadLimit(name.String == "tasks"),
-                ("returned", [var call, var result]) => new Returned(call.Bits, result),
-                ("failed", [var call, { String: { } function }, { Ref: ExceptionObject error }, var messages]) =>
-                    new Failed(
-                        call.Bits,
-                        function.Length > 200 ? function[..200] : function,
-                        error,
-                        describe(error, messages)
-                    ),
+                ("returned", [var call, var result, var absorbed]) => new Returned(
+                    call.Bits,
+                    result,
+                    absorbed.Bits != 0
+                ),
+                (
+                    "failed",
+                    [var call, { String: { } function }, { Ref: ExceptionObject error }, var messages, var absorbed]
+                ) => new Failed(
+                    call.Bits,
+                    function.Length > 200 ? function[..200] : function,
+                    error,
+                    describe(error, messages, call.Bits != 0),
+                    absorbed.Bits != 0
+                ),
                 // A hand-made image can ask in ways that the library never does.
                 _ => new Invalid(
                     HostResultData.Error(ProgramsModule.HostError.Name, "the event loop made an invalid request")

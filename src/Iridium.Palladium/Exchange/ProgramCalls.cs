@@ -52,6 +52,11 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     /// <summary>The program's event loop.</summary>
     public ProgramLoop Loop => field ??= new ProgramLoop(machine);
 
+    /// <summary>What the running or latest call or step has done outside the program. Its host adds to it.</summary>
+    public OutsideEffects Effects { get; } = new();
+
+    private CallScope Scope => field ??= new CallScope(machine);
+
     public HostCalls Host => _host ??= new HostCalls(machine, host, FindClass, Program ?? Guid.NewGuid());
 
     /// <summary>Identifies a program that runs alone in its idempotency keys; null generates an identifier.</summary>
@@ -80,7 +85,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
             : Identify(Values.MainModule, function);
         if (!Values.IsCallable(callee))
             throw Missing(function, callee);
-        Undo()?.BeginCall();
+        BeginCall();
         var values = new Value[arguments.Length];
         Values.Meter.BeginInstruction();
         try
@@ -95,6 +100,19 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         Note(function, values);
         machine.Begin(callee, values);
     }
+
+    private void BeginCall()
+    {
+        Undo()?.BeginCall();
+        Effects.Clear();
+        Scope.Reset(isInCall: true);
+        Loop.NoteChange();
+    }
+
+    /// <summary>
+    /// Drops what a call that has ended has set in its context, which a query or migration must not see.
+    /// </summary>
+    public void EndCall() => Scope.Reset(isInCall: false);
 
     /// <summary>
     /// The caller can change its objects after the call, so the undo log records the program's copies.
@@ -112,12 +130,16 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     /// <summary>Repeats a call that an undo log has recorded on its tape.</summary>
     public void BeginAgain(string function, ArgumentTape tape, int position)
     {
+        BeginCall();
         Values.Meter.BeginInstruction();
         machine.Begin(Values.FindVariable(function), tape.Read(Values.Meter, position));
     }
 
-    private void BeginAgain(string function, byte[] data) =>
+    private void BeginAgain(string function, byte[] data)
+    {
+        BeginCall();
         machine.Begin(Values.FindVariable(function), ((TupleObject)Read(data).Ref!).Items);
+    }
 
     /// <summary>Creates the log when it is first needed.</summary>
     private UndoLog? Undo()
@@ -172,7 +194,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
             callee = Library.Modules.Files.HostFilesModule.Find(function);
         if (!callee.IsBound)
             throw Missing(function, default);
-        Undo()?.BeginCall();
+        BeginCall();
         object? data = Read(arguments).Ref;
         if (data is TupleObject { Count: 1 } plan)
         {
@@ -245,7 +267,10 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     }
 
     private void Note(HostResultData data) =>
-        _undo?.Add(copy => copy.CompleteHostCall(data), data.Value?.Length ?? 2 * data.Message.Length);
+        _undo?.Add(
+            copy => copy.CompleteHostCall(data),
+            data.Value?.Length ?? 2 * data.Message.Length + (data.Exception?.Length ?? 0)
+        );
 
     /// <summary>Completes the pending host call with the outcome of <see cref="CallHost"/>.</summary>
     /// <param name="call">A completed host call.</param>
@@ -388,7 +413,11 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     {
         // The first step of a task is undone together with its call.
         if (step != LoopStep.Adopt)
+        {
             Undo()?.BeginCall();
+            Effects.Clear();
+            EndCall();
+        }
         _undo?.Add(copy => copy.BeginStep(step, argument));
         Loop.Begin(Step = step, argument);
     }
@@ -401,6 +430,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     {
         if (_undo is { CanUndo: true })
             _undo.BeginCall();
+        Effects.WouldBeForgotten = false;
     }
 
     /// <inheritdoc cref="ProgramLoop.DropAll"/>
@@ -456,7 +486,10 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
             text,
             PythonTraceback.Of(machine)!,
             Host.CauseOf(Values.Uncaught)
-        );
+        )
+        {
+            Serialized = PythonTraceback.Serialize(Values, Values.Uncaught, Values.Report, hasFrames: true),
+        };
     }
 
     /// <summary>
@@ -488,23 +521,31 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     }
 
     /// <summary>
-    /// Aborts a call that exceeded a limit. A call that filled the memory is undone, so that later calls have room.
+    /// Aborts a call or step that exceeded a limit, and undoes it unless the program would then forget one of its
+    /// <see cref="Effects"/>.
     /// </summary>
     /// <param name="fault">The machine's limit that was exceeded; None for fuel.</param>
     /// <remarks>
-    /// So is a step of the event loop, and a plain call that was running the loop, which would otherwise be left
-    /// inconsistent.
+    /// A call that filled the memory is undone in any case, so that later calls have room. So is a step of the event
+    /// loop, and a plain call that was running the loop, which would otherwise be left inconsistent.
     /// </remarks>
     public LimitException Abort(Fault fault) => AbortAt(fault, PythonTraceback.LocationOf(machine));
 
+    /// <summary>Like <see cref="Abort"/>, for a call or step that has taken too long.</summary>
+    public void AbortForTime() => Drop(mustUndo: Step != LoopStep.None);
+
     private LimitException AbortAt(Fault fault, string location)
     {
-        WasUndone =
-            (fault == Fault.HeapLimit || Step != LoopStep.None || Loop.IsExecuting) && _undo is { CanUndo: true };
+        Drop(mustUndo: fault == Fault.HeapLimit || Step != LoopStep.None || Loop.IsExecuting);
+        return LimitFor(fault, location, Effects.ToText());
+    }
+
+    private void Drop(bool mustUndo)
+    {
+        WasUndone = (mustUndo || !Effects.WouldBeForgotten) && _undo is { CanUndo: true };
         Abandon();
         if (WasUndone)
             RollBack();
-        return LimitFor(fault, location);
     }
 
     /// <summary>Restores the program as it was before its latest call. Top-level code cannot be undone.</summary>
@@ -516,11 +557,12 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         machine.RollBackTo(_undo.Rebuild(CallsOfCopy));
         ResumeAt(_module);
         _undo.Close();
+        EndCall();
         if (!machine.State.Ended)
             Abandon();
     }
 
-    public LimitException LimitFor(Fault fault, string location = "")
+    public LimitException LimitFor(Fault fault, string location = "", string effects = "")
     {
         (string limit, string message) = fault switch
         {
@@ -534,7 +576,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
             ),
             _ => (nameof(Limits.Fuel), $"The program was ended after {limits.Fuel} instructions: see Limits.Fuel."),
         };
-        return new LimitException(limit, message) { Fault = fault, Location = location };
+        return new LimitException(limit, message + effects) { Fault = fault, Location = location };
     }
 
     private MissingFunctionException Missing(string function, Value found)

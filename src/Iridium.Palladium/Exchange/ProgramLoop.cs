@@ -34,6 +34,15 @@ internal enum LoopStep
 
     /// <summary>Cancels or drops the first ready task, after its step exceeded a limit and was undone.</summary>
     Abort = 6,
+
+    /// <summary>Makes the tasks ready whose conditions of <c>until()</c> hold.</summary>
+    Check = 7,
+
+    /// <summary>Makes all tasks ready that wait in <c>until()</c>.</summary>
+    WakeAll = 8,
+
+    /// <summary>Cancels all tasks, because the program ends.</summary>
+    CancelAll = 9,
 }
 
 /// <summary>
@@ -46,6 +55,8 @@ internal sealed class ProgramLoop
     /// A timer beyond this time on the monotonic clock, in seconds, never fires. The year 5000 is still a valid date.
     /// </summary>
     private const double Never = 1e11;
+
+    private const int MaxWaiters = 100;
 
     private readonly Machine _machine;
     private readonly int _programSlot;
@@ -64,6 +75,13 @@ internal sealed class ProgramLoop
 
     /// <summary>Whether <see cref="LoopStep.Run"/> has something to do.</summary>
     public bool HasReady => Ready is { Count: > 0 };
+
+    /// <summary>
+    /// Whether tasks wait in <c>until()</c>, and other code has run since their conditions were checked.
+    /// </summary>
+    public bool NeedsCheck =>
+        PendingWork("_conditions") is DictObject { Count: > 0 }
+        && Instance!.GetAttribute("_is_checked") is { IsBoolean: true, Bits: 0 };
 
     /// <summary>The tasks that have not finished.</summary>
     public int TaskCount => Tasks?.Count ?? 0;
@@ -108,9 +126,30 @@ internal sealed class ProgramLoop
     /// </summary>
     public bool IsInTaskOfCall => Instance?.GetAttribute("_current").Ref is InstanceObject task && IsTaskOfCall(task);
 
-    /// <summary>Whether the executing task is the one that a blocked <c>asyncio.run</c> waits for.</summary>
-    public bool IsInMainTask =>
-        Instance?.GetAttribute("_current").Ref is InstanceObject task && Instance.GetAttribute("_main").Ref == task;
+    /// <summary>
+    /// Finds who waits for the executing task, directly or through other tasks, <c>gather</c> and the like.
+    /// </summary>
+    /// <returns>The number of that async call, or 0; and whether it is a blocked <c>asyncio.run</c> instead.</returns>
+    public (long Call, bool IsMain) FindWaiter()
+    {
+        var future = Instance?.GetAttribute("_current").Ref as InstanceObject;
+        for (int depth = 0; depth < MaxWaiters && future?.GetAttribute("_state").String == "pending"; depth++)
+        {
+            if (Instance!.GetAttribute("_main").Ref == future)
+                return (0, true);
+            if (IsTaskOfCall(future))
+                return (CallOf(future), false);
+            future = TaskThatAwaits(future) ?? future.GetAttribute("_waiter").Ref as InstanceObject;
+        }
+        return (0, false);
+    }
+
+    /// <summary>Notes that the program's own code runs, which can change the conditions of <c>until()</c>.</summary>
+    public void NoteChange()
+    {
+        if (PendingWork("_conditions") is DictObject { Count: > 0 })
+            Replace(Instance!, "_is_checked", false);
+    }
 
     /// <summary>
     /// The call that the first ready task belongs to, or 0, and the name of its coroutine or of the first ready
@@ -151,6 +190,7 @@ internal sealed class ProgramLoop
                 Call("adopt", argument, Values.Result);
                 break;
             case LoopStep.Run:
+                NoteChange();
                 Call("step");
                 break;
             case LoopStep.Fire:
@@ -161,6 +201,12 @@ internal sealed class ProgramLoop
                 break;
             case LoopStep.Cancel:
                 Call("cancel", argument);
+                break;
+            case LoopStep.Check or LoopStep.WakeAll:
+                Call("check", step == LoopStep.WakeAll);
+                break;
+            case LoopStep.CancelAll:
+                Call("cancel_all");
                 break;
             default:
                 Call("abort");
@@ -205,7 +251,7 @@ internal sealed class ProgramLoop
             if (Tasks!.IsAt(index) && Tasks.KeyAt(index).Ref is InstanceObject task)
                 MarkCancelled(task, error);
         Replace(loop, "_dead_timers", 0);
-        foreach (string name in (string[])["_tasks", "_calls", "_unretrieved"])
+        foreach (string name in (string[])["_tasks", "_calls", "_unretrieved", "_conditions"])
             Replace(loop, name, new DictObject(Meter.Unlimited()));
         if (SlotOf(TasksModule.LoopModule, "operations") is >= 0 and var slot)
             Values.Globals[slot] = new DictObject(Meter.Unlimited());
@@ -226,6 +272,20 @@ internal sealed class ProgramLoop
 
     internal static long CallOf(InstanceObject? task) =>
         task?.GetAttribute("_call") is { IsInteger: true } number ? number.Bits : 0;
+
+    private static InstanceObject? TaskThatAwaits(InstanceObject future)
+    {
+        ReadOnlySpan<Value> callbacks = future.GetAttribute("_callbacks").Ref is ListObject list ? list.Items : [];
+        foreach (Value callback in callbacks[..Math.Min(callbacks.Length, MaxWaiters)])
+        {
+            if (
+                callback.Ref is BoundMethod { Self.Ref: InstanceObject task }
+                && task.GetAttribute("_waits_for").Ref == future
+            )
+                return task;
+        }
+        return null;
+    }
 
     private static double Seconds(Value time) =>
         time.IsFloat ? time.Float

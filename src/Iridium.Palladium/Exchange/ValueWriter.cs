@@ -4,6 +4,7 @@ using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using Iridium.Palladium.Library.Formatting;
 using Iridium.Palladium.Library.Modules.Collections;
 using Iridium.Palladium.Library.Modules.Dates;
 using Iridium.Palladium.Library.Modules.Decimals;
@@ -52,7 +53,12 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         {
             if (Depth == MaxDepth)
                 throw TooDeep();
-            value = value.Ref is Library.Modules.Programs.HostObject item ? item.Fields : ContentOf(value);
+            value = value.Ref switch
+            {
+                Library.Modules.Programs.HostObject item => item.Fields,
+                Library.Modules.Programs.PendingTimer timer => timer.Fields,
+                _ => ContentOf(value),
+            };
             if (value.Ref is InstanceObject instance && PublicText(instance) is { } text)
                 value = text;
             BytesLeft.Value -= ValueBytes + (value.String?.Length ?? value.Object?.Size ?? 0);
@@ -420,7 +426,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
 
     private static string KeyOf(Value key, Walk walk)
     {
-        key = PlainData.Unwrap(key);
+        key = ContentOf(key);
         return key.Ref switch
         {
             string text => text,
@@ -431,8 +437,21 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             HeapObject => throw new InvalidCastException(
                 $"A key that is a {Classes.Of(key).FullName} has no .NET equivalent: use a str or an int."
             ),
+            _ when key.IsNone => "null",
+            _ when key.IsBoolean => key.Bits != 0 ? "true" : "false",
+            _ when key.IsFloat => KeyOf(key.Float),
             _ => key.ToString(),
         };
+    }
+
+    /// <summary>Spells a key as <c>json.dumps</c> does.</summary>
+    private static string KeyOf(double number)
+    {
+        if (!double.IsFinite(number))
+            return number.ToString(CultureInfo.InvariantCulture);
+        var text = new TextBuffer(Meter.Unlimited());
+        FloatText.AppendShortest(ref text, number);
+        return text.Finish();
     }
 
     /// <summary>

@@ -17,10 +17,34 @@ internal abstract class VirtualEnvironment : TimeProvider
         CancellationToken cancellationToken
     );
 
+    /// <summary>The outcome of waiting for a program when nothing is left to happen.</summary>
+    public static HostResultData Deadlock { get; } =
+        HostResultData.Error(
+            "RuntimeError",
+            "deadlock: the call waits for something that never happens; use send() to continue without its result"
+        );
+
     /// <summary>Moves the clock, and runs the other programs as their timers become due.</summary>
     public abstract void Advance(TimeSpan time);
 
     /// <summary>Performs the request of the module <c>iridium</c> that the test is blocked on.</summary>
     /// <param name="function">The request's name, with its prefix.</param>
     public abstract HostResultData Perform(string function, ProgramCalls test);
+
+    /// <summary>Whether a call that <see cref="StartCall"/> has started has no outcome yet.</summary>
+    public abstract bool HasCalls { get; }
+
+    /// <summary>Starts a call to a program that a task of the test awaits.</summary>
+    /// <param name="number">Identifies it in <see cref="CancelCall"/>.</param>
+    /// <param name="call">The call.</param>
+    /// <param name="done">Receives its outcome.</param>
+    public abstract void StartCall(long number, LoopRequest.StartCall call, Action<HostResultData> done);
+
+    /// <returns>How long to wait for the call's end.</returns>
+    public abstract TimeSpan CancelCall(long number);
+
+    /// <summary>Runs the other programs until a condition holds, or a time has passed.</summary>
+    /// <param name="isDone">The condition.</param>
+    /// <param name="timeout">Null to give up when nothing is left to happen.</param>
+    public abstract void RunUntil(Func<bool> isDone, TimeSpan? timeout);
 }

@@ -131,6 +131,7 @@ internal sealed class WaitingTasks(Machine machine, ProgramLoop loop)
         (Local(frame, "self").Ref as InstanceObject, frame.Body.Code.Name) switch
         {
             (null, "sleep") => "sleep",
+            (null, "until") => "until()",
             (null, "wait") => "asyncio.wait()",
             (null, "call_host") => $"host function {Shorten(Local(frame, "name").String ?? "")}()",
             (null, "to_thread") => Local(frame, "func").Ref switch

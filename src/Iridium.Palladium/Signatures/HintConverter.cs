@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library.Modules.Dates;
 using Iridium.Palladium.Library.Modules.Decimals;
@@ -41,7 +42,7 @@ internal readonly record struct Converted(Value Value, bool IsPlan = false)
 /// Converts JSON to values by type hints. A mismatch is a null result and not an exception, because unions try one type
 /// after another.
 /// </summary>
-internal sealed class HintConverter
+internal sealed partial class HintConverter
 {
     public const string TooComplex =
         "The arguments are too complex to match against the type hints. Send fewer or flatter values.";
@@ -62,6 +63,9 @@ internal sealed class HintConverter
     private string _path = "";
     private long _steps;
 
+    /// <summary>Whether only the types match that <c>json.loads</c> would give the value.</summary>
+    private bool _isExact;
+
     /// <summary>Describes the latest mismatch.</summary>
     public string Describe(string name) => $"'{name}{_path}' {_problem()}";
 
@@ -76,6 +80,8 @@ internal sealed class HintConverter
                 + (isReadWhole ? StepsToRead(json) : 0)
                 + (hint is TypeHint.Class named ? named.Definition.Fields.Length / 16 : 0)
         );
+        if (_isExact && !IsOwnType(hint, json))
+            return null;
         return (hint, json.ValueKind) switch
         {
             (TypeHint.Scalar(ScalarKind.Uuid), JsonValueKind.String)
@@ -154,6 +160,21 @@ internal sealed class HintConverter
             throw new ArgumentException(TooComplex);
     }
 
+    private static bool IsWrittenAsInteger(JsonElement json) =>
+        json.ValueKind == JsonValueKind.Number && !JsonMarshal.GetRawUtf8Value(json).ContainsAny(".eE"u8);
+
+    /// <summary>Whether a hint would take a value as it is, if it takes it at all.</summary>
+    private static bool IsOwnType(TypeHint hint, JsonElement json) =>
+        hint switch
+        {
+            TypeHint.Scalar(ScalarKind.Integer) => IsWrittenAsInteger(json),
+            TypeHint.Scalar(ScalarKind.Float) => json.ValueKind == JsonValueKind.Number && !IsWrittenAsInteger(json),
+            TypeHint.Scalar scalar => scalar.Kind <= ScalarKind.String,
+            TypeHint.Collection collection => collection.Type == "list",
+            TypeHint.Class type => type.Definition.Kind == ClassKind.TypedDict,
+            _ => hint is not TypeHint.Tuple,
+        };
+
     private static int StepsToRead(JsonElement json) =>
         JsonMarshal.GetRawUtf8Value(json).Length / (json.ValueKind == JsonValueKind.String ? 32 : 4);
 
@@ -167,13 +188,15 @@ internal sealed class HintConverter
             or
             (ScalarKind.String, JsonValueKind.String)
             or (ScalarKind.Boolean, JsonValueKind.True or JsonValueKind.False) => _reader.Read(_meter, json),
-            (ScalarKind.Integer, JsonValueKind.Number) when !JsonMarshal.GetRawUtf8Value(json).ContainsAny(".eE"u8) =>
-                _reader.Read(_meter, json),
+            (ScalarKind.Integer, JsonValueKind.Number) when IsWrittenAsInteger(json) => _reader.Read(_meter, json),
             (ScalarKind.Integer, JsonValueKind.Number)
                 when json.TryGetDouble(out double whole) && double.IsInteger(whole) && Math.Abs(whole) < 1L << 53 =>
                 (long)whole,
             (ScalarKind.Float, JsonValueKind.Number)
                 when json.TryGetDouble(out double number) && double.IsFinite(number) => number,
+            // JSON has no numbers for these, so results have them as strings.
+            (ScalarKind.Float, JsonValueKind.String) when json.GetString() is "NaN" or "Infinity" or "-Infinity" =>
+                double.Parse(json.GetString()!, CultureInfo.InvariantCulture),
             (ScalarKind.Decimal, JsonValueKind.Number) => ParseScalar(kind, json.GetRawText()),
             (ScalarKind.TimeDelta, JsonValueKind.Number)
                 when json.TryGetDouble(out double seconds) && Math.Abs(seconds) < 1e11 => _reader.Read(
@@ -194,12 +217,13 @@ internal sealed class HintConverter
         {
             return kind switch
             {
-                ScalarKind.Decimal when DecimalText.Parse(_meter, text) is { IsFinite: true } number => number,
+                ScalarKind.Decimal
+                    when DecimalText.Parse(_meter, text) is { } number
+                        && (number.IsFinite || text is "NaN" or "Infinity" or "-Infinity") => number,
                 ScalarKind.DateTime when IsoText.TryParse(text, out DateTimeObject? moment, out _) => moment!,
                 ScalarKind.Date when IsoText.TryParseDate(text, out int day, out _) => new DateObject(day),
-                ScalarKind.Time
-                    when IsoText.TryParseTime(text, out long microseconds, out ZoneObject? zone) && zone is null =>
-                    new TimeObject(microseconds),
+                ScalarKind.Time when IsoText.TryParseTime(text, out long microseconds, out ZoneObject? zone) =>
+                    new TimeObject(microseconds, zone),
                 ScalarKind.TimeDelta
                     when text.Contains(':')
                         && TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out TimeSpan span) =>
@@ -228,7 +252,20 @@ internal sealed class HintConverter
         };
     }
 
+    /// <summary>
+    /// Prefers an option that takes the value as it is. Otherwise the first one that matches converts it.
+    /// </summary>
     private Converted? ConvertUnion(TypeHint.Union union, JsonElement json)
+    {
+        if (_isExact || union.Options is [_, TypeHint.Scalar(ScalarKind.None)])
+            return ConvertFirst(union, json);
+        _isExact = true;
+        Converted? exact = ConvertFirst(union, json);
+        _isExact = false;
+        return exact ?? ConvertFirst(union, json);
+    }
+
+    private Converted? ConvertFirst(TypeHint.Union union, JsonElement json)
     {
         (string Path, Func<string> Problem) deepest = ("", _problem);
         foreach (TypeHint option in union.Options)
@@ -274,19 +311,19 @@ internal sealed class HintConverter
         return Collect("dict", items);
     }
 
-    /// <summary>JSON keys are strings, so an integer key arrives as its digits.</summary>
+    /// <summary>JSON keys are strings, so a number, a boolean or None arrives as its JSON text.</summary>
     private Converted? ConvertKey(TypeHint hint, string key)
     {
         if (hint is TypeHint.Scalar(ScalarKind.Any or ScalarKind.String))
             return new Converted(key);
         Spend(DocumentSteps);
-        return Convert(hint, JsonSerializer.SerializeToElement(key, Naming.Default))
-            ?? (
-                long.TryParse(key, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number)
-                    ? Convert(hint, JsonSerializer.SerializeToElement(number, Naming.Default))
-                    : null
-            );
+        if (Convert(hint, JsonSerializer.SerializeToElement(key, Naming.Default)) is { } asText)
+            return asText;
+        return _isExact || !JsonScalar().IsMatch(key) ? null : Convert(hint, JsonElement.Parse(key));
     }
+
+    [GeneratedRegex(@"\A(true|false|null|-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][-+]?[0-9]+)?)\z")]
+    private static partial Regex JsonScalar();
 
     private Converted? ConvertFields(ClassHint type, JsonElement json)
     {
@@ -299,6 +336,8 @@ internal sealed class HintConverter
                 return Fail(name, () =>
                     $"is not a field of {type.Name}, which has {Join(type.Fields.Select(field => field.Name), ", ")}"
                 );
+            if (known.IsComputed)
+                continue;
             if (Convert(known.Type, member.Value) is not { } value)
                 return Within(name);
             given[name] = value;

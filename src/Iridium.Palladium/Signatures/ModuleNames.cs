@@ -62,6 +62,19 @@ internal sealed class ModuleNames
                 case Statement.Assignment { Targets: [Expression.Name target] }:
                     Define(target.Id, statement);
                     break;
+                // Such as `K, V = TypeVar("K"), TypeVar("V")`.
+                case Statement.Assignment { Targets: [Expression.Tuple names], Value: Expression.Tuple values } both
+                    when names.Items.Length == values.Items.Length:
+                    Bind([
+                        .. names.Items.Zip(values.Items, (name, value) =>
+                            both with
+                            {
+                                Targets = [name],
+                                Value = value,
+                            }
+                        ),
+                    ]);
+                    break;
                 case Statement.Annotation { Target: Expression.Name target, Value: not null }:
                     Define(target.Id, statement);
                     break;

@@ -127,6 +127,8 @@ internal sealed class SchemaWriter
             JsonObject property = Write(field.Type);
             if (field.Default is not null)
                 property["default"] = NodeOf(field.Default);
+            if (field.IsComputed)
+                property["readOnly"] = true;
             properties[field.Name] = property;
         }
         var schema = new JsonObject

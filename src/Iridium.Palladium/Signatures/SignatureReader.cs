@@ -18,6 +18,11 @@ internal sealed partial class SignatureReader
     private const int MaxSteps = 200_000;
     private const int CharactersPerStep = 16;
 
+    /// <summary>
+    /// A generic class can refer to itself with ever longer arguments. Beyond this, they accept anything.
+    /// </summary>
+    private const int MaxSpecializations = 1000;
+
     private static readonly FrozenDictionary<string, ScalarKind> Scalars = new Dictionary<string, ScalarKind>
     {
         ["bool"] = ScalarKind.Boolean,
@@ -34,10 +39,23 @@ internal sealed partial class SignatureReader
     }.ToFrozenDictionary();
 
     private readonly Dictionary<string, Lazy<ModuleNames>> _modules = [];
-    private readonly Dictionary<Statement.Class, ClassHint?> _classes = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<Statement.Class, List<Specialization>> _classes = new(
+        ReferenceEqualityComparer.Instance
+    );
     private readonly Queue<Action> _unfinished = [];
     private readonly ModuleNames? _main;
     private int _steps;
+    private int _specializations;
+
+    /// <summary>What the type parameters of the class or alias that is being read stand for.</summary>
+    private Dictionary<string, TypeHint> _bindings = [];
+
+    /// <summary>A class with one list of type arguments, which is empty if it has none.</summary>
+    /// <param name="Hint">Null for a class that cannot be created from JSON.</param>
+    private sealed record Specialization(ImmutableArray<TypeHint> Arguments, ClassHint? Hint);
+
+    /// <summary>A class or one of its bases, with what its type parameters stand for.</summary>
+    private sealed record Ancestor(ModuleNames Module, Statement.Class Type, Dictionary<string, TypeHint> Bindings);
 
     /// <param name="modules">The program's own modules, the main module first.</param>
     public SignatureReader(ImmutableArray<ModuleCode> modules)
@@ -50,7 +68,8 @@ internal sealed partial class SignatureReader
     public string? Documentation => _main is null ? null : DocstringOf(_main.Body);
 
     /// <summary>The classes that <see cref="ReadFunctions"/> met.</summary>
-    public IEnumerable<ClassHint> Classes => _classes.Values.OfType<ClassHint>();
+    public IEnumerable<ClassHint> Classes =>
+        _classes.Values.SelectMany(all => all, (_, one) => one.Hint).OfType<ClassHint>();
 
     public ImmutableArray<FunctionSignature> ReadFunctions()
     {
@@ -120,6 +139,7 @@ internal sealed partial class SignatureReader
             : hint switch
             {
                 Expression.Constant { Value: null } => TypeHint.None,
+                Expression.Name name when _bindings.TryGetValue(name.Id, out TypeHint? bound) => CountUse(bound, depth),
                 Expression.Constant { Value: string { Length: < 1000 } text } => TryCount(text)
                     ? Read(module, ParseQuoted(text), depth)
                     : TypeHint.Any,
@@ -130,7 +150,7 @@ internal sealed partial class SignatureReader
                 Expression.Subscript generic => Read(
                     module,
                     Resolve(module, generic.Value, depth),
-                    generic.Index is Expression.Tuple tuple ? tuple.Items : [generic.Index],
+                    ArgumentsOf(generic),
                     depth
                 ),
                 _ => Read(module, Resolve(module, hint, depth), [], depth),
@@ -146,17 +166,135 @@ internal sealed partial class SignatureReader
         {
             Symbol.Imported(var path) when Scalars.TryGetValue(path, out ScalarKind kind) => new TypeHint.Scalar(kind),
             Symbol.Imported(var path) => ReadGeneric(module, TypingName(path), arguments, depth),
-            Symbol.Defined(var owner, Statement.Class type) => ReadClass(owner, type, depth) is { } found
+            Symbol.Defined(var owner, Statement.Class type) => ReadClass(
+                owner,
+                type,
+                ReadAll(module, arguments, depth),
+                depth
+            )
+                is { } found
                 ? new TypeHint.Class(found)
                 : TypeHint.Any,
-            Symbol.Defined(var owner, Statement.TypeAlias alias) => Read(owner, alias.Value, depth),
-            Symbol.Defined(var owner, Statement.Annotation alias) => Read(owner, alias.Value, depth),
+            Symbol.Defined(var owner, Statement.TypeAlias alias) => ReadAlias(
+                owner,
+                alias.Value,
+                alias.TypeParameters,
+                ReadAll(module, arguments, depth),
+                depth
+            ),
+            Symbol.Defined(var owner, Statement.Annotation alias) => ReadAlias(
+                owner,
+                alias.Value,
+                null,
+                ReadAll(module, arguments, depth),
+                depth
+            ),
             Symbol.Defined(
                 var owner,
                 Statement.Assignment { Value: Expression.Call { Arguments: [_, var wrapped] } call }
             ) when NameOf(owner, call.Function, depth) == "NewType" => Read(owner, wrapped.Value, depth),
-            Symbol.Defined(var owner, Statement.Assignment alias) => Read(owner, alias.Value, depth),
+            Symbol.Defined(var owner, Statement.Assignment alias) => ReadAlias(
+                owner,
+                alias.Value,
+                null,
+                ReadAll(module, arguments, depth),
+                depth
+            ),
             _ => TypeHint.Any,
+        };
+
+    private ImmutableArray<TypeHint> ReadAll(ModuleNames module, ImmutableArray<Expression> hints, int depth) =>
+        [.. hints.Select(hint => Read(module, hint, depth))];
+
+    private TypeHint ReadAlias(
+        ModuleNames module,
+        Expression? value,
+        TypeParameterList? parameters,
+        ImmutableArray<TypeHint> arguments,
+        int depth
+    ) =>
+        With(Bind(module, parameters, value is null ? [] : [value], arguments, depth), () =>
+            Read(module, value, depth)
+        );
+
+    private T With<T>(Dictionary<string, TypeHint> bindings, Func<T> read)
+    {
+        Dictionary<string, TypeHint> outer = _bindings;
+        _bindings = bindings;
+        T result = read();
+        _bindings = outer;
+        return result;
+    }
+
+    /// <summary>
+    /// Pairs type parameters with their arguments. Without a list of parameters, they are the type variables that some
+    /// expressions mention, in that order.
+    /// </summary>
+    private Dictionary<string, TypeHint> Bind(
+        ModuleNames module,
+        TypeParameterList? parameters,
+        IEnumerable<Expression> mentioning,
+        ImmutableArray<TypeHint> arguments,
+        int depth
+    )
+    {
+        Dictionary<string, TypeHint> bindings = [];
+        IEnumerable<string> names = parameters?.Items.Select(parameter => parameter.Name)
+            ?? (arguments.IsEmpty ? [] : mentioning.SelectMany(hint => TypeVariablesIn(module, hint, depth)));
+        foreach (string name in names.TakeWhile(_ => !IsExhausted(0)))
+            bindings.TryAdd(name, arguments.ElementAtOrDefault(bindings.Count) ?? TypeHint.Any);
+        return bindings;
+    }
+
+    private IEnumerable<string> TypeVariablesIn(ModuleNames module, Expression hint, int depth) =>
+        IsExhausted(depth++)
+            ? []
+            : hint switch
+            {
+                Expression.Subscript generic => TypeVariablesIn(module, generic.Index, depth),
+                Expression.Tuple tuple => tuple.Items.SelectMany(item => TypeVariablesIn(module, item, depth)),
+                Expression.Binary(var left, "|", var right, _) => TypeVariablesIn(module, left, depth)
+                    .Concat(TypeVariablesIn(module, right, depth)),
+                Expression.Name name
+                    when Resolve(module, name, depth) is Symbol.Defined(var owner, Statement.Assignment definition)
+                        && NameOf(owner, definition.Value, depth) == "TypeVar" => [name.Id],
+                _ => [],
+            };
+
+    /// <summary>
+    /// Counts a type argument for each of its uses, because each is converted and written on its own.
+    /// </summary>
+    private TypeHint CountUse(TypeHint hint, int depth)
+    {
+        return Fits(hint, depth) ? hint : TypeHint.Any;
+
+        bool Fits(TypeHint part, int level) =>
+            !IsExhausted(level)
+            && (part is not TypeHint.Literal literal || literal.Values.All(value => !IsExhausted(0) && TryCount(value)))
+            && PartsOf(part).All(inner => Fits(inner, level + 1));
+    }
+
+    private static ImmutableArray<TypeHint> PartsOf(TypeHint hint) =>
+        hint switch
+        {
+            TypeHint.Collection collection => [collection.Item],
+            TypeHint.Mapping mapping => [mapping.Key, mapping.Value],
+            TypeHint.Tuple tuple => tuple.Items,
+            TypeHint.Union union => union.Options,
+            _ => [],
+        };
+
+    private bool AreSame(ImmutableArray<TypeHint> left, ImmutableArray<TypeHint> right) =>
+        left.Length == right.Length && left.Zip(right).All(pair => AreSame(pair.First, pair.Second));
+
+    private bool AreSame(TypeHint left, TypeHint right) =>
+        !IsExhausted(0)
+        && (left, right) switch
+        {
+            (TypeHint.Literal one, TypeHint.Literal other) => one.Values.SequenceEqual(other.Values),
+            (TypeHint.Collection one, TypeHint.Collection other) when one.Type != other.Type => false,
+            (TypeHint.Scalar or TypeHint.Class, _) => left == right,
+            _ => left.GetType() == right.GetType() && AreSame(PartsOf(left), PartsOf(right)),
         };
 
     private TypeHint ReadGeneric(ModuleNames module, string name, ImmutableArray<Expression> arguments, int depth)
@@ -286,13 +424,22 @@ internal sealed partial class SignatureReader
     }
 
     /// <returns>Null for a class that cannot be created from JSON.</returns>
-    private ClassHint? ReadClass(ModuleNames module, Statement.Class type, int depth)
+    private ClassHint? ReadClass(
+        ModuleNames module,
+        Statement.Class type,
+        ImmutableArray<TypeHint> arguments,
+        int depth
+    )
     {
-        if (_classes.TryGetValue(type, out ClassHint? known))
-            return known;
-        List<Symbol.Defined> lineage = [];
+        if (_specializations >= MaxSpecializations)
+            arguments = [];
+        if (!_classes.TryGetValue(type, out List<Specialization>? known))
+            _classes[type] = known = [];
+        if (known.Find(one => AreSame(one.Arguments, arguments)) is { } found)
+            return found.Hint;
         HashSet<string?> bases = [];
-        CollectBases(new Symbol.Defined(module, type), lineage, bases, depth);
+        CollectBases(module, type, arguments: null, [], bases, depth);
+        _specializations += arguments.IsEmpty ? 0 : 1;
         bool isEnum = bases.Any(name =>
             name is "enum.Enum" or "enum.IntEnum" or "enum.StrEnum" or "enum.Flag" or "enum.IntFlag"
         );
@@ -302,42 +449,79 @@ internal sealed partial class SignatureReader
             : bases.Contains("NamedTuple") ? ClassKind.NamedTuple
             : IsDataclass(module, type) ? ClassKind.Dataclass
             : null;
-        if (kind is null)
-            return _classes[type] = null;
-
-        var hint = new ClassHint(module.Name, type.Name, kind.Value, DocstringOf(type.Body));
+        ClassHint? hint = kind is null
+            ? null
+            : new ClassHint(module.Name, type.Name, kind.Value, DocstringOf(type.Body));
+        known.Add(new Specialization(arguments, hint));
+        if (hint is null)
+            return null;
+        TryCount(hint.Documentation);
         if (!isEnum)
-            _unfinished.Enqueue(() => hint.Fields = ReadFields(lineage, hint.Kind));
+        {
+            // The arguments of a base can name the class itself, so they are read when it is known.
+            _unfinished.Enqueue(() =>
+            {
+                List<Ancestor> lineage = [];
+                CollectBases(module, type, arguments, lineage, [], 0);
+                hint.Fields = ReadFields(lineage, hint.Kind);
+            });
+        }
         else if (!bases.Contains("enum.Flag") && !bases.Contains("enum.IntFlag"))
             hint.Values = ReadMembers(module, type, bases.Contains("enum.StrEnum"));
-        return _classes[type] = hint;
+        return hint;
     }
 
+    /// <param name="arguments">The type arguments of the class; null if no type arguments are to be read.</param>
     /// <param name="lineage">Receives the program's own base classes, then the class itself.</param>
     /// <param name="imported">Receives the names of the other base classes.</param>
-    private void CollectBases(Symbol.Defined type, List<Symbol.Defined> lineage, HashSet<string?> imported, int depth)
+    private void CollectBases(
+        ModuleNames module,
+        Statement.Class type,
+        ImmutableArray<TypeHint>? arguments,
+        List<Ancestor> lineage,
+        HashSet<string?> imported,
+        int depth
+    )
     {
-        ImmutableArray<Argument> arguments = ((Statement.Class)type.Statement).Arguments;
-        _steps += arguments.Length / 16;
-        foreach (Argument parent in arguments.Where(one => one.Kind == ArgumentKind.Positional).Reverse())
+        _steps += type.Arguments.Length / 16;
+        Expression[] parents =
+        [
+            .. type.Arguments.Where(one => one.Kind == ArgumentKind.Positional).Select(one => one.Value),
+        ];
+        // Generic[…] decides the order of the parameters.
+        IEnumerable<Expression> mentioning = parents.OrderBy(parent => NameOf(module, parent, depth) != "Generic");
+        Dictionary<string, TypeHint> bindings = Bind(module, type.TypeParameters, mentioning, arguments ?? [], depth);
+        foreach (Expression parent in Enumerable.Reverse(parents))
         {
-            if (Resolve(type.Module, HeadOf(parent.Value), depth) is Symbol.Defined { Statement: Statement.Class } own)
-                CollectBases(own, lineage, imported, depth + 1);
+            if (Resolve(module, HeadOf(parent), depth) is Symbol.Defined(var owner, Statement.Class own))
+            {
+                ImmutableArray<TypeHint>? passed = arguments is null
+                    ? null
+                    : With(bindings, () => ReadAll(module, ArgumentsOf(parent), depth + 1));
+                CollectBases(owner, own, passed, lineage, imported, depth + 1);
+            }
             else
-                imported.Add(NameOf(type.Module, parent.Value, depth));
+                imported.Add(NameOf(module, parent, depth));
         }
-        lineage.Add(type);
+        lineage.Add(new Ancestor(module, type, bindings));
     }
+
+    private static ImmutableArray<Expression> ArgumentsOf(Expression hint) =>
+        hint switch
+        {
+            Expression.Subscript { Index: Expression.Tuple tuple } => tuple.Items,
+            Expression.Subscript generic => [generic.Index],
+            _ => [],
+        };
 
     private bool IsDataclass(ModuleNames module, Statement.Class type) =>
         type.Decorators.Any(decorator => NameOf(module, decorator, 0) is "dataclasses.dataclass" or "dataclass");
 
-    private ImmutableArray<Field> ReadFields(List<Symbol.Defined> lineage, ClassKind kind)
+    private ImmutableArray<Field> ReadFields(List<Ancestor> lineage, ClassKind kind)
     {
         OrderedDictionary<string, Field> fields = [];
-        foreach ((ModuleNames module, Statement statement) in lineage)
+        foreach ((ModuleNames module, Statement.Class type, Dictionary<string, TypeHint> bindings) in lineage)
         {
-            var type = (Statement.Class)statement;
             if ((_steps += (type.Body.Length + type.Arguments.Length) / 16) > MaxSteps)
                 break;
             if (kind == ClassKind.Dataclass && !IsDataclass(module, type))
@@ -352,16 +536,18 @@ internal sealed partial class SignatureReader
                 )
                     continue;
                 Expression? value = member.Value;
+                bool isComputed = false;
                 if (value is Expression.Call call && NameOf(module, call, 0) is "dataclasses.field" or "field")
                 {
                     _steps += call.Arguments.Length / 16;
-                    if (IsFalse(call.Arguments, "init"))
-                        continue;
+                    isComputed = IsFalse(call.Arguments, "init");
                     value = call
                         .Arguments.FirstOrDefault(argument => argument.Name is "default" or "default_factory")
                         ?.Value;
                 }
-                Field field = FieldOf(name, Read(module, member.Type, 0), value);
+                Field field = FieldOf(name, With(bindings, () => Read(module, member.Type, 0)), value);
+                if (isComputed)
+                    field = field with { IsComputed = true, IsRequired = false };
                 if (!TryCount(field.Default))
                     field = field with { Default = null };
                 fields[name] =

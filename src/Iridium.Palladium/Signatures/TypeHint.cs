@@ -81,6 +81,11 @@ internal sealed record Field(string Name, TypeHint Type, bool IsRequired, Parame
 {
     /// <summary>The default value, if it is a constant other than None.</summary>
     public object? Default { get; init; }
+
+    /// <summary>
+    /// Whether it has <c>init=False</c>. Results have such a field, so an argument may, but it is ignored.
+    /// </summary>
+    public bool IsComputed { get; init; }
 }
 
 /// <param name="IsDecorated">Whether a decorator may have replaced the function by one with other parameters.</param>

@@ -14,7 +14,7 @@ internal sealed class EffectReview(ReportBuilder report)
     private readonly HashSet<Effect> _old = [],
         _new = [];
 
-    /// <param name="Details">Its cron rule and delay, or the program that it watches.</param>
+    /// <param name="Details">Its delay, or the program that it watches.</param>
     private sealed record Effect(string Kind, string Function, string Details)
     {
         public override string ToString() => $"{Kind} for {Function}()";
@@ -24,12 +24,10 @@ internal sealed class EffectReview(ReportBuilder report)
     {
         Effect? effect = request switch
         {
-            HostCallRequest.Send send => new Effect(
-                send.Cron is not null ? "a schedule"
-                    : send.ReturnsTimer ? "a timer"
-                    : "a message",
+            HostCallRequest.Send { Schedule: null } send => new Effect(
+                send.ReturnsTimer ? "a timer" : "a message",
                 send.Function,
-                $"{send.Cron} {send.Delay.TotalSeconds:F0}"
+                $"{send.Delay.TotalSeconds:F0}"
             ),
             HostCallRequest.Watch watch => new Effect("a watch", watch.Function, watch.Watched),
             _ => null,

@@ -19,7 +19,7 @@ internal interface IUpgradeHost
     /// <remarks>
     /// For <see cref="UpgradeStep.Migration"/>, the host records timers, their cancellation and watches, and applies
     /// them when it commits the upgrade. For the other steps, a request that would have an effect gets a result of the
-    /// usual type and does nothing.
+    /// usual type and does nothing, but the host notes their schedules for <see cref="MergeSchedules"/>.
     /// </remarks>
     HostResultData ResultOf(HostCallRequest request, UpgradeStep step);
 
@@ -28,6 +28,33 @@ internal interface IUpgradeHost
     /// and cancel timers.
     /// </summary>
     IEnumerable<HeldCall> ListHeldCalls();
+
+    /// <summary>
+    /// Decides which schedules the commit adds, replaces and removes, after the top-level code of both versions has
+    /// run, and before the migrations.
+    /// </summary>
+    /// <param name="isInSource">Whether the new source contains a schedule that its top-level code has not set.</param>
+    ScheduleChanges MergeSchedules(Func<MissingSchedule, bool> isInSource);
+}
+
+/// <summary>
+/// A schedule that the program has from its top-level code, and that the new top-level code has not set.
+/// </summary>
+/// <param name="Function">The name of the function that it calls.</param>
+/// <param name="Name">Null if it has none.</param>
+/// <param name="WasSetAgain">
+/// Whether the old top-level code has set it in this upgrade, where no guard kept it from that.
+/// </param>
+internal sealed record MissingSchedule(string Function, string? Name, bool WasSetAgain);
+
+/// <summary>Describes what an upgrade does to the schedules of the top-level code, for its report.</summary>
+internal sealed class ScheduleChanges
+{
+    public List<string> Added { get; } = [];
+
+    public List<string> Replaced { get; } = [];
+
+    public List<string> Removed { get; } = [];
 }
 
 /// <summary>The code that is running during an upgrade.</summary>
@@ -53,6 +80,6 @@ internal enum UpgradeStep
 /// </param>
 internal sealed record HeldCall(string Kind, string Function, ReadOnlyMemory<byte> Arguments)
 {
-    /// <summary>Whether a migration of this upgrade has set it.</summary>
+    /// <summary>Whether this upgrade has set it, or has compared it with the new top-level code.</summary>
     public bool IsNew { get; init; }
 }

@@ -18,4 +18,6 @@ internal sealed class StandaloneUpgradeHost(Func<HostRequest, HostReply> read) :
         );
 
     public IEnumerable<HeldCall> ListHeldCalls() => [];
+
+    public ScheduleChanges MergeSchedules(Func<MissingSchedule, bool> isInSource) => new();
 }

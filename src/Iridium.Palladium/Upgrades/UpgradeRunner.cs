@@ -40,7 +40,7 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
     public double ClockOffset { get; set; }
 
     /// <summary>Receives each request to the host that an upgrade allows.</summary>
-    public Action<HostCallRequest, UpgradeStep>? Observer { get; set; }
+    public Action<HostCallRequest, UpgradeStep, ValueMachine>? Observer { get; set; }
 
     /// <summary>The value of <c>__name__</c> in the main module while it is initialized.</summary>
     public string MainName =>
@@ -251,7 +251,7 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
         };
         if (action is not null)
             throw Forbidden(action);
-        Observer?.Invoke(call, step);
+        Observer?.Invoke(call, step, machine.Values!);
         calls.CompleteHostCall(
             call switch
             {

@@ -95,7 +95,12 @@ internal sealed class Upgrader
     private Machine? Upgrade(LoadedModules modules)
     {
         var effects = new EffectReview(_report);
-        _runner.Observer = effects.Observe;
+        var sites = new ScheduleSites(Live.Program, _request.Version.Values!, _runner);
+        _runner.Observer = (request, step, machine) =>
+        {
+            effects.Observe(request, step);
+            sites.Observe(request, step, machine);
+        };
         Machine fresh = _runner.Create(_link.Working.Image);
         _runner.Initialize(fresh, UpgradeStep.TopLevel);
         if (modules.AddThoseOf(fresh))
@@ -109,6 +114,10 @@ internal sealed class Upgrader
             structure
         );
         effects.CompareTopLevels(fresh, heaps.Baseline.Machine);
+        ScheduleChanges schedules = _request.Host.MergeSchedules(sites.MayStillSet);
+        _report.Added.AddRange(schedules.Added);
+        _report.Changed.AddRange(schedules.Replaced);
+        _report.Removed.AddRange(schedules.Removed);
         new WrittenFiles(Live, _runner).Review(heaps.Fresh, heaps.Baseline.Values, _report);
         var record = new UpgradeRecord(Live);
         (int Module, string Name)[] pending = MigrationRunner.FindPending(heaps.Fresh, _link, record);

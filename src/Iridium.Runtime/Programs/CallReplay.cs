@@ -300,7 +300,12 @@ internal sealed class CallReplay
         };
         Runtime.Handle(
             new Requester(
-                new Request(new ProgramId("", ""), invoke) { Sender = long.MinValue, Number = _inputs.Count },
+                new Request(new ProgramId("", ""), invoke)
+                {
+                    Sender = long.MinValue,
+                    Number = _inputs.Count,
+                    Creation = Creation.FromDeployment,
+                },
                 _inputs[^1]
             ),
             Now
@@ -343,8 +348,16 @@ internal sealed class CallReplay
             Runtime.CompleteMessage(
                 send.Number,
                 send.Invoke.Mode == CallMode.OneWay ? new Accepted()
-                    : result!.Type.Length == 0 ? new Returned(result.Value.ToByteArray())
-                    : new Failed(FailureKind.Raised, result.Message, result.Type),
+                    : result!.Type.Length == 0
+                        ? new Returned(result.Value.ToByteArray())
+                        {
+                            HasAbsorbedCancellation = result.HasAbsorbedCancellation,
+                        }
+                    : new Failed(FailureKind.Raised, result.Message, result.Type)
+                    {
+                        Exception = result.ToData().Exception,
+                        HasAbsorbedCancellation = result.HasAbsorbedCancellation,
+                    },
                 Now
             );
         }
@@ -393,7 +406,7 @@ internal sealed class CallReplay
                     effect
                 );
                 break;
-            case ProgramEffect.Send send:
+            case ProgramEffect.Send { Invoke.Cancels: 0 } send:
                 string function = $"{send.Program}.{send.Invoke.Function}";
                 Add(
                     function,

@@ -19,7 +19,7 @@ internal sealed class CallRunner
     private readonly ProgramOutput _output;
     private readonly HostCallBroker _host;
     private readonly FailureLog _failures;
-    private readonly StepChooser _chooser;
+    private readonly LoopDriver _driver;
     private HashSet<string>? _callersToWake;
     private Call? _inheritedFirst;
     private long? _cautionBarrier;
@@ -46,7 +46,7 @@ internal sealed class CallRunner
             host,
             failures
         );
-        _chooser = new StepChooser(inbox, host.Operations, log.Clock, snapshot.Loop);
+        _driver = new LoopDriver { Streak = snapshot.Loop?.Streak ?? 0 };
         (Calls, InitializationFailure) = (snapshot.Calls, snapshot.InitializationFailure);
     }
 
@@ -60,13 +60,46 @@ internal sealed class CallRunner
 
     public bool IsWaitingForCommit => _cautionBarrier is { } barrier && !_gate.HasCommitted(barrier);
 
-    /// <summary>Whether the service ends in place of beginning another call.</summary>
-    public bool IsEnding => InitializationFailure is not null || _host.EndsAfterCall;
+    /// <summary>Whether the service's top-level code has failed, or its graceful end has begun.</summary>
+    public bool IsEnding => InitializationFailure is not null || _host.Ending.HasBegun;
 
     /// <summary>Whether calls that were queued at activation have yet to start.</summary>
     public bool HasInheritedCalls => _inbox.Count > 0 && Calls + _inbox.TaskCount < _inheritedCalls;
 
-    public bool CanStep(ProgramLoop loop) => _chooser.CanStep(loop);
+    /// <summary>The calls that were accepted before the end start first, so that they are cancelled too.</summary>
+    private bool MustCancelTasks => _host.Ending.Phase == EndingPhase.Cancelling && _inbox.Count == 0;
+
+    /// <summary>Whether there is something to begin apart from a queued call.</summary>
+    public bool CanStep(ProgramLoop loop) =>
+        _inbox.Occurrences.CanRelease
+        || (
+            loop.Exists
+            && (
+                LoopDriver.IsBusy(loop)
+                || _host.Operations.NextResult is not null
+                || _inbox.NextCancelledTask != 0
+                || loop.NextTimer <= _log.Clock.Monotonic
+                || (MustCancelTasks && loop.TaskCount > 0)
+            )
+        );
+
+    /// <summary>Whether the current phase of a graceful end has nothing left to wait for.</summary>
+    public bool HasFinishedPhase(ProgramLoop loop)
+    {
+        if (!_log.IsLive || _host.Ending.Phase is not { } phase || _inbox.Count > 0)
+            return false;
+        if (LoopDriver.IsBusy(loop) || _inbox.Occurrences.CanRelease || _host.NextTimer is not null)
+            return false;
+        if (phase != EndingPhase.Draining)
+            return loop.TaskCount == 0;
+        Operations operations = _host.Operations;
+        bool isInFlight =
+            operations.IsCallingHost || operations.ProgramCalls.Count > 0 || operations.NextResult is not null;
+        return !isInFlight && _inbox.FindTask(_host.Ending.Caller) is null;
+    }
+
+    /// <summary>Prepares for top-level code that runs again.</summary>
+    public void Reset() => InitializationFailure = null;
 
     /// <summary>
     /// Notes the work that a new activation inherits, and wakes the callers that the previous one may not have woken.
@@ -82,7 +115,8 @@ internal sealed class CallRunner
     public void Save(ProgramSnapshot snapshot)
     {
         (snapshot.Calls, snapshot.InitializationFailure) = (Calls, InitializationFailure);
-        _chooser.Save(snapshot);
+        if (_driver.Streak > 0)
+            (snapshot.Loop ??= new LoopState()).Streak = _driver.Streak;
     }
 
     /// <param name="at">Unix milliseconds.</param>
@@ -103,7 +137,7 @@ internal sealed class CallRunner
     public void SkipCall(ProgramMachine current)
     {
         _host.SkipsHostCall = current is { IsRunning: true, Function: null };
-        if (TrySkipOperations() || _host.SkipsHostCall || (IsEnding && !current.IsRunning) || TrySkipStep(current))
+        if (TrySkipOperations() || _host.SkipsHostCall || InitializationFailure is not null || TrySkipStep(current))
             return;
         while (_inbox.First is { Function: "" } waiting)
             _inbox.Complete(_inbox.Dequeue(), new CallResult(), waiting.At);
@@ -156,15 +190,15 @@ internal sealed class CallRunner
         switch (ended)
         {
             case LoopRequest.Returned returned when _inbox.RemoveTask(returned.CallNumber) is { } call:
-                Finish(current, call, current.ResultOf(call.Function, returned));
+                Finish(current, call, current.ResultOf(call.Function, returned), returned.HasAbsorbed);
                 break;
             case LoopRequest.Failed { Failure: var failure } failed:
-                var result = CallResult.Failed(FailureKind.Raised, failure.Message, failure.Type, failure.Traceback);
+                var result = CallResult.Raised(failure);
                 if (failed.CallNumber == 0)
                     _failures.ReportUnobserved(failed.Function, result);
                 if (_inbox.RemoveTask(failed.CallNumber) is not { } task)
                     return;
-                Finish(current, task, result);
+                Finish(current, task, result, failed.HasAbsorbed);
                 break;
             default:
                 return;
@@ -198,18 +232,16 @@ internal sealed class CallRunner
         }
         _cautionBarrier = null;
         ProgramLoop loop = current.Calls!.Loop;
-        if (_chooser.HasChoice(loop))
+        _inbox.ReleaseParked();
+        if (HasChoice(loop))
         {
             if (!_log.TrySynchronize())
                 return false;
-            if (_chooser.Choose(loop) is (not LoopStep.None and var step, var argument))
-            {
-                if (step == LoopStep.Fire)
-                    _host.Causes.BeginLoopTimer(current, loop.NextTimer!.Value);
-                current.Begin(step, argument);
+            if (TryBeginStep(current, loop))
                 return true;
-            }
         }
+        if (_inbox.TryParkFirst())
+            return true;
         (Call call, _inheritedFirst) = (_inbox.First!, null);
         if (_log.IsLive && call is { At: > 0, Due: 0 })
             _log.Observer?.CallDequeued(
@@ -235,6 +267,67 @@ internal sealed class CallRunner
         else if (result.Failure != 0)
             FailStep(current, result);
     }
+
+    /// <summary>
+    /// Whether anything but the next call could be chosen. Unlike <see cref="CanStep"/>, it does not depend on events
+    /// or time.
+    /// </summary>
+    private bool HasChoice(ProgramLoop loop) =>
+        loop.Exists
+        && (
+            _inbox.TaskCount > 0
+            || loop.TaskCount > 0
+            || _host.Operations.Count > 0
+            || LoopDriver.IsBusy(loop)
+            || loop.NextTimer is not null
+        );
+
+    /// <summary>
+    /// Events change the inputs, so this may run only at a <see cref="EventLog.TrySynchronize">synchronization
+    /// point</see>.
+    /// </summary>
+    /// <returns>False if it is the next call's turn.</returns>
+    private bool TryBeginStep(ProgramMachine current, ProgramLoop loop)
+    {
+        var inputs = new LoopInputs(_log.Clock.Monotonic)
+        {
+            CancelledCall = _inbox.NextCancelledTask,
+            CancelsAll = MustCancelTasks,
+            Result = _host.Operations.NextResult is { } result ? (result.Number, result.At) : null,
+            CallAt =
+                _inbox.First is not { } first ? null
+                : first.Due > 0 ? first.Due
+                : _log.Clock.EndOfMillisecond(first.At),
+        };
+        (LoopStep step, long argument) = _driver.Choose(loop, inputs);
+        switch (step)
+        {
+            case LoopStep.None:
+                return false;
+            case LoopStep.Cancel:
+                _inbox.ClearCancellation(_inbox.FindTask(argument)!);
+                break;
+            case LoopStep.CancelAll:
+                _host.Ending.NoteTasksCancelled();
+                _inbox.DropParked(_ => true);
+                break;
+            case LoopStep.Fire:
+                _host.Causes.BeginLoopTimer(current, loop.NextTimer!.Value);
+                break;
+        }
+        current.Begin(step, argument);
+        return true;
+    }
+
+    /// <summary>Tells a caller that its call has not simply been dropped with the program.</summary>
+    private CallResult CancelledByEnding(Call call, CallResult cancelled) =>
+        CallResult.Failed(
+            FailureKind.Ended,
+            $"{call.Function}() had started, and was cancelled (CancelledError) when its program ended. "
+                + Failed.Ended(_context.Id, _host.Ending.Status, _host.Ending.FreesName).Message,
+            CallResult.Cancelled,
+            cancelled.Traceback
+        );
 
     private static CallResult Skipped(string function) =>
         CallResult.Failed(
@@ -290,33 +383,30 @@ internal sealed class CallRunner
         bool isUndone = result.FailureKind != FailureKind.Raised;
         if (isUndone)
             RequireSnapshot();
-        if (current.Step == LoopStep.Adopt)
+        StepFailure failure = LoopDriver.Recover(current.Calls!, current.StepArgument, isUndone);
+        if (_inbox.RemoveTask(failure.Call) is { } owner)
+            Finish(current, owner, result);
+        else if (!failure.IsDeferred && current.Step != LoopStep.Adopt)
+            _failures.ReportUnobserved(failure.HasDroppedAll ? "asyncio" : current.Function!, result);
+        if (failure.HasDroppedAll)
         {
-            if (_inbox.RemoveTask(current.StepArgument) is { } call)
-                Finish(current, call, result);
-        }
-        else if (current.Step == LoopStep.Run && isUndone)
-        {
-            if (_inbox.RemoveTask(current.Calls!.Loop.FirstReady.Call) is { } call)
-                Finish(current, call, result);
-            else
-                _failures.ReportUnobserved(current.Function!, result);
-            current.Begin(LoopStep.Abort, 0);
-        }
-        else
-        {
-            // The memory is full, or the program has corrupted its loop. The same step would fail for ever.
-            current.Calls!.DropTasks();
             _host.Operations.Undo(0);
-            _failures.ReportUnobserved("asyncio", result);
             foreach (Call call in _inbox.RemoveTasks())
                 Finish(current, call, result.Clone());
         }
+        if (failure.Next != LoopStep.None)
+            current.Begin(failure.Next, 0);
     }
 
     /// <param name="call">Null for the top-level code.</param>
-    private void Finish(ProgramMachine current, Call? call, CallResult result)
+    /// <param name="hasAbsorbed">Whether the call's task was cancelled in time.</param>
+    private void Finish(ProgramMachine current, Call? call, CallResult result, bool hasAbsorbed = false)
     {
+        bool isCancelledByEnding =
+            call?.Interruption == Interruption.ByEnding || _host.Ending.Phase == EndingPhase.CleaningUp;
+        if (call is not null && isCancelledByEnding && result.Type == CallResult.Cancelled)
+            result = CancelledByEnding(call, result);
+        result.HasAbsorbedCancellation = hasAbsorbed || call is { Interruption: Interruption.ByCaller };
         _log.Observer?.CallFinished(call, result);
         _log.Step(result.Failure == 0 ? result.Value.Span : Encoding.UTF8.GetBytes(result.Type), current.Fuel);
         // A result leaves only once the journal proves its call, so that nothing after a crash can overtake it: a

@@ -96,6 +96,18 @@ internal sealed class Executor : IExecutionState
 
     public bool HasFailedToInitialize => Service.InitializationFailure is not null;
 
+    /// <remarks>A child program is started again only by <c>start()</c>.</remarks>
+    public bool IsNameFree =>
+        HasEnded && _host.Ending.FreesName && _context.Id.Name.Split('/')[0] == _context.Template.Deployment;
+
+    /// <summary>
+    /// Whether the program has been started again, and has not run since. It has no state that an upgrade must keep.
+    /// </summary>
+    public bool IsUnstarted { get; private set; }
+
+    /// <summary>When a graceful end is cut short, on the monotonic clock.</summary>
+    public long? EndingDeadline => IsInRun ? _host.Ending.Deadline : null;
+
     public ProgramStatus Status =>
         HasEnded ? (ProgramStatus)RunExit!.Status
         : RestartDue is not null ? ProgramStatus.Restarting
@@ -135,9 +147,9 @@ internal sealed class Executor : IExecutionState
         && (
             Current!.IsRunning
             || _inbox.Count > 0
-            || Service.IsEnding
+            || HasFailedToInitialize
             || _newLimits is not null
-            || (Loop is { } loop && Service.CanStep(loop))
+            || (Loop is { } loop && (Service.CanStep(loop) || Service.HasFinishedPhase(loop)))
         );
 
     /// <summary>
@@ -158,8 +170,12 @@ internal sealed class Executor : IExecutionState
                 : _host.IsSleeping || Current.Machine.PendingRequest is { Kind: HostRequestKind.Line }
         );
 
-    /// <summary>The response to a new call or line if the program has ended; otherwise null.</summary>
-    public IResponse? EndedResponse => HasEnded ? EndedResult().ToResponse() : null;
+    /// <summary>The response to a new call or line if the program has ended, or is ending; otherwise null.</summary>
+    public IResponse? EndedResponse =>
+        HasEnded ? EndedResult().ToResponse()
+        : _host.Ending.HasBegun && !_host.Ending.IsUndoable
+            ? Failed.Ended(_context.Id, _host.Ending.Status, _host.Ending.FreesName)
+        : null;
 
     private ProgramKind Kind => _context.Template.ProgramKind;
 
@@ -188,6 +204,7 @@ internal sealed class Executor : IExecutionState
     {
         if (!CanRun)
             return false;
+        IsUnstarted = false;
         ProgramMachine current = Current!;
         if (!current.IsRunning)
         {
@@ -254,7 +271,19 @@ internal sealed class Executor : IExecutionState
             HostCalls = hostCalls,
         };
         Current = new ProgramMachine(machine, Limits, _context.Id.Tenant, old.Module, state);
+        Current.Calls!.Loop.NoteChange();
         (_identity, _random.Position) = (new Identity(_identity) { Template = _context.Template.Hash }, randomNumbers);
+        _arguments = [_context.Template.File, .. _context.Template.Arguments];
+        Service.RequireSnapshot();
+    }
+
+    /// <summary>
+    /// Makes a program that <see cref="IsUnstarted"/> start on the template that the context now has.
+    /// </summary>
+    public void Reload()
+    {
+        Current = Load(new MachineState { Fuel = Fuel + 1, HostCalls = Current!.HostCalls });
+        _identity = new Identity(_identity) { Template = _context.Template.Hash };
         _arguments = [_context.Template.File, .. _context.Template.Arguments];
         Service.RequireSnapshot();
     }
@@ -272,6 +301,37 @@ internal sealed class Executor : IExecutionState
         Service.RequireSnapshot();
         _output.SkipStored();
         return TryExit(ProgramStatus.Terminated, 0);
+    }
+
+    /// <summary>Handles another program's <c>end()</c> of a service.</summary>
+    public IResponse End(GracefulEnd request)
+    {
+        if (!_host.Ending.WasRequestedBy(request.Cause))
+        {
+            if (HasEnded && !request.FreesName)
+                return EndedResponse!;
+            BeginCancelling(request);
+            if (IsInRun && Current is { IsRunning: true, Function: null })
+                Terminate();
+            else if (IsInRun && !Current!.IsRunning && Service.HasFinishedPhase(Loop!))
+                TryExit(_host.Ending.Status, 0);
+        }
+        return request.Waits && IsInRun && _host.Ending.HasBegun ? new Busy("it is ending") : new Done();
+    }
+
+    /// <summary>Cuts the current phase of a graceful end short, if its time is up.</summary>
+    public void EnforceEndingDeadline()
+    {
+        if (!(EndingDeadline <= _log.Clock.Monotonic))
+            return;
+        if (!_host.Ending.IsCancelling)
+        {
+            BeginCancelling();
+            return;
+        }
+        Service.RequireSnapshot();
+        _output.SkipStored();
+        TryExit(_host.Ending.Status, 0, isForced: true);
     }
 
     /// <inheritdoc cref="CallRunner.SkipCall"/>
@@ -316,7 +376,8 @@ internal sealed class Executor : IExecutionState
         bool canEnd =
             IsInRun
             && (Kind == ProgramKind.Service ? Service.IsEnding && !Current!.IsRunning : Current!.Machine.State.Ended);
-        if (!canEnd && exit.Status != (int)ProgramStatus.Terminated)
+        bool isAbrupt = exit.IsForced || exit.Status == (int)ProgramStatus.Terminated;
+        if (!canEnd && !isAbrupt)
             throw _log.Diverged("it waits where it had ended");
         _log.Observer?.RunEnded(exit);
         (_finalFuel, RunExit) = (Fuel, exit);
@@ -324,7 +385,7 @@ internal sealed class Executor : IExecutionState
             _recentRestarts = exit.RecentRestarts;
         _host.Cancel();
         _host.Operations.Undo(0);
-        if (exit.Status != (int)ProgramStatus.Terminated)
+        if (!isAbrupt)
             _log.Step(BitConverter.GetBytes(Current!.Machine.State.Code), Fuel);
         if (exit.Status == (int)ProgramStatus.Failed && Kind == ProgramKind.Script)
             Failures.ReportCrash(Current!.Machine, new LimitFailure(Limits, _context.Id.Tenant));
@@ -335,16 +396,29 @@ internal sealed class Executor : IExecutionState
                 : Kind == ProgramKind.Script && exit is { Status: (int)ProgramStatus.Completed, RestartDue: 0 };
         while (!keepsTimers && _host.Schedule.NextTimer is { } timer)
             _inbox.Complete(_host.Schedule.RemoveTimer(timer.Number)!.Call, EndedResult(), exit.At);
+        _inbox.DropParked(_ => true);
         foreach (Call task in _inbox.RemoveTasks())
-            Service.Complete(task, EndedResult(), exit.At);
+            Service.Complete(task, EndedResult(started: task), exit.At);
+        if (Current is { IsInPlainCall: true } && _inbox.First is { } running)
+            Service.Complete(_inbox.Dequeue(), EndedResult(started: running), exit.At);
         while (_inbox.Count > 0)
             Service.Complete(_inbox.Dequeue(), EndedResult(), exit.At);
         if (_log.IsLive)
             EmitExit();
     }
 
+    /// <summary>Starts the next run of a script, or an instance whose name is free.</summary>
+    /// <remarks>
+    /// The instance keeps what it knows about its callers. So a request that its predecessor has accepted is recognized
+    /// when it is repeated, gets its original result, and does not run again.
+    /// </remarks>
     public void Restart()
     {
+        _host.Ending.Clear();
+        _host.Confirm();
+        Service.Reset();
+        _isClosed = false;
+        IsUnstarted = Kind == ProgramKind.Service && _log.IsLive;
         // Host calls keep counting, because the next run must not repeat the idempotency keys of the last.
         (Current, RunExit) = (Load(new MachineState { Fuel = Fuel, HostCalls = Current!.HostCalls + 1 }), null);
         Run++;
@@ -393,16 +467,28 @@ internal sealed class Executor : IExecutionState
 
     private bool TryContinueService(ProgramMachine current)
     {
-        if (Service.IsEnding)
-            return Service.InitializationFailure is null
-                ? TryExit(ProgramStatus.Completed, 0)
-                : TryExit(ProgramStatus.Failed, 1);
+        if (HasFailedToInitialize)
+            return TryExit(ProgramStatus.Failed, 1);
+        if (Service.HasFinishedPhase(current.Calls!.Loop))
+        {
+            if (_host.Ending.IsCancelling)
+                return TryExit(_host.Ending.Status, 0);
+            BeginCancelling();
+            return true;
+        }
         if (_newLimits is not null && !Service.HasInheritedCalls)
         {
             ApplyNewLimits(current);
             return true;
         }
         return Service.TryBeginNext(current);
+    }
+
+    private void BeginCancelling(GracefulEnd? request = null)
+    {
+        ProgramEvent requested = _host.Ending.EventFor(Limits.CallTimeout, request);
+        _log.Record(requested);
+        _host.Ending.Apply(requested.EndRequested);
     }
 
     /// <remarks>
@@ -483,7 +569,7 @@ internal sealed class Executor : IExecutionState
         static HostReply ReplyOf(string? text) => text is null ? new HostReply.End() : new HostReply.Text(text);
     }
 
-    private bool TryExit(ProgramStatus status, int code)
+    private bool TryExit(ProgramStatus status, int code, bool isForced = false)
     {
         if (!_log.IsLive)
             return false;
@@ -492,6 +578,7 @@ internal sealed class Executor : IExecutionState
             At = _log.Clock.Now.ToUnixTimeMilliseconds(),
             Status = (int)status,
             Code = code,
+            IsForced = isForced,
         };
         if (status != ProgramStatus.Terminated)
             _context.Options.Restarts.Decide(
@@ -509,9 +596,14 @@ internal sealed class Executor : IExecutionState
         return true;
     }
 
-    private CallResult EndedResult() =>
+    /// <param name="started">The call that gets the result, if it had started.</param>
+    private CallResult EndedResult(Call? started = null) =>
         Service.InitializationFailure?.Clone()
-        ?? CallResult.Failed(FailureKind.Ended, Failed.Ended(_context.Id, (ProgramStatus)RunExit!.Status).Message);
+        ?? CallResult.Failed(
+            FailureKind.Ended,
+            (started is null ? "" : $"{started.Function}() had started, and was dropped when its program ended. ")
+                + Failed.Ended(_context.Id, (ProgramStatus)RunExit!.Status, _host.Ending.FreesName).Message
+        );
 
     private void StartedRun()
     {

@@ -31,9 +31,6 @@ internal sealed class HostCallBroker(
 
     /// <summary>The host calls whose attempt in flight may have missed their decision.</summary>
     private HashSet<long>? _decidedInFlight;
-    private bool _endsInStep = snapshot.EndsInStep;
-    private long _endsAfterTask = snapshot.Loop?.EndsAfterTask ?? 0;
-    private bool _ends = snapshot.EndsAfterCall;
 
     public static HostResultData Skipped { get; } =
         HostResultData.Error("HostError", "the call was skipped by an operator");
@@ -53,10 +50,10 @@ internal sealed class HostCallBroker(
     /// <summary>The host call that has started and not completed.</summary>
     public PendingHostCall? Pending { get; private set; } = snapshot.Pending;
 
-    /// <summary>
-    /// Whether the program has called <c>end(me())</c>, and no async call that did so is still running.
-    /// </summary>
-    public bool EndsAfterCall => _ends && inbox.FindTask(_endsAfterTask) is null;
+    public Ending Ending { get; } = new(log.Clock, snapshot);
+
+    /// <summary>The timer that fires next, unless the program is ending.</summary>
+    public ScheduledCall? NextTimer => Schedule.NextTimer is { } timer && Ending.Allows(timer) ? timer : null;
 
     /// <summary>Whether the next host function raises an exception instead of being called.</summary>
     public bool SkipsHostCall { get; set; }
@@ -86,6 +83,8 @@ internal sealed class HostCallBroker(
             is HostCallRequest.Sleep
                 or HostCallRequest.Send
                 or HostCallRequest.CancelTimer
+                or HostCallRequest.ListTimers
+                or HostCallRequest.End
                 or HostCallRequest.Call
                 or (LoopRequest and not (LoopRequest.ReadLimit or LoopRequest.Checkpoint));
         if (seesEvents && !log.TrySynchronize())
@@ -93,7 +92,7 @@ internal sealed class HostCallBroker(
         HostResultData? result = request switch
         {
             HostCallRequest.Invalid invalid => invalid.Error,
-            HostCallRequest.Me or HostCallRequest.Info => ResultWithoutEffect(request),
+            HostCallRequest.Me or HostCallRequest.Info or HostCallRequest.ListTimers => ResultWithoutEffect(request),
             HostCallRequest.Sleep sleep => Block(
                 machine,
                 request,
@@ -108,7 +107,7 @@ internal sealed class HostCallBroker(
             HostCallRequest.Call call => Call(machine, call, limits),
             LoopRequest ofLoop => Serve(machine, ofLoop, limits),
             HostCallRequest.Watch { Program: null } when !IsService => NotCallable("watch"),
-            HostCallRequest.End end when IsService && end.Program == _id.Name => EndAfterCall(machine),
+            HostCallRequest.End end when IsService && end.Program == _id.Name => EndSelf(machine, end),
             _ => Block(machine, request, new PendingHostCall()),
         };
         if (result is not null)
@@ -121,6 +120,7 @@ internal sealed class HostCallBroker(
         request switch
         {
             HostCallRequest.Me => _id.Node is null ? HostResultData.OfProgram(_id.Name) : NotCallable("me"),
+            HostCallRequest.ListTimers => ProgramTimers.List(Schedule.Timers, _id, log.Clock),
             HostCallRequest.Info => HostResultData.OfObject(
                 new
                 {
@@ -172,8 +172,14 @@ internal sealed class HostCallBroker(
         Operations.RetryDue(machine);
         if (Pending is null)
             return null;
-        if (IsCancelled(machine))
-            return HostResultData.Cancelled;
+        if (!Pending.IsCancelling && IsCancelled(machine))
+        {
+            if (_request is not HostCallRequest.Call)
+                return HostResultData.Cancelled;
+            log.RecordTime();
+            log.Record(new ProgramEvent { BlockingCallCancelled = true });
+            CancelBlockingCall(machine);
+        }
         if (Pending.AwaitsOperation && Operations.NextResult is { } result)
             return HostResultData.OfNumber(result.Number);
         if (_request is HostCallRequest.Send && !Schedule.IsUndelivered(Pending!.Message))
@@ -186,6 +192,8 @@ internal sealed class HostCallBroker(
             EmitPending(machine);
             return null;
         }
+        if (Pending.IsCancelling)
+            return HostResultData.Cancelled;
         return _request is HostCallRequest.Call call
             ? HostResultData.Error(
                 "TimeoutError",
@@ -228,6 +236,20 @@ internal sealed class HostCallBroker(
             Check(machine, number);
     }
 
+    /// <summary>
+    /// Passes a cancellation on to the call that the program is blocked on, and keeps waiting for it.
+    /// </summary>
+    public void CancelBlockingCall(ProgramMachine? machine)
+    {
+        if (Pending is null || RequestOf(machine!) is not HostCallRequest.Call call)
+            throw log.Diverged("it does not make a call that it had cancelled");
+        Pending.IsCancelling = true;
+        Emit(Schedule.PostCancellation(call.Program, call.Function, Pending.Message));
+    }
+
+    /// <summary>The program that the blocked code has called.</summary>
+    public string Callee => ((HostCallRequest.Call)_request!).Program;
+
     public bool IsWaitingForReply(long message) => _request is HostCallRequest.Call && Pending!.Message == message;
 
     public HostResult ToEvent(ProgramMachine machine, HostResultData result) =>
@@ -256,15 +278,20 @@ internal sealed class HostCallBroker(
             return;
         }
         bool isCancelled = result.Type == HostResultData.Cancelled.Type;
-        if (isCancelled && CallOf(machine) is { } cancelled)
+        // If the callee had already finished, the cancellation stays pending for the next request that blocks.
+        bool isOwnCancellation = Pending.Message == 0 || Pending.IsCancelling || result.Message == Unsent;
+        if ((isCancelled || result.HasAbsorbedCancellation) && isOwnCancellation && CallOf(machine) is { } cancelled)
+        {
             inbox.ClearCancellation(cancelled);
+            cancelled.Interruption = Ending.IsCancelling ? Interruption.ByEnding : Interruption.ByCaller;
+        }
         if (isCancelled && log.IsLive && _request is HostCallRequest.HostFunction)
             gate.Emit(new ProgramEffect.CancelHostCall(result.Number));
         // The callee may not have accepted a call that timed out, so it is kept until it has, as a send would be.
         if (
-            (result.Type == "TimeoutError" || (isCancelled && result.Message != Unsent))
-            && Pending.Message != 0
-            && (_request ?? machine.Calls.ReadHostCall(int.MaxValue)) is HostCallRequest.Call call
+            result is { Type: "TimeoutError", Value.IsEmpty: true }
+            && Pending is { Message: not 0, IsCancelling: false }
+            && RequestOf(machine) is HostCallRequest.Call call
         )
             Schedule.Keep(
                 Pending.Message,
@@ -288,13 +315,13 @@ internal sealed class HostCallBroker(
     public void Cancel()
     {
         if (log.IsLive && _request is HostCallRequest.Call)
-            gate.Emit(new ProgramEffect.Abandon(Pending!.Message));
+            gate.Emit(new ProgramEffect.Abandon(Pending!.Message, IsWithdrawn: Pending.IsCancelling));
         if (Pending is { Deferred: > 0 })
             Settlements.Add(Pending.Deferred);
         (Pending, _request) = (null, null);
     }
 
-    public void Fire(long number)
+    public void Fire(long number, ProgramMachine? machine)
     {
         ScheduledCall timer = Schedule.RemoveTimer(number)
             ?? throw log.Diverged("it does not set a timer that had fired");
@@ -307,9 +334,13 @@ internal sealed class HostCallBroker(
         if (timer.Call.Sender == 0 && timer.Program.Length == 0)
             timer.Call.Due = timer.Due;
         if (timer.Program.Length == 0)
+        {
             inbox.Enqueue(timer.Call);
-        else
-            Emit(Schedule.Post(timer.Program, timer.Call));
+            return;
+        }
+        if (machine is { IsRunning: true } && timer.SetBy > machine.HostCallsBefore)
+            machine.Calls!.Effects.Add(timer.Call.Function, timer.Program);
+        Emit(Schedule.Post(timer.Program, timer.Call));
     }
 
     /// <summary>
@@ -325,10 +356,10 @@ internal sealed class HostCallBroker(
             Schedule.RemoveTimer(timer.Number);
         foreach (Call fired in inbox.Queued.Where(call => call.Timer > machine.HostCallsBefore).ToArray())
             inbox.Remove(fired);
-        foreach (ScheduledCall timer in _cancelledTimers)
+        // A schedule that was replaced and then cancelled is in the list twice, and its earliest state must win.
+        foreach (ScheduledCall timer in Enumerable.Reverse(_cancelledTimers))
             Timers.Reinstate(timer);
-        if (_endsInStep)
-            (_ends, _endsAfterTask) = (false, 0);
+        Ending.Undo();
         Confirm();
     }
 
@@ -337,7 +368,7 @@ internal sealed class HostCallBroker(
     {
         Operations.Confirm();
         _cancelledTimers.Clear();
-        _endsInStep = false;
+        Ending.Confirm();
     }
 
     public void Save(ProgramSnapshot snapshot)
@@ -345,22 +376,26 @@ internal sealed class HostCallBroker(
         Schedule.Save(snapshot);
         Operations.Save(snapshot);
         Causes.Save(snapshot);
-        (snapshot.Pending, snapshot.EndsAfterCall, snapshot.EndsInStep) = (Pending, _ends, _endsInStep);
+        Ending.Save(snapshot);
+        snapshot.Pending = Pending;
         snapshot.CancelledTimers.AddRange(_cancelledTimers);
-        if (_endsAfterTask != 0)
-            (snapshot.Loop ??= new LoopState()).EndsAfterTask = _endsAfterTask;
     }
 
     /// <summary>Translates another program's response to what the calling program sees.</summary>
-    public static HostResultData ToResult(IResponse response) =>
+    public static HostResultData ToResult(IResponse response, string callee) =>
         response switch
         {
-            Returned returned => new HostResultData(returned.Value, "", ""),
-            Failed { Kind: FailureKind.Raised, Type: CallResult.Cancelled } => HostResultData.Error(
-                "HostError",
-                "the call was cancelled"
-            ),
-            Failed { Kind: FailureKind.Raised } raised => HostResultData.Error(raised.Type, WithoutClass(raised)),
+            Returned returned => new HostResultData(returned.Value, "", "")
+            {
+                HasAbsorbedCancellation = returned.HasAbsorbedCancellation,
+            },
+            Failed { Kind: FailureKind.Raised, Type: CallResult.Cancelled } => HostResultData.Cancelled,
+            Failed { Kind: FailureKind.Raised } raised => HostResultData.Error(raised.Type, WithoutClass(raised)) with
+            {
+                Exception = raised.Exception,
+                Origin = callee,
+                HasAbsorbedCancellation = raised.HasAbsorbedCancellation,
+            },
             Failed { Kind: FailureKind.MissingFunction } missing => HostResultData.Error(
                 "AttributeError",
                 missing.Message
@@ -393,27 +428,51 @@ internal sealed class HostCallBroker(
     /// </summary>
     private bool IsCancelled(ProgramMachine machine) =>
         _request is HostCallRequest.HostFunction or HostCallRequest.Call or HostCallRequest.Sleep or LoopRequest.Wait
-        && inbox.IsCancellationRequested(CallOf(machine))
+        && CallOf(machine) is { } call
+        && (inbox.IsCancellationRequested(call) || IsCancelledByEnding(machine, call))
         && (machine.Calls!.Loop.CurrentCall == 0 || machine.Calls.Loop.IsInTaskOfCall);
+
+    /// <summary>Each call is cancelled once, so that its <c>finally</c> blocks can make requests.</summary>
+    private bool IsCancelledByEnding(ProgramMachine machine, Call call) =>
+        call.Interruption != Interruption.ByEnding
+        && (machine.IsInPlainCall ? Ending.IsCancelling : Ending.Phase == EndingPhase.Cancelling);
+
+    /// <remarks>A replay has not read the request of a machine that was restored while it was blocked.</remarks>
+    private HostCallRequest RequestOf(ProgramMachine machine) => _request ?? machine.Calls!.ReadHostCall(int.MaxValue);
 
     private HostResultData? Serve(ProgramMachine machine, LoopRequest request, RecordedLimits limits)
     {
         switch (request)
         {
-            case LoopRequest.StartCall call
-                when (Validate(call.Program, call.Function) ?? FindDeadlock(AwaitingChain(machine), call.Program))
-                    is { } invalid:
-                return invalid;
-            case LoopRequest.StartCall or LoopRequest.StartFunction:
+            case LoopRequest.StartCall call:
+                string[] chain = AwaitingChain(machine);
+                return Validate(call.Program, call.Function)
+                    ?? FindDeadlock(chain, call.Program)
+                    ?? Operations.Start(
+                        machine,
+                        request,
+                        limits,
+                        TraceParentOf(machine),
+                        Acknowledged,
+                        chain,
+                        CallKeyOf(machine)
+                    );
+            case LoopRequest.StartFunction:
                 return Operations.Start(
                     machine,
                     request,
                     limits,
                     TraceParentOf(machine),
                     Acknowledged,
-                    AwaitingChain(machine),
+                    chain: [],
                     CallKeyOf(machine)
                 );
+            case LoopRequest.Cancel cancel:
+                if (Operations.Cancel(cancel.Number) is { } cancellation)
+                    Emit(cancellation);
+                return HostResultData.OfObject(limits.CallTimeout / 1000.0);
+            case LoopRequest.WasAbsorbed asked:
+                return HostResultData.OfObject(Operations.WasAbsorbed(asked.Number));
             case LoopRequest.Wait when Operations.NextResult is { } result:
                 return HostResultData.OfNumber(result.Number);
             case LoopRequest.Wait { Timeout: null } when Operations.Count == 0:
@@ -476,9 +535,9 @@ internal sealed class HostCallBroker(
         }
     }
 
-    private HostResultData EndAfterCall(ProgramMachine machine)
+    private HostResultData EndSelf(ProgramMachine machine, HostCallRequest.End end)
     {
-        (_endsInStep, _ends, _endsAfterTask) = (_endsInStep || !_ends, true, machine.Calls!.Loop.CurrentCall);
+        Ending.Begin(machine, end.FreesName);
         return HostResultData.None;
     }
 
@@ -488,7 +547,7 @@ internal sealed class HostCallBroker(
             return invalid;
         bool isOwn = send.Program is null || (send.Program == _id.Name && _id.Node is null);
         if (isOwn && !IsService)
-            return NotCallable(send.Cron is null ? "send" : "schedule");
+            return NotCallable(send.Schedule is null ? "send" : "schedule");
         var call = new Call
         {
             Function = send.Function,
@@ -505,26 +564,21 @@ internal sealed class HostCallBroker(
                 return HostResultData.LimitExceeded(
                     $"the program's timers and undelivered calls exceed {Schedule.MaxBytes:N0} bytes"
                 );
-            if (!isOwn && send is { Delay.Ticks: 0, At: null, Cron: null })
+            if (!isOwn && send is { Delay.Ticks: 0, At: null, Schedule: null })
             {
                 // As a timer, it could be overtaken by the program's next call to the same recipient.
+                machine.Calls!.Effects.Add(send.Function, send.Program!);
                 Emit(Schedule.Post(send.Program!, call));
                 return HostResultData.OfTimer(_id.ToString(), machine.HostCalls + 1);
             }
-            if (Schedule.TimerCount >= limits.MaxTimers)
-                return HostResultData.LimitExceeded(
-                    $"the program has {limits.MaxTimers:N0} timers, which is its limit (iridium.limits.max-timers)"
-                );
-            return Timers.Set(
-                new ScheduledCall
-                {
-                    Number = machine.HostCalls + 1,
-                    Program = isOwn ? "" : send.Program,
-                    Call = call,
-                },
-                send
+            return SetTimer(
+                machine,
+                ProgramTimers.Create(machine.HostCalls + 1, isOwn ? "" : send.Program!, call, send),
+                send,
+                limits
             );
         }
+        machine.Calls!.Effects.Add(send.Function, send.Program!);
         // Waiting for the recipient keeps causal order and slows a fast sender. Behind a recipient that is already
         // late, it would only stall.
         bool waits = Schedule.Outgoing.Count == 0 || IsFull;
@@ -537,6 +591,26 @@ internal sealed class HostCallBroker(
                 new PendingHostCall { Deadline = log.Clock.After(DeliveryWait), Message = message.Number }
             )
             : HostResultData.None;
+    }
+
+    private HostResultData SetTimer(
+        ProgramMachine machine,
+        ScheduledCall timer,
+        HostCallRequest.Send send,
+        RecordedLimits limits
+    )
+    {
+        ScheduledCall? replaced = Schedule.FindSchedule(timer.Recurrence);
+        if (replaced is null && Schedule.TimerCount >= limits.MaxTimers)
+            return HostResultData.LimitExceeded(
+                $"the program has {limits.MaxTimers:N0} timers, which is its limit (iridium.limits.max-timers)"
+            );
+        timer.Recurrence?.IsTopLevel = IsService && machine.Function is null;
+        HostResultData result = Timers.Set(timer, send);
+        bool isFirstChange = replaced?.SetBy <= machine.HostCallsBefore && result.Value is not null;
+        if (IsService && isFirstChange)
+            _cancelledTimers.Add(replaced!);
+        return result;
     }
 
     private HostResultData? Call(ProgramMachine machine, HostCallRequest.Call call, RecordedLimits limits)
@@ -563,19 +637,22 @@ internal sealed class HostCallBroker(
             : null;
 
     /// <summary>The programs that cannot continue before a blocking call returns.</summary>
-    private string[] Chain(ProgramMachine machine) => IsService ? [.. BlockedCallers(machine), _id.Name] : [];
+    private string[] Chain(ProgramMachine machine) =>
+        IsService ? [.. BlockedCallers(machine, CallOf(machine)), _id.Name] : [];
 
     /// <summary>
-    /// The same for an awaited call, which blocks this program only if <c>asyncio.run</c> waits for it.
+    /// The same for an awaited call, which blocks this program only if <c>asyncio.run</c> waits for it. A task that
+    /// nothing waits for blocks nobody.
     /// </summary>
-    private string[] AwaitingChain(ProgramMachine machine) =>
-        machine.Calls!.Loop.IsInMainTask ? Chain(machine)
-        : machine.Calls.Loop.IsInTaskOfCall ? BlockedCallers(machine)
-        : [];
+    private string[] AwaitingChain(ProgramMachine machine)
+    {
+        (long task, bool isMain) = machine.Calls!.Loop.FindWaiter();
+        return isMain ? Chain(machine) : BlockedCallers(machine, inbox.FindTask(task));
+    }
 
     /// <remarks>A task can outlive the timeout of its caller, who then no longer waits for it.</remarks>
-    private string[] BlockedCallers(ProgramMachine machine) =>
-        CallOf(machine) is { Chain.Count: > 0 } call
+    private string[] BlockedCallers(ProgramMachine machine, Call? call) =>
+        call is { Chain.Count: > 0 }
         && (machine.IsInPlainCall || log.Clock.Now.ToUnixTimeMilliseconds() - call.At < machine.CallTimeout)
             ? [.. call.Chain]
             : [];
@@ -584,12 +661,48 @@ internal sealed class HostCallBroker(
     {
         (Pending, _request) = (pending, request);
         log.Observer?.HostCallStarted(machine.HostCalls + 1);
+        NoteEffect(machine.Calls!.Effects, request);
         if (log.IsLive && IsCancelled(machine))
             CompleteNow(machine, HostResultData.Cancelled with { Message = Unsent });
         else
             EmitPending(machine);
         return null;
     }
+
+    private static void NoteEffect(OutsideEffects effects, HostCallRequest request)
+    {
+        switch (request)
+        {
+            case HostCallRequest.HostFunction function:
+                effects.Add(function.Name);
+                break;
+            case HostCallRequest.Call call:
+                effects.Add(call.Function, call.Program);
+                break;
+            case HostCallRequest.Start start:
+                effects.Add("start", start.Name.Length > 0 ? start.Name : start.Module);
+                break;
+            case HostCallRequest.Watch watch:
+                effects.Add("watch", watch.Watched);
+                break;
+            case HostCallRequest.End end:
+                effects.Add("end", end.Program);
+                break;
+        }
+    }
+
+    /// <summary>
+    /// A program that waits for the running call cannot end before it, so <c>end()</c> does not wait for it.
+    /// </summary>
+    private HostCallRequest ForNode(ProgramMachine machine, HostCallRequest request) =>
+        request is HostCallRequest.End end
+        && CallOf(machine) is { } call
+        && (call.Caller == end.Program || call.Chain.Contains(end.Program))
+            ? end with
+            {
+                Waits = false,
+            }
+            : request;
 
     private void EmitPending(ProgramMachine machine)
     {
@@ -613,7 +726,7 @@ internal sealed class HostCallBroker(
             Skip(machine);
         else if (IsCallingHost)
             gate.Emit(
-                new ProgramEffect.CallHost(machine.HostCalls + 1, _request!, machine.Machine.Image)
+                new ProgramEffect.CallHost(machine.HostCalls + 1, ForNode(machine, _request!), machine.Machine.Image)
                 {
                     Key = Causes.KeyOf(Causes.OfNextHostCall(machine), machine.Calls!.HashHostCall()),
                     IsDeferred = Pending!.Deferred > 0,
@@ -645,6 +758,9 @@ internal sealed class HostCallBroker(
         var invoke = new Invoke(message.Call.Function, message.Call.Arguments.ToArrayWithoutCopy(), CallMode.OneWay)
         {
             Cause = Causes.FromBytes(message.Call.Cause),
+            Cancels = message.Call.Cancels,
+            Schedule = message.Call.Schedule,
+            Overlap = (Overlap)message.Call.Overlap,
             TraceParent = message.Call.TraceParent is "" ? null : message.Call.TraceParent,
         };
         gate.Emit(

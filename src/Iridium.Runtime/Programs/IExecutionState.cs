@@ -19,6 +19,11 @@ internal interface IExecutionState
     /// <summary>Whether the program is a service whose top-level code failed.</summary>
     bool HasFailedToInitialize { get; }
 
+    /// <summary>
+    /// Whether it is an instance that has ended with <c>delete=True</c>, which a new call starts again.
+    /// </summary>
+    bool IsNameFree { get; }
+
     /// <summary>The number of the current run, from 1.</summary>
     int Run { get; }
 

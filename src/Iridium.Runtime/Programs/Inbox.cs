@@ -32,10 +32,14 @@ internal sealed class Inbox
             Track(call);
         foreach (Call call in snapshot.Queue)
             Enqueue(call);
-        if (snapshot.Loop is not { } loop)
-            return;
+        LoopState loop = snapshot.Loop ?? new LoopState();
         foreach ((long number, Call call) in loop.Tasks)
             AddTask(number, call);
+        foreach (Call call in snapshot.Parked)
+        {
+            Account(call, 1);
+            Occurrences.Park(call);
+        }
         _cancellations.AddRange(loop.Cancellations.Select(CallKey.Parse));
         _tasksStarted = loop.TasksStarted;
     }
@@ -53,6 +57,8 @@ internal sealed class Inbox
     }
 
     public DeduplicationTable Deduplication { get; }
+
+    public Occurrences Occurrences { get; } = new();
 
     /// <summary>The calls that are queued, and the plain call that is running.</summary>
     public int Count => _queue.Count;
@@ -133,6 +139,49 @@ internal sealed class Inbox
         }
     }
 
+    /// <summary>Removes the calls of one of the program's own timers that have not started.</summary>
+    /// <param name="running">The call that is running, which is left alone.</param>
+    public Call[] RemoveCallsOfTimer(long number, Call? running)
+    {
+        if (FindCallOfTimer(number) is null && !Occurrences.HasWaiting(number))
+            return [];
+        Call[] queued = [.. _queue.Where(call => call.Timer == number && !ReferenceEquals(call, running))];
+        foreach (Call call in queued)
+            Remove(call);
+        return [.. DropParked(call => call.Timer == number), .. queued];
+    }
+
+    /// <summary>Sets the first call aside if it is an occurrence that must wait for its predecessor.</summary>
+    public bool TryParkFirst()
+    {
+        if (!Occurrences.MustWait(_queue.Peek()))
+            return false;
+        Occurrences.Park(_queue.Dequeue());
+        return true;
+    }
+
+    /// <summary>
+    /// Returns the parked calls that may start to the front of the queue. Events add calls only at its end, so their
+    /// timing makes no difference. No call may be running.
+    /// </summary>
+    public void ReleaseParked()
+    {
+        if (!Occurrences.CanRelease)
+            return;
+        Call[] calls = [.. Occurrences.Release(), .. _queue];
+        _queue.Clear();
+        foreach (Call call in calls)
+            _queue.Enqueue(call);
+    }
+
+    public Call[] DropParked(Predicate<Call> isChosen)
+    {
+        Call[] dropped = Occurrences.Unpark(isChosen);
+        foreach (Call call in dropped)
+            Account(call, -1);
+        return dropped;
+    }
+
     /// <summary>Moves the running call out of the queue, because it continues as a task.</summary>
     /// <returns>Its number among the tasks.</returns>
     public long StartTask()
@@ -148,6 +197,7 @@ internal sealed class Inbox
         if (_pending.TryGetValue(call.Key, out PendingCall? pending) && ReferenceEquals(pending.Call, queued))
             (pending.Call, pending.Number) = (call, _tasksStarted + 1);
         _tasks.Add(++_tasksStarted, call);
+        Occurrences.Count(call, tasks: 1);
         return _tasksStarted;
     }
 
@@ -155,15 +205,16 @@ internal sealed class Inbox
 
     public bool IsTask(Call call) => _pending.GetValueOrDefault(call.Key) is { Number: not 0 };
 
-    public Call? RemoveTask(long number) => _tasks.Remove(number, out Call? call) ? call : null;
+    public Call? RemoveTask(long number)
+    {
+        if (!_tasks.Remove(number, out Call? call))
+            return null;
+        Occurrences.Count(call, tasks: -1);
+        return call;
+    }
 
     /// <summary>Removes all tasks, and returns their calls in the order of their start.</summary>
-    public Call[] RemoveTasks()
-    {
-        Call[] calls = [.. _tasks.OrderBy(task => task.Key).Select(task => task.Value)];
-        _tasks.Clear();
-        return calls;
-    }
+    public Call[] RemoveTasks() => Array.ConvertAll([.. _tasks.Keys.Order()], (long number) => RemoveTask(number)!);
 
     /// <summary>Notes that a call that has started is to get a <c>CancelledError</c>.</summary>
     public void RequestCancellation(CallKey key)
@@ -271,6 +322,7 @@ internal sealed class Inbox
     public void Save(ProgramSnapshot snapshot)
     {
         snapshot.Queue.AddRange(_queue);
+        snapshot.Parked.AddRange(Occurrences.Parked);
         snapshot.Senders.AddRange(Deduplication.Save());
         if (_tasksStarted == 0 && _cancellations.Count == 0)
             return;
@@ -283,6 +335,7 @@ internal sealed class Inbox
     private void AddTask(long number, Call call)
     {
         _tasks.Add(number, call);
+        Occurrences.Count(call, tasks: 1);
         Track(call);
         if (_pending.TryGetValue(call.Key, out PendingCall? pending))
             pending.Number = number;
@@ -304,6 +357,7 @@ internal sealed class Inbox
     private void Account(Call call, int sign)
     {
         Bytes += sign * call.Size;
+        Occurrences.Count(call, waiting: sign);
         if (call.Timer != 0 && sign > 0)
             _queuedByTimer[call.Timer] = call;
         else if (call.Timer != 0 && ReferenceEquals(FindCallOfTimer(call.Timer), call))

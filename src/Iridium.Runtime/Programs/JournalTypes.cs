@@ -149,7 +149,9 @@ internal sealed partial class HostResult
         {
             Number = number,
             Request = request,
-            Value = result.Value?.ToByteString() ?? ByteString.Empty,
+            Value = (result.Value ?? result.Exception)?.ToByteString() ?? ByteString.Empty,
+            Origin = result.Origin,
+            HasAbsorbedCancellation = result.HasAbsorbedCancellation,
             Type = result.Type,
             Message = result.Message.AsStored(),
             RetryDue = (result.DeferredFor ?? result.Retry?.DelayAfter(failedAttempts + 1)) is { } delay
@@ -158,7 +160,13 @@ internal sealed partial class HostResult
             IsDeferred = result.DeferredFor is not null,
         };
 
-    public HostResultData ToData() => new(Type.Length == 0 ? Value.ToArrayWithoutCopy() : null, Type, Message);
+    public HostResultData ToData() =>
+        new(Type.Length == 0 ? Value.ToArrayWithoutCopy() : null, Type, Message)
+        {
+            Exception = Type.Length > 0 && !Value.IsEmpty ? Value.ToArrayWithoutCopy() : null,
+            Origin = Origin,
+            HasAbsorbedCancellation = HasAbsorbedCancellation,
+        };
 }
 
 internal sealed partial class Operation
@@ -203,6 +211,13 @@ internal sealed partial class CallResult
             Traceback = Shorten(traceback),
         };
 
+    public static CallResult Raised(UncaughtException raised)
+    {
+        CallResult result = Failed(FailureKind.Raised, raised.Message, raised.Type, raised.Traceback);
+        result.Value = raised.Serialized?.ToByteString() ?? ByteString.Empty;
+        return result;
+    }
+
     /// <summary>Whether it stands in for a corrupt result, so that the call's arguments are unknown too.</summary>
     public bool IsCorrupt => FailureKind == FailureKind.Rejected && Type == nameof(Corrupt);
 
@@ -215,7 +230,13 @@ internal sealed partial class CallResult
         );
 
     public IResponse ToResponse() =>
-        Failure == 0 ? new Returned(Value.ToArrayWithoutCopy()) : new Failed(FailureKind, Message, Type, Traceback);
+        Failure == 0
+            ? new Returned(Value.ToArrayWithoutCopy()) { HasAbsorbedCancellation = HasAbsorbedCancellation }
+            : new Failed(FailureKind, Message, Type, Traceback)
+            {
+                Exception = Value.IsEmpty ? null : Value.ToArrayWithoutCopy(),
+                HasAbsorbedCancellation = HasAbsorbedCancellation,
+            };
 
     private static string Shorten(string text) => text.Length <= MaxText ? text : $"{text[..MaxText]}…";
 }

@@ -10,15 +10,17 @@ internal sealed class LimitFailure(RecordedLimits limits, string tenant)
 {
     /// <param name="subject">What was aborted, as the start of a sentence.</param>
     /// <param name="keepsChanges">Whether the call was not undone.</param>
+    /// <param name="effects">The sentence that lists what it has done outside the program.</param>
     /// <remarks>
     /// The line is in the traceback only: not every caller may see source code, and a plan compares the messages of two
     /// versions.
     /// </remarks>
-    public CallResult Of(string subject, LimitException exceeded, bool keepsChanges = false)
+    public CallResult Of(string subject, LimitException exceeded, bool keepsChanges = false, string effects = "")
     {
         string message =
             MessageOf(subject, exceeded.Fault)
-            + (keepsChanges ? " Variables stay as the call left them, and no finally block has run." : "");
+            + (keepsChanges ? " Variables stay as the call left them, and no finally block has run." : "")
+            + effects;
         return CallResult.Failed(
             FailureKind.Limit,
             message,

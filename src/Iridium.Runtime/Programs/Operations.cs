@@ -123,6 +123,7 @@ internal sealed class Operations
             operation.CallKey = callKey;
         }
         Add(operation);
+        machine.Calls!.Effects.Add(operation.Function, operation.Program);
         _log.Observer?.OperationStarted(operation);
         Emit(operation, machine, acknowledged);
         return HostResultData.OfNumber(operation.Number);
@@ -210,7 +211,7 @@ internal sealed class Operations
     public HostResult ToEvent(Operation operation, HostResultData result)
     {
         long maxBytes = _context.Options.MaxUnclaimedResultBytes;
-        if (_results.Count > 0 && result.Value?.Length + _resultBytes > maxBytes)
+        if (_results.Count > 0 && (result.Value ?? result.Exception)?.Length + _resultBytes > maxBytes)
         {
             result = HostResultData.LimitExceeded(
                 $"{operation.Function}() returned, but the program's unclaimed results exceed {maxBytes:N0} "
@@ -261,7 +262,25 @@ internal sealed class Operations
         return result.ToData();
     }
 
-    /// <summary>Stops waiting. A host function is told to cancel; another program's call continues.</summary>
+    /// <summary>Whether the callee of an unclaimed result has absorbed its cancellation.</summary>
+    public bool WasAbsorbed(long number) =>
+        _results.FirstOrDefault(result => result.Number == number) is { HasAbsorbedCancellation: true };
+
+    /// <summary>Cancels a call to another program, whose outcome is still awaited.</summary>
+    /// <returns>The message to emit; null if the call has ended, or the previous message is still on its way.</returns>
+    public ScheduledCall? Cancel(long number)
+    {
+        if (Find(number) is not { Message: > 0 } call || _schedule.IsUndelivered(call.Cancellation))
+            return null;
+        ScheduledCall message = _schedule.PostCancellation(call.Program, call.Function, call.Message);
+        call.Cancellation = message.Number;
+        return message;
+    }
+
+    /// <summary>
+    /// Stops waiting. A host function is told to cancel. Another program's call continues, unless it has been
+    /// cancelled.
+    /// </summary>
     /// <param name="undoneTo">The latest host call that an undo of the running step would keep.</param>
     public void Abandon(long number, long undoneTo)
     {
@@ -273,7 +292,7 @@ internal sealed class Operations
             return;
         Remove(operation);
         // The callee may not have accepted the call, so it is kept until it has, as a send would be.
-        if (operation.Message != 0)
+        if (operation is { Message: not 0, Cancellation: 0 })
             _schedule.Keep(
                 operation.Message,
                 operation.Program,
@@ -288,7 +307,7 @@ internal sealed class Operations
         if (_log.IsLive)
             _gate.Emit(
                 operation.Message != 0
-                    ? new ProgramEffect.Abandon(operation.Message)
+                    ? new ProgramEffect.Abandon(operation.Message, IsWithdrawn: operation.Cancellation != 0)
                     : new ProgramEffect.CancelHostCall(number)
             );
     }

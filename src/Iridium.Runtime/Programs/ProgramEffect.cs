@@ -48,7 +48,10 @@ internal abstract record ProgramEffect
     public sealed record Send(long Number, string Program, Invoke Invoke, long Acknowledged) : ProgramEffect;
 
     /// <summary>The program no longer waits for the result of a <see cref="Send"/>.</summary>
-    public sealed record Abandon(long Number) : ProgramEffect;
+    /// <param name="IsWithdrawn">
+    /// Whether the call need not be delivered any more, because it has been cancelled.
+    /// </param>
+    public sealed record Abandon(long Number, bool IsWithdrawn = false) : ProgramEffect;
 
     /// <summary>The program no longer waits for the result of a <see cref="CallHost"/>.</summary>
     public sealed record CancelHostCall(long Number) : ProgramEffect;

@@ -59,6 +59,9 @@ internal sealed class ProgramMachine
             state.StepArgument,
             state.HostCallsBefore
         );
+        foreach (OutsideEffect effect in state.Effects)
+            Calls.Effects.Add(effect.Function, effect.Program, effect.Count);
+        Calls.Effects.WouldBeForgotten = state.UndoForgetsEffect;
         if (!state.BeforeCall.IsEmpty)
             Calls.ResumeInCall(state.BeforeCall.ToArrayWithoutCopy());
     }
@@ -220,6 +223,7 @@ internal sealed class ProgramMachine
         if (IsInPlainCall && Calls!.BeginCollecting())
             return null;
         IsRunning = false;
+        Calls!.EndCall();
         return Function is null || Step != LoopStep.None ? new CallResult() : ResultOf(Function, task: null);
     }
 
@@ -306,18 +310,29 @@ internal sealed class ProgramMachine
             return state;
         (state.Step, state.StepArgument, state.HostCallsBefore) = ((int)Step, StepArgument, HostCallsBefore);
         state.BeforeCall = (Calls!.BeforeCall() ?? []).ToByteString();
+        foreach ((string function, string program, long count) in Calls.Effects.All)
+            state.Effects.Add(
+                new OutsideEffect
+                {
+                    Function = function,
+                    Program = program,
+                    Count = count,
+                }
+            );
+        state.UndoForgetsEffect = Calls.Effects.WouldBeForgotten;
         return state;
     }
 
     private CallResult Failed(PythonException failure)
     {
         IsRunning = false;
+        Calls!.EndCall();
         if (failure is UncaughtException uncaught)
         {
             // Failed top-level code keeps its frames, so that it can be inspected.
             if (Function is not null)
                 Calls!.Abandon();
-            return CallResult.Failed(FailureKind.Raised, uncaught.Message, uncaught.Type, uncaught.Traceback);
+            return CallResult.Raised(uncaught);
         }
         string subject = Function switch
         {
@@ -328,7 +343,8 @@ internal sealed class ProgramMachine
         return new LimitFailure(_limits, _tenant).Of(
             subject,
             (LimitException)failure,
-            keepsChanges: Function is { Length: > 0 } && !Calls!.WasUndone
+            keepsChanges: Function is { Length: > 0 } && !Calls.WasUndone,
+            effects: Function is null ? "" : Calls.Effects.ToText()
         );
     }
 }

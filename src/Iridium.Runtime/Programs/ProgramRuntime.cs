@@ -58,7 +58,7 @@ internal sealed class ProgramRuntime
         _input = new ScriptInput(snapshot, template.IsInputClosed || template.ProgramKind == ProgramKind.Service);
         _output = new ProgramOutput(_gate, template.IsDurable, snapshot.OutputEnd, storedOutputEnd);
         _host = new HostCallBroker(context, _log, _gate, _inbox, snapshot);
-        _requests = new RequestHandler(context, _inbox, _host.Schedule, _log.Clock);
+        _requests = new RequestHandler(context, _inbox, _host.Schedule, _host.Ending, _log.Clock);
         _executor = new Executor(context, _log, _gate, _inbox, _input, _output, _host, snapshot);
         Upgrades = new ProgramUpgrades(context, _log, _gate, _inbox, _input, _host, _executor, snapshot);
     }
@@ -207,10 +207,12 @@ internal sealed class ProgramRuntime
         set => _executor.Service.IsCautious = value && _context.Template.IsDurable;
     }
 
+    private ScheduledCall? NextTimer => _host.NextTimer;
+
     private long NextDeadline =>
         Math.Min(
             Math.Min(
-                _host.Schedule.NextTimer?.Due ?? long.MaxValue,
+                Math.Min(NextTimer?.Due ?? long.MaxValue, _executor.EndingDeadline ?? long.MaxValue),
                 Math.Min(_host.Deadline ?? long.MaxValue, _executor.RestartDue ?? long.MaxValue)
             ),
             Math.Min(_host.Operations.NextRetry ?? long.MaxValue, _executor.LoopDeadline ?? long.MaxValue)
@@ -288,6 +290,8 @@ internal sealed class ProgramRuntime
         }
         _log.Advance(now);
         _inbox.DropResultsBefore((now - _context.Options.ResultRetention).ToUnixTimeMilliseconds());
+        if (_context.IsFailover)
+            _host.Ending.Extend(Limits.CallTimeout);
         if (skipsCall)
             _executor.SkipCall();
         _executor.Resume();
@@ -309,14 +313,24 @@ internal sealed class ProgramRuntime
     {
         _log.Advance(now);
         Request request = requester.Request;
+        if (_executor.IsNameFree && TryStartAgain(request, stored) is { } notYet)
+        {
+            Respond(requester, notYet);
+            return;
+        }
         IResponse? ended = _executor.EndedResponse;
         RequestHandler.Decision decision = request.Body switch
         {
             _ when ended is null && _requests.IsOutOfOrder(request) => new(null, new Resend()),
+            Invoke { Cancels: not 0 } cancellation => new(null, CancelForCaller(request, cancellation, ended is null)),
             Invoke invoke => _requests.OnInvoke(requester, invoke, stored, ended),
             WriteLine line => _requests.OnLine(request, line, _input, ended),
             GetResult get => _requests.OnGetResult(requester, get, stored),
             CancelCall cancel => _requests.OnCancel(cancel, stored, _executor),
+            Terminate { Graceful: { } end } when _context.Template.ProgramKind == ProgramKind.Service => new(
+                null,
+                _executor.End(end)
+            ),
             Terminate => new(null, _executor.Terminate() || request.Attempt > 1 ? new Done() : ended),
             _ => throw new ArgumentException(
                 $"The runtime does not handle {request.Body.GetType().Name}.",
@@ -332,7 +346,7 @@ internal sealed class ProgramRuntime
             Respond(requester, response);
         else if (decision.Event?.CallAccepted is { } call)
             _inbox.Await(call.Key, requester);
-        if (_inbox.HasCancellations)
+        if (_inbox.HasCancellations || _executor.EndingDeadline is not null)
             Tick(now);
     }
 
@@ -357,8 +371,9 @@ internal sealed class ProgramRuntime
         _log.Advance(now);
         if (NextDeadline <= _log.Clock.Monotonic)
             _log.RecordTime();
-        while (_host.Schedule.NextTimer is { } timer && timer.Due <= _log.Clock.Monotonic)
+        while (NextTimer is { } timer && timer.Due <= _log.Clock.Monotonic)
             Record(_host.Timers.EventFor(timer));
+        _executor.EnforceEndingDeadline();
         // A script can be upgraded only while it waits, so its sleep must not end first.
         if (Upgrades.IsDue && _context.Template.ProgramKind == ProgramKind.Script)
             return;
@@ -420,11 +435,11 @@ internal sealed class ProgramRuntime
     public void CompleteMessage(long number, IResponse response, DateTimeOffset now)
     {
         if (_host.IsWaitingForReply(number))
-            CompleteHostCall(HostCallBroker.ToResult(response));
+            CompleteHostCall(HostCallBroker.ToResult(response, _host.Callee));
         if (_host.Operations.FindByMessage(number) is { } operation)
         {
             _log.Advance(now);
-            CompleteOperation(operation, HostCallBroker.ToResult(response));
+            CompleteOperation(operation, HostCallBroker.ToResult(response, operation.Program));
         }
         if (!_host.Schedule.IsUndelivered(number))
             return;
@@ -498,7 +513,9 @@ internal sealed class ProgramRuntime
     {
         foreach (
             ProgramEvent unreached in _log.Remaining()
-                .Events.Where(one => one is { CallAccepted: not null } or { LineAccepted: not null })
+                .Events.Where(one =>
+                    one is { CallAccepted: not null } or { LineAccepted: not null } or { MessageAccepted: not null }
+                )
         )
             Apply(unreached);
         _log.GoLive();
@@ -585,6 +602,45 @@ internal sealed class ProgramRuntime
         return snapshot.ToByteArray();
     }
 
+    /// <summary>Starts an instance whose name is free again, if the request is a new call that may create it.</summary>
+    /// <returns>The response if the request must be repeated first; otherwise null.</returns>
+    private IResponse? TryStartAgain(Request request, CallResult? stored)
+    {
+        if (
+            request is not { Creation: not null, Body: Invoke { Cancels: 0 } invoke }
+            || !_requests.IsNew(request, invoke, stored)
+        )
+            return null;
+        if (_requests.IsOutOfOrder(request))
+            return new Resend();
+        // The store must have seen the end, because that notifies the watchers.
+        if (_gate.NeedsCommit)
+            return new Busy("it is being deleted");
+        // The same holds for the new beginning, also of an in-memory program.
+        _gate.RequireCommit();
+        Record(new ProgramEvent { Restarted = true });
+        return null;
+    }
+
+    /// <summary>
+    /// Handles <see cref="Invoke.Cancels"/>. The outcome is the response to the cancelled call itself.
+    /// </summary>
+    /// <param name="isInOrder">
+    /// False while the program rejects calls. The message's number is then not recorded, because it would make earlier
+    /// calls look accepted.
+    /// </param>
+    private Accepted CancelForCaller(Request request, Invoke cancellation, bool isInOrder)
+    {
+        if (!_requests.IsNew(request, cancellation, stored: null))
+            return new Accepted();
+        var cancel = new CancelCall(CallKey.Of(request.Sender, cancellation.Cancels, null).ToString());
+        if (_requests.OnCancel(cancel, stored: null, _executor).Event is { } withdrawn)
+            Record(withdrawn);
+        if (isInOrder)
+            Record(_requests.EventForMessage(request, cancellation));
+        return new Accepted();
+    }
+
     private void CompleteHostCall(HostResultData result) =>
         Record(new ProgramEvent { HostCallCompleted = _host.ToEvent(_executor.Current!, result) });
 
@@ -637,6 +693,15 @@ internal sealed class ProgramRuntime
                 else
                     _inbox.Enqueue(call);
                 break;
+            case { MessageAccepted: { } message }:
+                _inbox.Accept(message);
+                break;
+            case { BlockingCallCancelled: true }:
+                _host.CancelBlockingCall(_executor.Current);
+                break;
+            case { EndRequested: { } request }:
+                _host.Ending.Apply(request);
+                break;
             case { LineAccepted: { } line }:
                 _inbox.Deduplication.Accept(line.Sender, line.Number, acknowledged: 0, line.At);
                 _input.Add(line);
@@ -663,7 +728,7 @@ internal sealed class ProgramRuntime
                 );
                 break;
             case { HasTimerFired: true }:
-                _host.Fire(happened.TimerFired);
+                _host.Fire(happened.TimerFired, _executor.Current);
                 break;
             case { HasMessageDelivered: true }:
                 _host.Schedule.Delivered(happened.MessageDelivered);

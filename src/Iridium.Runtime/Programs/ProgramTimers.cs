@@ -8,45 +8,103 @@ internal sealed class ProgramTimers(ProgramId id, ProgramClock clock, Schedule s
     /// <summary>Three hundred years are as good as more, and still a date.</summary>
     private const long MaxDelayMicroseconds = 10_000_000_000_000_000;
 
-    /// <param name="timer">The timer without its time.</param>
+    /// <summary>Returns a timer without its time.</summary>
+    /// <param name="number">That of the host call that sets it.</param>
+    /// <param name="program">The recipient; empty for the program itself.</param>
+    public static ScheduledCall Create(long number, string program, Call call, HostCallRequest.Send send)
+    {
+        var timer = new ScheduledCall
+        {
+            Number = number,
+            SetBy = number,
+            Program = program,
+            Call = call,
+        };
+        if (send.Schedule is { } options)
+        {
+            timer.Recurrence = Recurrence.Of(timer, options);
+            call.Overlap = (int)options.Overlap;
+        }
+        return timer;
+    }
+
+    /// <summary>Sets a timer, or replaces the schedule that has its identity.</summary>
+    /// <param name="timer">The result of <see cref="Create"/>.</param>
     /// <returns>What the program gets.</returns>
     public HostResultData Set(ScheduledCall timer, HostCallRequest.Send send)
     {
-        HostResultData result = Prepare(timer, send, id, clock);
+        HostResultData result = Prepare(timer, send, schedule.FindSchedule(timer.Recurrence), id, clock);
         if (result.Value is not null)
             schedule.AddTimer(timer);
         return result;
     }
 
     /// <summary>Gives a timer its time, without setting it.</summary>
+    /// <param name="replaced">
+    /// The schedule that has its identity. It keeps its number, so that every reference to it can still cancel it, and
+    /// its next time unless the rule has changed, so that setting it again and again does not postpone it.
+    /// </param>
     /// <returns>What the program gets, which is an error if the timer must not be set.</returns>
     public static HostResultData Prepare(
         ScheduledCall timer,
         HostCallRequest.Send send,
+        ScheduledCall? replaced,
         ProgramId id,
         ProgramClock clock
     )
     {
-        if (send.Cron is var (expression, zone))
+        if (timer.Recurrence is not { } rule)
         {
-            timer.Cron = new CronRule { Expression = expression.AsStored(), Zone = zone.AsStored() };
-            if (timer.Cron.Validate(clock.Now) is { } problem)
-                return HostResultData.Error("ValueError", $"schedule(): {problem}");
+            timer.Due = send.At is { } at
+                ? clock.Monotonic + Math.Clamp(at - clock.Reading.Wall, 0, MaxDelayMicroseconds)
+                : clock.After(send.Delay);
         }
-        timer.Due =
-            timer.Cron is not null ? Advance(timer.Cron, clock)!.Value
-            : send.At is { } at ? clock.Monotonic + Math.Clamp(at - clock.Reading.Wall, 0, MaxDelayMicroseconds)
-            : clock.After(send.Delay);
+        else if (rule.Validate(clock.Now) is { } problem)
+            return HostResultData.Error("ValueError", $"schedule(): {problem}");
+        else
+        {
+            timer.Number = replaced?.Number ?? timer.Number;
+            timer.Call.Schedule = timer.Number;
+            rule.IsTopLevel |= replaced is { Recurrence.IsTopLevel: true };
+            if (replaced is not null && replaced.Recurrence.HasSameTimes(rule))
+            {
+                timer.Due = replaced.Due;
+                rule.Occurrence = replaced.Recurrence.Occurrence;
+            }
+            else
+                timer.Due = Advance(rule, clock.Monotonic, clock)!.Value;
+        }
         if (timer.Program.Length == 0)
             timer.Call.Timer = timer.Number;
         return send.ReturnsTimer ? HostResultData.OfTimer(id.ToString(), timer.Number) : HostResultData.None;
     }
 
-    /// <summary>
-    /// Returns the event for a timer that is due. Occurrences do not pile up behind a call that blocks the program.
-    /// </summary>
+    /// <summary>Returns the result of <c>timers()</c>. A client's delayed calls are not the program's timers.</summary>
+    public static HostResultData List(IEnumerable<ScheduledCall> timers, ProgramId id, ProgramClock clock) =>
+        HostResultData.OfTimers(
+            id.ToString(),
+            from timer in timers
+            where timer.Number > 0
+            let rule = timer.Recurrence
+            select (
+                timer.Number,
+                (object)
+                    new
+                    {
+                        Program = timer.Program.Length > 0 ? timer.Program : id.Name,
+                        // A test's timer has the module before the function.
+                        Function = timer.Call.Function.Split(':')[^1],
+                        Due = clock.ToWall(timer.Due),
+                        Name = rule is { HasName: true } ? rule.Name : null,
+                        Cron = rule is { Interval: 0 } ? rule.Expression : null,
+                        Every = rule is { Interval: > 0 } ? TimeSpan.FromMicroseconds(rule.Interval) : (TimeSpan?)null,
+                    }
+            )
+        );
+
+    /// <summary>Returns the event for a timer that is due. Another program decides about overlaps itself.</summary>
     public ProgramEvent EventFor(ScheduledCall timer) =>
-        timer.Cron is not null && inbox.FindCallOfTimer(timer.Number) is not null
+        timer.Program.Length == 0 && inbox.Occurrences.MustSkip(timer.Call)
             ? new ProgramEvent { OccurrenceSkipped = timer.Number }
             : new ProgramEvent { TimerFired = timer.Number };
 
@@ -56,11 +114,11 @@ internal sealed class ProgramTimers(ProgramId id, ProgramClock clock, Schedule s
     /// </summary>
     public void Repeat(ScheduledCall fired)
     {
-        if (fired.Cron?.Clone() is { } rule && Advance(rule, clock) is { } due)
-            schedule.AddTimer(new ScheduledCall(fired) { Cron = rule, Due = due });
+        if (fired.Recurrence?.Clone() is { } rule && Advance(rule, fired.Due, clock) is { } due)
+            schedule.AddTimer(new ScheduledCall(fired) { Recurrence = rule, Due = due });
     }
 
-    /// <summary>Undoes a cancellation. A call that was queued joins the end of the queue.</summary>
+    /// <summary>Undoes a cancellation or a replacement. A call that was queued joins the end of the queue.</summary>
     public void Reinstate(ScheduledCall removed)
     {
         if (removed.Number == 0)
@@ -69,7 +127,7 @@ internal sealed class ProgramTimers(ProgramId id, ProgramClock clock, Schedule s
             schedule.AddTimer(removed);
     }
 
-    /// <summary>Removes a timer, and its call if that is queued.</summary>
+    /// <summary>Removes a timer, and its calls that have not started.</summary>
     /// <param name="running">The call that is running, which is left alone.</param>
     /// <param name="removed">Receives what <see cref="Reinstate"/> needs to undo this.</param>
     /// <returns>Whether a call was prevented, or the error.</returns>
@@ -83,20 +141,21 @@ internal sealed class ProgramTimers(ProgramId id, ProgramClock clock, Schedule s
         ScheduledCall? pending = cancel.Number > 0 ? schedule.RemoveTimer(cancel.Number) : null;
         if (pending is not null)
             removed?.Add(pending);
-        if (inbox.FindCallOfTimer(cancel.Number) is not { } queued || ReferenceEquals(queued, running))
-            return HostResultData.OfObject(pending is not null);
-        inbox.Remove(queued);
-        removed?.Add(new ScheduledCall { Call = queued });
-        return HostResultData.OfObject(true);
+        Call[] waiting = inbox.RemoveCallsOfTimer(cancel.Number, running);
+        removed?.AddRange(waiting.Select(call => new ScheduledCall { Call = call }));
+        return HostResultData.OfObject(pending is not null || waiting.Length > 0);
     }
 
     /// <summary>
     /// Moves a rule to its next occurrence. If the wall clock was set back, the one that has just fired lies ahead, and
     /// must not run again.
     /// </summary>
+    /// <param name="previous">When it was due last. An interval counts from there, so that it does not drift.</param>
     /// <returns>When it is due, on the monotonic clock; null if there is none.</returns>
-    private static long? Advance(CronRule rule, ProgramClock clock)
+    private static long? Advance(Recurrence rule, long previous, ProgramClock clock)
     {
+        if (rule.Interval > 0)
+            return previous + (Math.Max(0, clock.Monotonic - previous) / rule.Interval + 1) * rule.Interval;
         var latest = DateTimeOffset.FromUnixTimeSeconds(rule.Occurrence);
         if (rule.Next(latest > clock.Now ? latest : clock.Now) is not { } next)
             return null;

@@ -70,7 +70,7 @@ internal sealed class ProgramUpgrades(
     /// <summary>The version that a call which is accepted now will wait for; 0 if there is none.</summary>
     public int AwaitedVersion => _offer?.Version ?? 0;
 
-    public bool IsDue => _offer is not null && IsPossible;
+    public bool IsDue => _offer is not null && (IsPossible || (executor.IsUnstarted && !IsUntaken));
 
     /// <summary>Whether the program is at a point where it may be upgraded.</summary>
     public bool IsPossible => log.IsLive && !IsUntaken && executor.CanUpgrade && !HasInheritedWork;
@@ -150,11 +150,17 @@ internal sealed class ProgramUpgrades(
             };
             return true;
         }
+        if (executor.IsUnstarted)
+        {
+            _outcome = StartOn(offer.Target);
+            return true;
+        }
         var staging = new UpgradeHost(context, target, log.Clock, host.Schedule, inbox, executor)
         {
             Watches = offer.Watches,
             Queued =
             [
+                .. inbox.Occurrences.Parked,
                 .. inbox.Queued.Where(call =>
                     call.Function.Length > 0 && (call.Sender == 0 || call.Due > 0 || queued.Contains(call))
                 ),
@@ -212,22 +218,7 @@ internal sealed class ProgramUpgrades(
         string module = context.Template.Module;
         string sourceHash = module.Length == 0 ? "" : Convert.ToHexString(target.Image.SourceHash(module).Span);
         Template template = context.Template.UpgradedTo(target.Template, linked?.Item1, sourceHash);
-        // The timers that migrations have set count from this time.
-        log.RecordTime();
-        log.Record(
-            new ProgramEvent
-            {
-                Upgraded = new VersionChange
-                {
-                    From = context.Template.Version,
-                    To = template.Version,
-                    At = log.Clock.Now.ToUnixTimeMilliseconds(),
-                    Migrations = { upgraded.Report.Migrations },
-                },
-            }
-        );
-        gate.RequireCommit();
-        (context.Template, context.Image, IsUntaken) = (template, image, true);
+        ChangeVersion(template, image, upgraded.Report.Migrations);
         executor.Replace(upgraded.Machine, staging.HostCalls, staging.RandomNumbers);
         staging.ApplyTimers();
         _deferred.AddRange(staging.Deferred);
@@ -239,6 +230,38 @@ internal sealed class ProgramUpgrades(
             LinkedImage = linked?.Item2,
             Report = upgraded.Report,
         };
+    }
+
+    /// <summary>
+    /// An instance that starts again has no state, so it starts on the new version as a new one would.
+    /// </summary>
+    private UpgradeOutcome StartOn(ProgramVersion target)
+    {
+        ChangeVersion(target.Template, target.Image, migrations: []);
+        executor.Reload();
+        return new UpgradeOutcome(target.Template.Version, 0) { Code = target };
+    }
+
+    private void ChangeVersion(Template template, VerifiedImage image, IEnumerable<string> migrations)
+    {
+        // The timers that migrations have set count from this time.
+        log.RecordTime();
+        log.Record(
+            new ProgramEvent
+            {
+                Upgraded = new VersionChange
+                {
+                    From = context.Template.Version,
+                    To = template.Version,
+                    At = log.Clock.Now.ToUnixTimeMilliseconds(),
+                    Migrations = { migrations },
+                },
+            }
+        );
+        gate.RequireCommit();
+        context.Template = template;
+        context.Image = image;
+        IsUntaken = true;
     }
 
     private void Emit(DeferredRequest deferred) =>

@@ -5,7 +5,13 @@ namespace Iridium.Runtime.Programs;
 /// <summary>
 /// Decides what becomes of a call, a line or a query for a result: it is new, a duplicate, out of order, or rejected.
 /// </summary>
-internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Schedule schedule, ProgramClock clock)
+internal sealed class RequestHandler(
+    ProgramContext context,
+    Inbox inbox,
+    Schedule schedule,
+    Ending ending,
+    ProgramClock clock
+)
 {
     /// <summary>Three hundred years. A longer delay would not be a valid date.</summary>
     private const long MaxDelayMilliseconds = 10_000_000_000_000;
@@ -35,13 +41,34 @@ internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Schedu
         request.Previous > inbox.Deduplication.Latest(request.Sender)
         && request.Previous > (_latestRetries?.GetValueOrDefault(request.Sender) ?? 0);
 
+    /// <summary>Whether a request is not a repetition of one that the program has accepted.</summary>
+    public bool IsNew(Request request, Invoke invoke, CallResult? stored) =>
+        invoke.IdempotencyKey is null
+            ? !IsDuplicate(request)
+            : stored is null && !inbox.Knows(CallKey.Of(0, 0, invoke.IdempotencyKey));
+
+    /// <summary>Returns the event by which a message that starts no call is recognized when it is repeated.</summary>
+    public ProgramEvent EventForMessage(Request request, Invoke invoke) =>
+        new()
+        {
+            MessageAccepted = new Call
+            {
+                Sender = request.Sender,
+                Number = request.Number,
+                Acknowledged = request.Acknowledged,
+                IsFromNamedProgram = invoke.IsFromNamedProgram,
+                At = clock.Now.ToUnixTimeMilliseconds(),
+                Mode = (int)CallMode.OneWay,
+            },
+        };
+
     /// <param name="stored">The stored result for <see cref="KeyToLookUp"/>, if there is one.</param>
     /// <param name="ended">The response to new calls if the program has ended.</param>
     public Decision OnInvoke(Requester requester, Invoke invoke, CallResult? stored, IResponse? ended)
     {
         Request request = requester.Request;
         var key = CallKey.Of(request.Sender, request.Number, invoke.IdempotencyKey);
-        if (invoke.IdempotencyKey is null ? IsDuplicate(request) : stored is not null || inbox.Knows(key))
+        if (!IsNew(request, invoke, stored))
             return OnDuplicate(requester, invoke, key, stored);
         if (
             request.Creation?.SourceHash is { } source
@@ -65,6 +92,9 @@ internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Schedu
         }
         if (ended is not null)
             return Respond(ended);
+        // If the call that ends the program is undone, the program continues.
+        if (ending.HasBegun)
+            return Respond(new Busy("it is ending"));
         if (inbox.IsFull(invoke.Mode, context.Options.MaxQueuedCalls))
             return Respond(new Busy($"{inbox.Count:N0} calls are queued"));
         // Room for a delayed call may be days away, so Busy would hold up everything behind it.
@@ -95,6 +125,13 @@ internal sealed class RequestHandler(ProgramContext context, Inbox inbox, Schedu
                     ? clock.After(TimeSpan.FromMilliseconds(Math.Min(invoke.DelayMilliseconds, MaxDelayMilliseconds)))
                     : 0,
         };
+        if (invoke is { Schedule: not 0, Mode: CallMode.OneWay, IdempotencyKey: null })
+        {
+            call.Schedule = invoke.Schedule;
+            call.Overlap = (int)invoke.Overlap;
+            if (inbox.Occurrences.MustSkip(call))
+                return new Decision(EventForMessage(request, invoke), new Accepted());
+        }
         if (invoke.Caller is { } caller)
             call.Caller = caller;
         if (invoke.Chain is { } chain)

@@ -32,13 +32,14 @@ internal static class Restoration
         Replace(
             state.Timers,
             state
-                .Timers.Where(timer => timer.Number <= running.HostCallsBefore)
-                .Concat(state.CancelledTimers.Where(timer => timer.Number != 0))
+                .CancelledTimers.Where(timer => timer.Number != 0)
+                .Concat(state.Timers.Where(timer => timer.Number <= running.HostCallsBefore))
+                .DistinctBy(timer => timer.Number)
         );
         Replace(state.Queue, state.Queue.Where(call => call.Timer <= running.HostCallsBefore));
         state.CancelledTimers.Clear();
-        if (state.EndsInStep)
-            (state.EndsAfterCall, state.EndsInStep) = (false, false);
+        if (state.Ending is { IsUndoable: true })
+            state.Ending = null;
         (state.Machine, state.Pending) = (
             new MachineState
             {
@@ -66,6 +67,8 @@ internal static class Restoration
         // Clients' delayed calls and lines were pending, and have either run or failed since.
         Replace(past.Timers, past.Timers.Where(timer => timer.Call.Sender == 0));
         past.Queue.Clear();
+        past.Parked.Clear();
+        Replace(past.EndedBy, present.EndedBy);
         past.Lines.Clear();
         past.LineIds.Clear();
         Replace(past.Senders, present.Senders);

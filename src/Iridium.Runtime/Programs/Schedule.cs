@@ -7,6 +7,7 @@ internal sealed class Schedule
     public const int MaxBytes = 16 << 20;
 
     private readonly Dictionary<long, ScheduledCall> _timers = [];
+    private readonly Dictionary<string, ScheduledCall> _byIdentity = [];
     private readonly SortedSet<(long Due, long Order, long Number)> _byDue = [];
     private readonly SortedDictionary<long, ScheduledCall> _outgoing = [];
     private readonly ProgramClock _clock;
@@ -49,9 +50,17 @@ internal sealed class Schedule
 
     public bool IsUndelivered(long number) => _outgoing.ContainsKey(number);
 
+    /// <summary>Returns the schedule that another one would replace.</summary>
+    public ScheduledCall? FindSchedule(Recurrence? rule) =>
+        rule is null ? null : _byIdentity.GetValueOrDefault(rule.Identity);
+
+    /// <summary>Adds a timer, in place of the one that has its number.</summary>
     public void AddTimer(ScheduledCall timer)
     {
+        RemoveTimer(timer.Number);
         _timers.Add(timer.Number, timer);
+        if (timer.Recurrence is { } rule)
+            _byIdentity[rule.Identity] = timer;
         _byDue.Add(OrderOf(timer));
         Bytes += timer.Call.Size;
     }
@@ -83,6 +92,8 @@ internal sealed class Schedule
         if (!_timers.Remove(number, out ScheduledCall? timer))
             return null;
         _byDue.Remove(OrderOf(timer));
+        if (ReferenceEquals(FindSchedule(timer.Recurrence), timer))
+            _byIdentity.Remove(timer.Recurrence.Identity);
         Bytes -= timer.Call.Size;
         return timer;
     }
@@ -99,6 +110,20 @@ internal sealed class Schedule
         AddOutgoing(message);
         return message;
     }
+
+    /// <summary>
+    /// Posts the cancellation of the call that has a number; see <see cref="Protocol.Invoke.Cancels"/>.
+    /// </summary>
+    public ScheduledCall PostCancellation(string program, string function, long call) =>
+        Post(
+            program,
+            new Call
+            {
+                Function = function,
+                Mode = (int)Protocol.CallMode.OneWay,
+                Cancels = call,
+            }
+        );
 
     /// <summary>Adds a message that already has its number.</summary>
     public void Keep(long number, string program, Call call) =>

@@ -21,7 +21,9 @@ internal sealed class UpgradeHost(
     private const int MaxDeferred = 1000;
 
     private readonly RandomSequence _random = executor.CopyRandomSequence();
-    private readonly List<ScheduledCall> _timers = [];
+    private readonly OrderedDictionary<long, ScheduledCall> _timers = [];
+    private readonly Dictionary<string, ScheduledCall> _schedules = [];
+    private readonly TopLevelSchedules _topLevel = new(schedule);
     private readonly HashSet<long> _cancelled = [];
     private long _bytes = schedule.Bytes;
 
@@ -42,7 +44,10 @@ internal sealed class UpgradeHost(
     private ProgramId Id => context.Id;
 
     private IEnumerable<ScheduledCall> PendingTimers =>
-        schedule.Timers.Concat(_timers).Where(timer => !_cancelled.Contains(timer.Number));
+        schedule
+            .Timers.Where(timer => !_timers.ContainsKey(timer.Number))
+            .Concat(_timers.Values)
+            .Where(timer => !_cancelled.Contains(timer.Number));
 
     public HostReply Read(HostRequest request) =>
         request.Kind switch
@@ -75,11 +80,20 @@ internal sealed class UpgradeHost(
                 HostCallRequest.Find find => HostResultData.OfProgram(ProgramId.Parse(Id.Tenant, find.Program).Name),
                 HostCallRequest.Start start => Start(start, step),
                 HostCallRequest.Send send when step == UpgradeStep.Migration => Send(send),
-                // Top-level code sets no timer, but a new variable still gets one that it can cancel.
+                HostCallRequest.Send { Schedule: not null } send
+                    when context.Template.ProgramKind == ProgramKind.Service => Declare(send, step),
+                HostCallRequest.ListTimers => ProgramTimers.List(
+                    step == UpgradeStep.Migration ? PendingTimers.OrderBy(timer => timer.Due) : [],
+                    Id,
+                    clock
+                ),
+                HostCallRequest.CancelTimer cancel when step != UpgradeStep.Migration => HostResultData.OfObject(
+                    _topLevel.Cancel(cancel.Number, step)
+                ),
+                // Top-level code sets no other timer, but a new variable still gets one that it can cancel.
                 HostCallRequest.Send { ReturnsTimer: true } => HostResultData.OfTimer(Id.ToString(), 0),
                 HostCallRequest.CancelTimer cancel => HostResultData.OfObject(
-                    step == UpgradeStep.Migration
-                        && cancel.Program == Id.ToString()
+                    cancel.Program == Id.ToString()
                         && (
                             PendingTimers.Any(timer => timer.Number == cancel.Number)
                             || inbox.FindCallOfTimer(cancel.Number) is not null
@@ -101,9 +115,9 @@ internal sealed class UpgradeHost(
             .. PendingTimers
                 .Where(timer => timer.Program.Length == 0)
                 .Select(timer =>
-                    Held(timer.Cron is null ? "a timer" : "a schedule", timer.Call) with
+                    Held(timer.Recurrence is null ? "a timer" : "a schedule", timer.Call) with
                     {
-                        IsNew = timer.Number > executor.Current!.HostCalls,
+                        IsNew = _timers.ContainsKey(timer.Number) || timer.Recurrence is { IsTopLevel: true },
                     }
                 ),
             .. Watches
@@ -112,9 +126,18 @@ internal sealed class UpgradeHost(
             .. Queued.Where(call => !_cancelled.Contains(call.Timer)).Select(call => Held("a queued call", call)),
         ];
 
+    public ScheduleChanges MergeSchedules(Func<MissingSchedule, bool> isInSource)
+    {
+        // An upgrade starts again when its top-level code has loaded modules, but no migration has run by then.
+        _timers.Clear();
+        _schedules.Clear();
+        _cancelled.Clear();
+        return _topLevel.Merge(isInSource, set: Stage, remove: timer => _cancelled.Add(timer.Number));
+    }
+
     public void ApplyTimers()
     {
-        foreach (ScheduledCall timer in _timers)
+        foreach (ScheduledCall timer in _timers.Values)
             schedule.AddTimer(timer);
         // A missed timer has fired at the activation, and its call is queued.
         var timers = new ProgramTimers(Id, clock, schedule, inbox);
@@ -160,25 +183,48 @@ internal sealed class UpgradeHost(
 
     private HostResultData Send(HostCallRequest.Send send)
     {
-        var timer = new ScheduledCall
-        {
-            Program = RecipientOf(send.Program),
-            Call = CallOf(send.Function, send.Arguments),
-        };
-        if (
-            (_bytes += timer.Call.Size) > Schedule.MaxBytes
-            || schedule.TimerCount + _timers.Count >= executor.Limits.MaxTimers
-        )
-            return HostResultData.LimitExceeded(
-                $"the program's timers exceed {Schedule.MaxBytes:N0} bytes, or their limit of "
-                    + $"{executor.Limits.MaxTimers:N0} (iridium.limits.max-timers)"
-            );
-        timer.Number = ++HostCalls;
-        HostResultData result = ProgramTimers.Prepare(timer, send, Id, clock);
+        ScheduledCall timer = TimerOf(send, ++HostCalls);
+        ScheduledCall? replaced = timer.Recurrence is { } rule
+            ? _schedules.GetValueOrDefault(rule.Identity) ?? schedule.FindSchedule(rule)
+            : null;
+        if (replaced is not null && _cancelled.Contains(replaced.Number))
+            replaced = null;
+        _bytes += timer.Call.Size;
+        if (_bytes > Schedule.MaxBytes || schedule.TimerCount + _timers.Count >= executor.Limits.MaxTimers)
+            return TooManyTimers();
+        HostResultData result = ProgramTimers.Prepare(timer, send, replaced, Id, clock);
         if (result.Value is not null)
-            _timers.Add(timer);
+            Stage(timer);
         return result;
     }
+
+    /// <summary>Notes a schedule of the top-level code.</summary>
+    private HostResultData Declare(HostCallRequest.Send send, UpgradeStep step)
+    {
+        ScheduledCall timer = TimerOf(send, HostCalls);
+        timer.Recurrence.IsTopLevel = true;
+        timer.Number = _topLevel.NumberOf(timer, allocate: () => ++HostCalls);
+        HostResultData result = ProgramTimers.Prepare(timer, send, schedule.FindSchedule(timer.Recurrence), Id, clock);
+        if (result.Value is null)
+            return result;
+        return _topLevel.TryAdd(timer, step, executor.Limits.MaxTimers) ? result : TooManyTimers();
+    }
+
+    private ScheduledCall TimerOf(HostCallRequest.Send send, long number) =>
+        ProgramTimers.Create(number, RecipientOf(send.Program), CallOf(send.Function, send.Arguments), send);
+
+    private void Stage(ScheduledCall timer)
+    {
+        _timers[timer.Number] = timer;
+        if (timer.Recurrence is { } rule)
+            _schedules[rule.Identity] = timer;
+    }
+
+    private HostResultData TooManyTimers() =>
+        HostResultData.LimitExceeded(
+            $"the program's timers exceed {Schedule.MaxBytes:N0} bytes, or their limit of "
+                + $"{executor.Limits.MaxTimers:N0} (iridium.limits.max-timers)"
+        );
 
     /// <returns>Null unless there are too many, or they are too large.</returns>
     private HostResultData? Defer(DeferredRequest request)

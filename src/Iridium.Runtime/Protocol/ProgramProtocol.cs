@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Iridium.Palladium.Exchange;
 using Iridium.Vm.Execution;
 
 namespace Iridium.Runtime.Protocol;
@@ -110,6 +111,18 @@ internal sealed record Invoke(string Function, byte[] Arguments, CallMode Mode) 
     public long DelayMilliseconds { get; init; }
 
     /// <summary>
+    /// If not 0, nothing is called: the sender cancels its call of this number. As a one-way call, a cancellation is
+    /// durable, follows the call that it cancels, and takes effect once.
+    /// </summary>
+    public long Cancels { get; init; }
+
+    /// <summary>The number of the sender's schedule whose occurrence this is; otherwise 0.</summary>
+    public long Schedule { get; init; }
+
+    /// <summary>What the recipient does if the previous occurrence of <see cref="Schedule"/> has not ended.</summary>
+    public Overlap Overlap { get; init; }
+
+    /// <summary>
     /// Identifies the host call or timer of another program that has made this call; empty for a client's call. The
     /// idempotency keys of the callee's host calls come from it.
     /// </summary>
@@ -163,7 +176,17 @@ internal sealed record Inspect(int TraceInstructions) : IRequest
 /// <summary>The reply is <see cref="Variables"/>.</summary>
 internal sealed record ReadVariables(VariableQuery Query) : IRequest;
 
-internal sealed record Terminate : IRequest;
+/// <summary>Ends a program, by default at once. The reply is <see cref="Done"/>, or how it had ended before.</summary>
+internal sealed record Terminate : IRequest
+{
+    /// <summary>Null unless another program has called <c>end()</c>, which lets a service run its cleanup.</summary>
+    public GracefulEnd? Graceful { get; init; }
+}
+
+/// <param name="Cause">Identifies the request, so that a repetition does not end the program's successor.</param>
+/// <param name="FreesName">Whether the next call starts an instance again, without its state.</param>
+/// <param name="Waits">Whether the reply is <see cref="Busy"/> until the program has ended.</param>
+internal sealed record GracefulEnd(Guid Cause, bool FreesName, bool Waits);
 
 /// <summary>Activates a passivated program. The reply is <see cref="Done"/> when its owner is committed.</summary>
 internal sealed record Wake : IRequest;
@@ -206,13 +229,23 @@ internal sealed record Busy(string Reason) : IResponse
 /// </summary>
 internal sealed record Resend : IResponse;
 
-internal sealed record Returned(byte[] Value) : IResponse;
+internal sealed record Returned(byte[] Value) : IResponse
+{
+    /// <inheritdoc cref="HostResultData.HasAbsorbedCancellation"/>
+    public bool HasAbsorbedCancellation { get; init; }
+}
 
 /// <param name="Type">The Python exception's class, the limit's name, or the missing function.</param>
 internal sealed record Failed(FailureKind Kind, string Message, string Type = "", string Traceback = "") : IResponse
 {
+    /// <summary>The Python exception, as <see cref="ExceptionWriter"/> has written it; otherwise null.</summary>
+    public byte[]? Exception { get; init; }
+
+    /// <inheritdoc cref="HostResultData.HasAbsorbedCancellation"/>
+    public bool HasAbsorbedCancellation { get; init; }
+
     /// <summary>Tells a caller how a program has ended.</summary>
-    public static Failed Ended(ProgramId program, ProgramStatus status)
+    public static Failed Ended(ProgramId program, ProgramStatus status, bool isNameFree = false)
     {
         string how = status switch
         {
@@ -223,7 +256,7 @@ internal sealed record Failed(FailureKind Kind, string Message, string Type = ""
         };
         return new(
             FailureKind.Ended,
-            $"The program '{program}' {how}.{(program.Node is null ? " Delete it to use its name again." : "")}"
+            $"The program '{program}' {how}.{(program.Node is null && !isNameFree ? " Delete it to use its name again." : "")}"
         );
     }
 

@@ -17,7 +17,8 @@ internal sealed class TestEnvironment : VirtualEnvironment
     private readonly ProgramClock _clock = new(null);
     private readonly Schedule _schedule;
     private readonly ProgramTimers _timers;
-    private byte[] _dueArguments = [];
+    private readonly Dictionary<long, (string Program, string Function)> _calls = [];
+    private Call _due = new();
     private long _numbers;
 
     public TestEnvironment(VirtualCluster cluster)
@@ -34,6 +35,8 @@ internal sealed class TestEnvironment : VirtualEnvironment
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
+    public override bool HasCalls => _calls.Count > 0;
+
     private double SecondsToNextTimer =>
         _schedule.NextTimer is { } timer ? Math.Max(0, timer.Due - _clock.Monotonic) / 1e6 : double.PositiveInfinity;
 
@@ -43,6 +46,28 @@ internal sealed class TestEnvironment : VirtualEnvironment
 
     public override void Advance(TimeSpan time) => _cluster.Advance(time);
 
+    public override void RunUntil(Func<bool> isDone, TimeSpan? timeout) => _cluster.RunUntil(isDone, timeout);
+
+    public override void StartCall(long number, LoopRequest.StartCall call, Action<HostResultData> done)
+    {
+        _calls[number] = (call.Program, call.Function);
+        _cluster.Invoke(call.Program, new Invoke(call.Function, call.Arguments, CallMode.Call), Complete, number);
+
+        void Complete(HostResultData outcome)
+        {
+            _calls.Remove(number);
+            done(outcome);
+        }
+    }
+
+    public override TimeSpan CancelCall(long number)
+    {
+        if (_calls.TryGetValue(number, out (string Program, string Function) call))
+            _cluster.Invoke(call.Program, new Invoke(call.Function, [], CallMode.OneWay) { Cancels = number }, _ =>
+            { });
+        return RuntimeOptions.DefaultCallTimeout;
+    }
+
     public override HostResultData Perform(string function, ProgramCalls test)
     {
         _clock.Advance(_cluster.Now);
@@ -50,7 +75,10 @@ internal sealed class TestEnvironment : VirtualEnvironment
         {
             "iridium.testing.due" => TakeDueCall(),
             "iridium.testing.next" => HostResultData.OfObject(SecondsToNextTimer),
-            "iridium.testing.arguments" => new HostResultData(_dueArguments, "", ""),
+            "iridium.testing.arguments" => new HostResultData(_due.Arguments.ToArrayWithoutCopy(), "", ""),
+            "iridium.testing.schedule" => HostResultData.OfObject(
+                new object[] { _due.Schedule, $"{(Overlap)_due.Overlap}" }
+            ),
             _ => Perform(test.ReadHostCall(int.MaxValue)),
         };
     }
@@ -77,15 +105,9 @@ internal sealed class TestEnvironment : VirtualEnvironment
                 return _timers.Cancel(cancel, running: null);
             case HostCallRequest.Send send when send.Program is null || send.ReturnsTimer:
                 var call = new Call { Function = send.Function, Arguments = send.Arguments.ToByteString() };
-                return _timers.Set(
-                    new ScheduledCall
-                    {
-                        Number = ++_numbers,
-                        Program = send.Program ?? "",
-                        Call = call,
-                    },
-                    send
-                );
+                return _timers.Set(ProgramTimers.Create(++_numbers, send.Program ?? "", call, send), send);
+            case HostCallRequest.ListTimers:
+                return ProgramTimers.List(_schedule.Timers, Id, _clock);
             case HostCallRequest.Send send:
                 return _cluster.Wait(done =>
                     _cluster.Invoke(send.Program!, new Invoke(send.Function, send.Arguments, CallMode.OneWay), done)
@@ -110,10 +132,15 @@ internal sealed class TestEnvironment : VirtualEnvironment
         {
             ScheduledCall timer = _schedule.RemoveTimer(_schedule.NextTimer!.Number)!;
             _timers.Repeat(timer);
-            _dueArguments = timer.Call.Arguments.ToArrayWithoutCopy();
+            _due = timer.Call;
             if (timer.Program.Length == 0)
                 return HostResultData.OfObject(timer.Call.Function);
-            Perform(new HostCallRequest.Send(timer.Program, timer.Call.Function, _dueArguments, TimeSpan.Zero));
+            var invoke = new Invoke(_due.Function, _due.Arguments.ToArrayWithoutCopy(), CallMode.OneWay)
+            {
+                Schedule = _due.Schedule,
+                Overlap = (Overlap)_due.Overlap,
+            };
+            _cluster.Wait(done => _cluster.Invoke(timer.Program, invoke, done));
         }
         return HostResultData.OfObject(SecondsToNextTimer);
     }

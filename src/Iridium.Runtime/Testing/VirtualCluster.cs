@@ -20,6 +20,9 @@ internal sealed class VirtualCluster(
     CancellationToken cancellationToken
 )
 {
+    /// <summary>The sender of the test's own requests.</summary>
+    private const long Test = 1;
+
     private const int SliceFuel = 100_000;
 
     /// <summary>
@@ -30,7 +33,18 @@ internal sealed class VirtualCluster(
 
     private readonly OrderedDictionary<string, ProgramRuntime> _programs = [];
     private readonly List<(string Watcher, HostCallRequest.Watch Watch)> _watches = [];
+    private readonly Dictionary<ProgramRuntime, long> _senders = [];
+
+    /// <summary>The numbers under which the calls in flight were delivered, by their senders' own numbers.</summary>
+    private readonly Dictionary<(long Sender, long Message), long> _calls = [];
+
+    /// <summary>
+    /// Deliveries that have met a busy program, and are repeated when all programs have come to rest.
+    /// </summary>
+    private readonly List<Action> _retries = [];
+
     private long _requests;
+    private long _answers;
     private long _fuel;
 
     /// <summary>In whole seconds at first, so that the program's floats are exact.</summary>
@@ -40,9 +54,7 @@ internal sealed class VirtualCluster(
 
     public void Advance(TimeSpan time)
     {
-        DateTimeOffset end = Now.AddTicks(
-            (time.Ticks + 9) / TimeSpan.TicksPerMicrosecond * TimeSpan.TicksPerMicrosecond
-        );
+        DateTimeOffset end = After(time);
         while (NextWakeUp is { } next && next <= end)
             RunAt(next);
         Now = end;
@@ -55,18 +67,24 @@ internal sealed class VirtualCluster(
     {
         HostResultData? result = null;
         begin(outcome => result = outcome);
-        RunAt(Now);
-        for (int left = MaxWakeUps; result is null && left > 0 && NextWakeUp is { } next; left--)
-            RunAt(next);
-        return result
-            ?? HostResultData.Error(
-                "RuntimeError",
-                "deadlock: the call waits for something that never happens; use send() to continue without its result"
-            );
+        RunUntil(() => result is not null, timeout: null);
+        return result ?? VirtualEnvironment.Deadlock;
     }
 
-    public void Invoke(string program, Invoke invoke, Action<HostResultData> done) =>
-        Deliver(program, invoke, sender: 1, ++_requests, response => done(HostCallBroker.ToResult(response)));
+    /// <inheritdoc cref="VirtualEnvironment.RunUntil"/>
+    public void RunUntil(Func<bool> isDone, TimeSpan? timeout)
+    {
+        DateTimeOffset end = timeout is { } time ? After(time) : DateTimeOffset.MaxValue;
+        RunAt(Now);
+        for (int left = MaxWakeUps; !isDone() && left > 0 && NextWakeUp is { } next && next <= end; left--)
+            RunAt(next);
+        if (!isDone() && timeout is not null)
+            Advance(end - Now);
+    }
+
+    /// <param name="message">The number by which <see cref="Protocol.Invoke.Cancels"/> can name the call later.</param>
+    public void Invoke(string program, Invoke invoke, Action<HostResultData> done, long message = 0) =>
+        Send(program, invoke, Test, message, response => done(HostCallBroker.ToResult(response, program)));
 
     /// <summary>Performs what a node does outside the runtime.</summary>
     public void Perform(string caller, HostCallRequest request, Action<HostResultData> done)
@@ -85,7 +103,8 @@ internal sealed class VirtualCluster(
                 done(IsRunning(find.Program) ? HostResultData.OfProgram(find.Program) : HostResultData.None);
                 break;
             case HostCallRequest.End end:
-                Deliver(end.Program, new Terminate(), sender: 1, ++_requests, _ => done(HostResultData.None));
+                var terminate = new Terminate { Graceful = new GracefulEnd(Guid.NewGuid(), end.FreesName, end.Waits) };
+                Send(end.Program, terminate, Test, message: 0, _ => done(HostResultData.None));
                 break;
             case HostCallRequest.Watch watch when watch.Program is not null || _programs.ContainsKey(caller):
                 _watches.Add((watch.Program ?? caller, watch));
@@ -102,6 +121,9 @@ internal sealed class VirtualCluster(
                 break;
         }
     }
+
+    private DateTimeOffset After(TimeSpan time) =>
+        Now.AddTicks((time.Ticks + 9) / TimeSpan.TicksPerMicrosecond * TimeSpan.TicksPerMicrosecond);
 
     private bool IsRunning(string name) => _programs.GetValueOrDefault(name) is { Execution.HasEnded: false };
 
@@ -133,10 +155,43 @@ internal sealed class VirtualCluster(
             recorded
         );
         program.Activate(Now);
+        _senders[program] = Test + 1 + _senders.Count;
         return _programs[name] = program;
     }
 
-    private void Deliver(string name, IRequest body, long sender, long number, Action<IResponse> done)
+    /// <summary>Delivers a request, again and again while the program is busy.</summary>
+    /// <param name="message">The sender's own number for it.</param>
+    private void Send(string name, IRequest body, long sender, long message, Action<IResponse> done)
+    {
+        long number = ++_requests;
+        IRequest sent = body is Invoke { Cancels: not 0 } cancellation
+            ? cancellation with
+            {
+                Cancels = _calls.GetValueOrDefault((sender, cancellation.Cancels), -1),
+            }
+            : body;
+        _calls[(sender, message)] = number;
+        Deliver(name, sent, sender, number, Creation.FromDeployment, response =>
+        {
+            _calls.Remove((sender, message));
+            if (response is Busy)
+            {
+                _retries.Add(() => Send(name, body, sender, message, done));
+                return;
+            }
+            _answers++;
+            done(response);
+        });
+    }
+
+    private void Deliver(
+        string name,
+        IRequest body,
+        long sender,
+        long number,
+        Creation? creation,
+        Action<IResponse> done
+    )
     {
         string deployment = name.Split('/')[0];
         ProgramRuntime? program = _programs.GetValueOrDefault(name)
@@ -146,6 +201,7 @@ internal sealed class VirtualCluster(
             Sender = sender,
             Number = number,
             Correlation = ++_requests,
+            Creation = creation,
         };
         if (program is null)
             done(
@@ -162,6 +218,20 @@ internal sealed class VirtualCluster(
     {
         if (time > Now)
             Now = time;
+        Settle();
+        for (long answers = -1; _retries.Count > 0 && answers != _answers; )
+        {
+            answers = _answers;
+            Action[] retries = [.. _retries];
+            _retries.Clear();
+            foreach (Action retry in retries)
+                retry();
+            Settle();
+        }
+    }
+
+    private void Settle()
+    {
         for (bool isBusy = true; isBusy; )
         {
             isBusy = _watches.Count > 0 && NotifyWatchers();
@@ -175,7 +245,14 @@ internal sealed class VirtualCluster(
         (string Watcher, HostCallRequest.Watch Watch)[] due = [.. _watches.Where(one => !IsRunning(one.Watch.Watched))];
         _watches.RemoveAll(due.Contains);
         foreach ((string watcher, HostCallRequest.Watch watch) in due)
-            Invoke(watcher, new Invoke(watch.Function, watch.Arguments, CallMode.OneWay), _ => { });
+            Deliver(
+                watcher,
+                new Invoke(watch.Function, watch.Arguments, CallMode.OneWay),
+                Test,
+                ++_requests,
+                creation: null,
+                _ => { }
+            );
         return due.Length > 0;
     }
 
@@ -201,7 +278,7 @@ internal sealed class VirtualCluster(
             program.Committed();
         }
         for (; program.TryTakeEffect(out ProgramEffect? effect); isBusy = true)
-            Perform(name, program, sender: index + 2, effect);
+            Perform(name, program, _senders[program], effect);
         return isBusy;
     }
 
@@ -217,9 +294,14 @@ internal sealed class VirtualCluster(
                 output(print.Chunk.Text);
                 break;
             case ProgramEffect.Send send:
-                Deliver(send.Program, send.Invoke, sender, ++_requests, response =>
+                Send(send.Program, send.Invoke, sender, send.Number, response =>
                     program.CompleteMessage(send.Number, response, Now)
                 );
+                break;
+            // The next call could start the program again before its watchers have seen that it is not running.
+            case ProgramEffect.Exited when program.Execution.IsNameFree:
+                _watches.RemoveAll(one => one.Watcher == name);
+                NotifyWatchers();
                 break;
             case ProgramEffect.CallHost call:
                 Perform(name, call.Request, result => program.CompleteHostCall(call.Number, result, Now));

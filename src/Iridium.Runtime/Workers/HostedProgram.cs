@@ -174,6 +174,12 @@ internal sealed class HostedProgram
             case Invoke or WriteLine or GetResult or CancelCall or Terminate:
                 _runtime.Handle(requester, now, needsResult ? delivery.Stored : null);
                 break;
+            case Query when _runtime.Execution.IsNameFree:
+                _runtime.Respond(
+                    requester,
+                    new Failed(FailureKind.NotFound, $"The program '{_context.Id}' was deleted.")
+                );
+                break;
             case Query:
                 _queries ??= new QueryRunner(_runtime, _context, _images, _engine);
                 _queries.Add(requester);
@@ -312,7 +318,7 @@ internal sealed class HostedProgram
             ),
             ProgramEffect.CallHost call => ToData(call),
             ProgramEffect.Send send => new StepEffect.Send(send.Number, send.Program, send.Invoke, send.Acknowledged),
-            ProgramEffect.Abandon abandon => new StepEffect.Abandon(abandon.Number),
+            ProgramEffect.Abandon abandon => new StepEffect.Abandon(abandon.Number, abandon.IsWithdrawn),
             ProgramEffect.CancelHostCall cancel => new StepEffect.CancelHostCall(cancel.Number),
             ProgramEffect.WakeCaller wake => new StepEffect.WakeCaller(wake.Program),
             ProgramEffect.Started started => new StepEffect.Started(started.Run),
@@ -373,6 +379,9 @@ internal sealed class HostedProgram
                     DateTimeOffset.FromUnixTimeMilliseconds(exit.At),
                     execution.HasFailedToInitialize
                 )
+                {
+                    IsNameFree = execution.IsNameFree,
+                }
                 : null,
             Restarts = Math.Max(0, execution.Run - 1),
             Fuel = execution.Fuel,

@@ -121,7 +121,7 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramContext context
         }
         catch (UncaughtException raised)
         {
-            return CallResult.Failed(FailureKind.Raised, raised.Message, raised.Type, raised.Traceback).ToResponse();
+            return CallResult.Raised(raised).ToResponse();
         }
         catch (LimitException exceeded)
         {

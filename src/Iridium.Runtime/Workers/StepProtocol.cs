@@ -199,7 +199,11 @@ internal sealed record ProgramState
 }
 
 /// <param name="HasFailedToInitialize">Whether it is a service whose top-level code failed.</param>
-internal sealed record ProgramEnd(int Code, DateTimeOffset At, bool HasFailedToInitialize);
+internal sealed record ProgramEnd(int Code, DateTimeOffset At, bool HasFailedToInitialize)
+{
+    /// <inheritdoc cref="IExecutionState.IsNameFree"/>
+    public bool IsNameFree { get; init; }
+}
 
 /// <summary>A <see cref="ProgramEffect"/> as plain data.</summary>
 internal abstract record StepEffect
@@ -236,7 +240,7 @@ internal abstract record StepEffect
     public sealed record Send(long Number, string Program, Invoke Invoke, long Acknowledged) : StepEffect;
 
     /// <inheritdoc cref="ProgramEffect.Abandon"/>
-    public sealed record Abandon(long Number) : StepEffect;
+    public sealed record Abandon(long Number, bool IsWithdrawn = false) : StepEffect;
 
     /// <inheritdoc cref="ProgramEffect.CancelHostCall"/>
     public sealed record CancelHostCall(long Number) : StepEffect;

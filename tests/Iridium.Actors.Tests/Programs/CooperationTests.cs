@@ -119,7 +119,7 @@ public sealed class CooperationTests : IDisposable
             ("other", "def add(number): pass")
         );
 
-        Assert.Equal("2 5 9 1 None\nraised \"'country'\"\ntaken\nended None\n1\n", await script.OutputAsync());
+        Assert.Equal("2 5 9 1 None\nraised 'country'\ntaken\nended None\n1\n", await script.OutputAsync());
     }
 
     [Theory, InlineData(true), InlineData(false)]

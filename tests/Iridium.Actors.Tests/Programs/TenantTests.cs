@@ -109,8 +109,7 @@ public sealed class TenantTests : IDisposable
         Assert.Equal("Fuel", exceeded.Limit);
         Assert.Equal(
             "work() was aborted: it needs more than 100,000 fuel (the tenant's max-fuel-per-call). "
-                + "Make it do less, or raise the limit with `iridium tenants limits acme max-fuel-per-call=N`."
-                + " Variables stay as the call left them, and no finally block has run.",
+                + "Make it do less, or raise the limit with `iridium tenants limits acme max-fuel-per-call=N`.",
             exceeded.Message
         );
         Assert.Matches(@"^counter\.py:\d+  def work\(\).*\nwork\(\) was aborted", exceeded.Traceback);

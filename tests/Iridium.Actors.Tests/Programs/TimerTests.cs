@@ -105,7 +105,20 @@ public sealed class TimerTests : IDisposable
     public void Cron_follows_changes_of_the_clocks(string expression, string after, string expected) =>
         Assert.Equal(
             DateTimeOffset.Parse(expected, CultureInfo.InvariantCulture),
-            new CronRule { Expression = expression, Zone = "Europe/Berlin" }.Next(
+            new Recurrence { Expression = expression, Zone = "Europe/Berlin" }.Next(
+                DateTimeOffset.Parse(after, CultureInfo.InvariantCulture)
+            )
+        );
+
+    [Theory]
+    [InlineData("0 9 13 * 5", "2030-01-01T00:00Z", "2030-01-04T09:00Z")]
+    [InlineData("0 9 13 * 5", "2030-01-12T00:00Z", "2030-01-13T09:00Z")]
+    [InlineData("0 0 9 31 2 MON", "2030-01-01T00:00Z", "2030-02-04T09:00Z")]
+    [InlineData("0 9 * * 5", "2030-01-12T00:00Z", "2030-01-18T09:00Z")]
+    public void Either_the_day_or_the_weekday_matches(string expression, string after, string expected) =>
+        Assert.Equal(
+            DateTimeOffset.Parse(expected, CultureInfo.InvariantCulture),
+            new Recurrence { Expression = expression, Zone = "UTC" }.Next(
                 DateTimeOffset.Parse(after, CultureInfo.InvariantCulture)
             )
         );

@@ -85,6 +85,41 @@ public sealed class VirtualTimeTests
             """
         );
 
+    [Fact]
+    public void A_test_has_schedules_conditions_and_a_context_for_each_timer() =>
+        AssertPass(
+            3,
+            """
+            import asyncio, contextvars
+            from iridium import schedule, timers, until
+            from iridium.testing import advance
+            user = contextvars.ContextVar("user")
+            user.set("top")
+            seen = []
+            async def slow(name):
+                seen.append(name)
+                await asyncio.sleep(25)
+            def plain():
+                seen.append(user.get())
+                user.set("leaked")
+            def test_overlap():
+                for overlap in "skip", "queue", "allow": schedule(slow, overlap, every=10, overlap=overlap)
+                assert [timer.function for timer in timers()] == ["slow"] * 3
+                advance(65)
+                assert [seen.count(overlap) for overlap in ("skip", "queue", "allow")] == [2, 3, 6]
+            def test_context():
+                schedule(plain, every=1)
+                advance(2)
+                assert seen == ["top", "top"]
+            def test_until():
+                task = asyncio.create_task(until(lambda: len(seen)))
+                advance(1)
+                seen.append("x")
+                advance(0)
+                assert task.result() == 1
+            """
+        );
+
     private static void AssertPass(int count, string source)
     {
         PythonTests tests = PythonTests.Compile(source, find: name => Sample(name));

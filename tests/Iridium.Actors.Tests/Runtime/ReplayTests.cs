@@ -44,7 +44,7 @@ public sealed class ReplayTests
     [InlineData("time.time() and 1", "time.time() and 2", "a call has another result than it had")]
     [InlineData("time.time() and 1", "1", "it waits where it had continued")]
     [InlineData("send(tick, after=1)", "time.time()", "it does not set a timer that had fired")]
-    [InlineData("end(me())", "me() and None", "it waits where it had ended")]
+    [InlineData("end(me())", "me() and None", "it waits where it had continued")]
     public void Other_behavior_diverges_on_any_engine(string original, string replacement, string difference)
     {
         ChangeEvents(happened => happened.Created?.Engine.Version = "0.0.1");

@@ -215,12 +215,12 @@ public class ServiceCrashTests
         });
 
     [Fact]
-    public void A_service_that_ends_itself_finishes_that_call_and_no_other() =>
+    public void A_service_that_ends_itself_finishes_that_call_and_accepts_no_other() =>
         Check("None|1|Ended|Completed 0", world =>
         {
             SimulatedProgram ledger = world.Add("ledger", Ledger);
             SimulatedSender client = world.AddClient();
-            return $"{Outcome(world, client.Call("ledger", "later", "never", 60), client.Call("ledger", "close", "a"), client.Call("ledger", "add", "b"))}|{ledger.Exits}";
+            return $"{Outcome(world, client.Call("ledger", "later", "never", 60), client.Call("ledger", "close", "a"))}|{Outcome(world, client.Call("ledger", "add", "b"))}|{ledger.Exits}";
         });
 
     [Fact]

@@ -148,6 +148,7 @@ internal sealed class SimulatedSender(CrashingWorld world, long id, Action<long,
                 Correlation = exchange.Correlation,
                 Attempt = ++exchange.Attempt,
                 Sender = id,
+                Creation = body is Invoke ? Creation.FromDeployment : null,
                 Number = exchange.Number,
                 Previous = exchange.IsAccepted
                     ? 0

@@ -373,7 +373,7 @@ internal sealed partial class StoryRunner
                 _watches.Add((watch.Program ?? caller.Context.Id.Name, watch));
                 break;
             case HostCallRequest.End end:
-                _client.Submit(end.Program, new Terminate());
+                _client.Submit(end.Program, new Terminate { Graceful = new(Guid.NewGuid(), end.FreesName, end.Waits) });
                 foreach (
                     (string watcher, HostCallRequest.Watch watch) in _watches.Where(one =>
                         one.Watch.Watched == end.Program

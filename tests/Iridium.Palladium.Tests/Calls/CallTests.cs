@@ -163,7 +163,7 @@ public sealed class CallTests
     [InlineData("try:\n        while True: pass\n    finally:\n        total = -1", "Fuel")]
     [InlineData("kept = []\n    while True: kept.append('x' * 1000 + str(len(kept)))", "Memory")]
     [InlineData("while True: print('x' * 1000)", "Output")]
-    public void A_call_that_exceeds_a_limit_is_aborted_and_the_program_continues(string body, string limit)
+    public void A_call_that_exceeds_a_limit_is_undone_and_the_program_continues(string body, string limit)
     {
         PythonProgram program = Start(
             $"total = 0\ndef greedy():\n    global total\n    total += 1\n    {body}\n\ndef read(): return total\n",
@@ -177,7 +177,22 @@ public sealed class CallTests
         var cut = Assert.Throws<LimitException>(() => program.Call("greedy"));
         Assert.Equal(limit, cut.Limit);
         Assert.Contains($"Limits.{limit}", cut.Message);
-        Assert.Equal(limit == "Memory" ? 0 : 1, program.Call<int>("read"));
+        Assert.Equal(0, program.Call<int>("read"));
+    }
+
+    [Fact]
+    public void A_call_that_has_called_the_host_keeps_its_changes_at_a_limit_and_lists_its_effects()
+    {
+        const string Source =
+            "from host import charge\npaid = []\ndef pay():\n    paid.extend([charge(), charge()])\n    while True: pass\n";
+        PythonProgram program = PythonScript
+            .Compile(Source, host: new HostFunctions().Add("charge", () => 7))
+            .Start(new Limits { Fuel = 100_000 });
+
+        var cut = Assert.Throws<LimitException>(() => program.Call("pay"));
+
+        Assert.EndsWith("These effects remain: host.charge() 2 times.", cut.Message);
+        Assert.Equal([7, 7], program.Get<int[]>("paid"));
     }
 
     [Fact]

@@ -136,6 +136,8 @@ public sealed class FrameFuzzTests
 
         public HostResultData ResultOf(HostCallRequest request, UpgradeStep step) => HostResultData.None;
 
+        public ScheduleChanges MergeSchedules(Func<MissingSchedule, bool> isInSource) => new();
+
         public IEnumerable<HeldCall> ListHeldCalls() => [];
     }
 }

@@ -78,6 +78,8 @@ internal sealed class UpgradedProgram : IUpgradeHost
 
     public HostResultData ResultOf(HostCallRequest request, UpgradeStep step) => HostResultData.None;
 
+    public ScheduleChanges MergeSchedules(Func<MissingSchedule, bool> isInSource) => new();
+
     public IEnumerable<HeldCall> ListHeldCalls() => Held;
 
     private UpgradeResult Try(string source, bool prune)

@@ -26,6 +26,7 @@ internal abstract partial class Workload(Simulation world, Clients clients)
             new RestoreWorkload(world, clients),
             new DeletionWorkload(world, clients),
             new InMemoryWorkload(world, clients),
+            new CancellationWorkload(world, clients),
         ];
         Workload[] chosen = [.. all.Where(one => world.Random.Chance(one is LedgerWorkload ? 0.8 : 0.4))];
         return chosen.Length > 0 ? chosen : all[..1];

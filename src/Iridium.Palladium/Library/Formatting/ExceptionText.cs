@@ -17,6 +17,11 @@ internal static class ExceptionText
         Meter meter = buffer.Meter;
         TupleObject arguments = exception.Arguments;
         meter.Work(exception.Class.Mro.Length / 16);
+        if (exception.Details?.Get(Modules.Programs.TasksModule.RemoteText).String is { } original)
+        {
+            buffer.Append(original);
+            return true;
+        }
         if (Is(exception, ErrorKind.OSError) && Detail("errno", 0) is { } number && Detail("strerror", 1) is { } reason)
         {
             buffer.AppendAll("[Errno ", number, "] ", reason);

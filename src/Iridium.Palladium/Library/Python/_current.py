@@ -23,6 +23,18 @@ class Variables:
 
 variables = Variables({})
 
+# Each call starts with the variables of the top-level code. Exchange/CallScope.cs assigns `variables` and `is_in_call`.
+top_level = variables
+is_in_call = False
+
+
+def own():
+    """The current variables, for a change. A call gets its own copy at the first one."""
+    global variables
+    if is_in_call and variables is top_level:
+        variables = variables.copy()
+    return variables
+
 
 def capture(context):
     """The variables that a task or callback runs with: those of a given context, or a copy of the current ones."""

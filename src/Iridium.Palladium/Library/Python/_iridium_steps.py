@@ -2,7 +2,7 @@
 # Exchange/ProgramLoop.cs calls the functions of the first part. Each is one step, which has its own fuel and can be undone.
 import _current
 import _loop
-from _iridium_tasks import CancelledError, abandon, start
+from _iridium_tasks import CancelledError, abandon, cancel_call, start
 from time import sleep as blocking_sleep
 
 # Timers this close together fire in one step, as they would in one iteration of CPython's loop.
@@ -45,7 +45,16 @@ def deliver(number):
 
 def cancel(number):
     if task := _loop.program._calls.get(number):
+        task._was_asked = task.cancel()
+
+
+def cancel_all():
+    for task in list(_loop.program._tasks):
         task.cancel()
+
+
+def check(wakes_all):
+    _loop.program._check_conditions(wakes_all)
 
 
 def abort():
@@ -63,12 +72,58 @@ def abort():
         loop._retire(task)
     else:
         task._was_aborted = True
+        task._waits_for = None                 # or the result of another program would defer the cancellation
         task.cancel()
     if root is not None and root is not task:
         root.cancel()
 
 
+async def until(predicate):
+    if not callable(predicate):
+        raise TypeError(f"until() takes a function, as in until(lambda: approved), not a {type(predicate).__name__}")
+    while not (result := predicate()):
+        loop = _loop.get_running_loop()
+        future = loop.create_future()
+        loop._conditions = loop._conditions or {}
+        loop._conditions[future] = predicate, _current.variables
+        loop._is_checked = False
+        try:
+            await future
+        finally:
+            loop._conditions.pop(future, None)
+    return result
+
+
 # Host calls that can be awaited
+
+class _Reply(_loop.Future):
+    """The outcome of a call to another program. Cancelling it cancels that call, and it is done when that has ended."""
+
+    _timer = None                              # ends the wait for a callee that has been cancelled
+
+    def __init__(self, number):
+        super().__init__()
+        self._number = number
+
+    def cancel(self, msg=None):
+        if self.cancelled():
+            return False
+        self._late = CancelledError() if msg is None else CancelledError(msg)
+        # The request is a step of its own, because the code that cancels may be undone, or be a migration.
+        if not self.done():
+            self._loop.call_soon(self._ask)
+        return True
+
+    def _ask(self):
+        if not self.done():
+            seconds = cancel_call(self._number)
+            self._timer = self._timer or self._loop._add_timer(self._loop.time() + seconds, self._give_up, (), None)
+
+    def _give_up(self):
+        if not self.done():
+            error, self._late = self._late, None
+            self._end("cancelled", None, error)
+
 
 async def call(function, args, kwargs):
     result = await to_thread(function, *args, **kwargs)
@@ -77,6 +132,7 @@ async def call(function, args, kwargs):
 
 async def call_host(name, args, kwargs):
     """The body of an async host function. Its stub passes an ellipsis for a default that only the host knows."""
+    _raise_if_cancelled()
     return await result_of(start(name, args, {key: value for key, value in kwargs.items() if value is not ...}, True))
 
 
@@ -85,15 +141,32 @@ async def to_thread(func, /, *args, **kwargs):
         func, args, kwargs = func.func, func.args + args, func.keywords | kwargs
     if func is blocking_sleep:
         return await _loop.sleep(*args)
+    _raise_if_cancelled()
     number = start(func, args, kwargs, False)
-    # There are no threads, so the program's own functions run here.
-    return func(*args, **kwargs) if number is None else await result_of(number)
+    if number is None:
+        return func(*args, **kwargs)           # there are no threads, so the program's own functions run here
+    if type(func).__name__ != "ProgramFunction":
+        return await result_of(number)
+    reply = _Reply(number)
+    try:
+        return await result_of(number, reply)
+    finally:
+        if reply._timer:
+            reply._timer.cancel()
 
 
-async def result_of(number):
-    future = _loop.operations[number] = _loop.Future()
+async def result_of(number, future=None):
+    future = _loop.operations[number] = future or _loop.Future()
     try:
         return await future
     finally:
         if _loop.operations.pop(number, None) is not None:
             abandon(number)
+
+
+def _raise_if_cancelled():
+    """A task whose cancellation is pending must not start anything outside the program."""
+    task = _current.task
+    if task is not None and task._cancel is not None:
+        error, task._cancel, task._deferred = task._cancel, None, 0
+        raise error

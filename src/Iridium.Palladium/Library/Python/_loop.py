@@ -3,7 +3,7 @@
 import _current
 from _collections import deque
 from _heapq import heapify, heappop, heappush
-from _iridium_tasks import CancelledError, LimitExceeded, checkpoint, describe, failed, is_hosted, limit, returned, take, wait
+from _iridium_tasks import CancelledError, LimitExceeded, checkpoint, describe, failed, is_hosted, limit, returned, take, wait, was_absorbed
 from _types import GenericAlias
 
 from time import monotonic, sleep as _sleep
@@ -11,6 +11,7 @@ from time import monotonic, sleep as _sleep
 _MAX_UNRETRIEVED = 100                         # a long-running loop must not keep every failure
 _MAX_SILENCE = 60                              # seconds for which a call that is still running may yet retrieve a failure
 _MAX_WAIT = 1e9                                # seconds; time.sleep rejects much more
+_MAX_JUMPS = 100                               # times that until() may overtake the ready tasks, before it queues behind them
 _LOWEST_LIMIT = 100                            # of tasks and of timers, so a small program never has to ask its host
 
 # The futures of the host calls in flight, by the host's numbers.
@@ -29,6 +30,8 @@ class Future:
     _is_work = False                           # whether it runs by itself, so that its failure may go unnoticed
     _call = 0                                  # the number of the async call that it belongs to
     _message = ""                              # the argument of cancel(), which gather reports
+    _late = None                               # the CancelledError that came too late, because another program had finished the work
+    _waiter = None                             # the future or task that waits for it through gather, shield, wait or a task group
 
     def __init__(self, *, loop=None):
         self._loop = loop or get_event_loop()
@@ -118,6 +121,11 @@ class Task(Future):
     _count = 0
     _is_work = True
     _was_aborted = False                       # whether one of its steps has exceeded a limit
+    _was_asked = False                         # whether its caller has cancelled its call
+
+    # Each is 0, or the value of _cancelling that a cancellation has, so that uncancel() can tell which one it withdraws.
+    _passed_on = 0                             # to the future that the task waits for
+    _deferred = 0                              # it came too late, and now waits in _cancel for the next await, if there is one
 
     def __init__(self, coro, *, loop=None, name=None, context=None):
         super().__init__(loop=loop)
@@ -153,30 +161,42 @@ class Task(Future):
 
     def uncancel(self):
         self._cancelling = max(0, self._cancelling - 1)
-        if not self._cancelling:
-            self._cancel = None
+        if not self._cancelling or self._cancelling < self._deferred:
+            self._cancel, self._deferred = None, 0
         return self._cancelling
 
     def cancel(self, msg=None):
         if self.done():
             return False
         self._cancelling += 1
-        if self._waits_for is None or not self._waits_for.cancel(msg):
-            self._cancel = CancelledError() if msg is None else CancelledError(msg)
+        if self._waits_for is not None and self._waits_for.cancel(msg):
+            self._passed_on = self._passed_on or self._cancelling
+        else:
+            self._cancel, self._deferred = CancelledError() if msg is None else CancelledError(msg), 0
         return True
+
+    def _defer(self, awaited):
+        """Keeps a cancellation for the next await, if the awaited future has an outcome in spite of it."""
+        is_late = awaited is not None and awaited._late is not None
+        self._deferred = self._passed_on if is_late else 0
+        self._passed_on = 0
+        if self._deferred:
+            self._cancel = awaited._late
 
     def _step(self, awaited=None):
         if self.done():
-            self._loop._tasks.pop(self, None)
+            self._loop._retire(self)
             return
         self._waits_for = None
         self._loop._current = _current.task = self
         _current.switch(self._variables)       # the loop restores them
         error, self._cancel = self._cancel, None
+        if self._cancelling or self._passed_on:
+            self._defer(awaited if error is None else None)
         try:
             waits = self._coro.send(None) if error is None else self._coro.throw(error)
         except StopIteration as stop:
-            super().cancel(*self._cancel.args) if self._cancel else self.set_result(stop.value)
+            super().cancel(*self._cancel.args) if self._cancel and not self._deferred else self.set_result(stop.value)
         except CancelledError as cancelled:
             self._end("cancelled", None, cancelled)
         except (KeyboardInterrupt, SystemExit) as end:
@@ -191,13 +211,16 @@ class Task(Future):
                 self._waits_for = waits
                 waits.add_done_callback(self._step)
                 if self._cancel and waits.cancel(*self._cancel.args):
-                    self._cancel = None
+                    self._passed_on = self._deferred or self._cancelling
+                    self._cancel, self._deferred = None, 0
             else:
                 self._cancel = RuntimeError(f"Task got bad yield: {waits!r}")
                 self._loop.call_soon(self._step)
         finally:
             self._loop._current = _current.task = None
             if self.done():
+                if self._deferred:
+                    self._late = self._cancel
                 self._loop._retire(self)
 
 
@@ -223,6 +246,10 @@ class Handle:
 
 
 class EventLoop:
+    _conditions = ()                           # the predicates of until() with their contexts, by the futures that wait for them
+    _is_checked = True                         # whether no other code has run since they were checked
+    _jumps = 0
+
     def __init__(self):
         self._ready = deque()
         self._timers = []
@@ -324,10 +351,38 @@ class EventLoop:
         del self._calls[task._call]
         error = task._taken_error()
         self._report_unretrieved()
+        has_absorbed = task._was_asked and task._late is None
         if error is None:
-            returned(task._call, task._result)
+            returned(task._call, task._result, has_absorbed)
         else:
-            failed(task._call, "", error, describe(error))
+            failed(task._call, "", error, _describe(error), has_absorbed)
+
+    def _break(self, task, error):
+        """Ends a task, and its call, after the code that drives it has failed."""
+        if not task.done():
+            task._end("finished", None, error)
+        self._tasks.pop(task, None)
+        if task._call and self._calls.get(task._call, task) is task:
+            self._calls.pop(task._call, None)
+            failed(task._call, "", error, _describe(error), False)
+
+    def _check_conditions(self, wakes_all=False):
+        """Wakes the tasks whose conditions hold. They run next, so that they still find what has woken them."""
+        self._is_checked = True
+        others, variables = len(self._ready), _current.variables
+        for future, (predicate, own) in list(self._conditions.items()):
+            _current.switch(own)
+            try:
+                is_due = not future.done() and bool(wakes_all or predicate())
+            except BaseException:
+                is_due = True                  # the task calls the predicate again, and so gets the exception itself
+            if is_due:
+                wake(future, None)
+        _current.switch(variables)
+        if others and len(self._ready) > others:
+            self._jumps = (self._jumps + 1) % _MAX_JUMPS
+            if self._jumps:
+                self._ready.rotate(len(self._ready) - others)
 
     def _watch(self, future):
         """Notes a failure, so that it is reported if nobody retrieves it."""
@@ -360,7 +415,7 @@ class EventLoop:
 
     def _report(self, source, error):
         if not isinstance(error, CancelledError):
-            failed(0, str(getattr(source, "__name__", "task")), error, describe(error))
+            failed(0, str(getattr(source, "__name__", "task")), error, _describe(error), False)
 
     def _run_handle(self, handle):
         if handle._cancelled:
@@ -371,6 +426,8 @@ class EventLoop:
             callback(*handle._args)
         except (Exception, CancelledError) as error:
             if self is program:
+                if getattr(callback, "__func__", None) is Task._step:
+                    self._break(callback.__self__, error)
                 self._report(callback, error)
             else:
                 _warn(f"Exception in callback {callback!r}: {error!r}")
@@ -399,6 +456,8 @@ class EventLoop:
             self._run_handle(self._ready.popleft())
             if is_shared:
                 checkpoint()
+            if self._conditions:
+                self._check_conditions()
 
     def _run(self, is_done, main=None):
         global _running
@@ -415,6 +474,8 @@ class EventLoop:
                         raise
         finally:
             _running, self._main = before, None
+            if self._conditions:
+                self._is_checked = False
             _current.switch(variables)
 
     def run_until_complete(self, future):
@@ -456,6 +517,14 @@ def _warn(message):
     print(message, file=stderr)
 
 
+def _describe(error):
+    """A failure must be reported even if the program's own code for showing it fails."""
+    try:
+        return describe(error)
+    except BaseException:
+        return None
+
+
 def is_executing():
     return _running is not None
 
@@ -463,12 +532,19 @@ def is_executing():
 def deliver(number):
     """Takes the result of a host call, and wakes the task that awaits it."""
     future, result, error = operations.pop(number, None), None, None
+    is_cancelling = future is not None and future._late is not None
+    is_absorbed = is_cancelling and was_absorbed(number)
     try:
         result = take(number)
-    except (Exception, CancelledError) as failure:
+    except BaseException as failure:
         error = failure
-    if future is not None and not future.done():
-        future._end("finished", result, error)
+    if future is None or future.done():
+        return
+    if is_cancelling and isinstance(error, CancelledError):
+        error, future._late = future._late, None
+    elif is_absorbed:
+        future._late = None
+    future._end("finished", result, error)
 
 
 def get_running_loop():

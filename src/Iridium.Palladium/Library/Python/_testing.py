@@ -6,6 +6,7 @@ import sys
 modules = []
 is_in_charge = False
 _runner = None
+_occurrences = {}                              # the latest task of each schedule
 
 # Fixtures with wider scopes are created first.
 _SCOPES = ["session", "package", "module", "class", "function"]
@@ -58,7 +59,11 @@ def load(import_all):
     """Returns the reason if the whole file is skipped."""
     global is_in_charge
     is_in_charge = True
-    return _reason_to_skip(lambda: modules.extend(import_all()))
+    reason = _reason_to_skip(lambda: modules.extend(import_all()))
+    # The imports are the top-level code of a test, so the context variables that they have set must outlast this call.
+    import _current
+    _current.top_level = _current.variables
+    return reason
 
 
 def run(path, number):
@@ -75,10 +80,7 @@ def advance(seconds):
         due = ask("iridium.testing.due")
         if isinstance(due, str):
             module, _, name = due.partition(":")
-            arguments, named = ask("iridium.testing.arguments")
-            result = getattr(imported(module), name)(*arguments, **named)
-            if type(result).__name__ == "coroutine":
-                imported("asyncio").ensure_future(result)
+            _fire(getattr(imported(module), name), *ask("iridium.testing.arguments"), *ask("iridium.testing.schedule"))
             continue
         left = max(end - time.monotonic(), 0)
         # The clock is a float, so a timer at the very end can seem to be just after it.
@@ -91,6 +93,33 @@ def advance(seconds):
             time.sleep(left if is_last else due)
         if is_last and ask("iridium.testing.next") > 0:
             return
+
+
+def _fire(function, arguments, named, schedule, overlap):
+    """Calls the function of a timer. `schedule` is the number of its schedule, or 0."""
+    import _current
+    from _host import imported
+    previous = _occurrences.get(schedule)
+    is_running = previous is not None and not previous.done()
+    if is_running and overlap == "Skip":
+        return
+    outer = _current.switch(_current.top_level.copy())
+    try:
+        result = function(*arguments, **named)
+        if type(result).__name__ != "coroutine":
+            return
+        task = imported("asyncio").ensure_future(_after(previous, result) if is_running and overlap == "Queue" else result)
+    finally:
+        _current.switch(outer)
+    if schedule:
+        _occurrences[schedule] = task
+
+
+async def _after(previous, coroutine):
+    ended = previous.get_loop().create_future()
+    previous.add_done_callback(ended.set_result)
+    await ended
+    await coroutine
 
 
 def _finish_ready_work(asyncio, loop):

@@ -103,12 +103,15 @@ def gather(*coros_or_futures, return_exceptions=False):
         nonlocal left
         left -= 1
         child._taken_error()
+        child._waiter = None
         if outer.done():
             return
         if not return_exceptions and child._error is not None:
             outer.set_exception(child._error)
         elif not left:
-            if outer._asked:
+            if outer._asked and not any([child.cancelled() for child in children]):
+                outer._late = next((child._late for child in children if child._late), None)
+            if outer._asked and not outer._late:
                 outer.set_exception(child._error if child.cancelled() else CancelledError())
             else:
                 outer.set_result([CancelledError(child._message) if child.cancelled() else child._result if child._error is None else child._error
@@ -117,13 +120,14 @@ def gather(*coros_or_futures, return_exceptions=False):
     if not children:
         outer.set_result([])
     for child in known.values():
+        child._waiter = outer
         child.add_done_callback(on_done)
     return outer
 
 
 def shield(arg):
     inner = ensure_future(arg)
-    outer = Future()
+    outer = inner._waiter = Future()
 
     def on_done(inner):
         error = inner._taken_error()
@@ -231,6 +235,7 @@ async def wait(fs, *, timeout=None, return_when=ALL_COMPLETED):
             _wake(over, None)
 
     for item in fs:
+        item._waiter = over
         item.add_done_callback(on_done)
     timer = None if timeout is None else get_running_loop().call_later(timeout, _wake, over, None)
     try:
@@ -252,6 +257,7 @@ class as_completed:
         self._left = [ensure_future(item) for item in dict.fromkeys(fs)]
         self._deadline = None if timeout is None else get_event_loop().time() + timeout
         for item in self._left:
+            item._waiter = item._loop._current
             item.add_done_callback(self._ended.put_nowait)
 
     def __iter__(self): return self
@@ -295,6 +301,7 @@ class TaskGroup:
             raise RuntimeError(f"TaskGroup {self!r} {self._rejection}")
         task = create_task(coro, name=name, context=context)
         self._tasks.add(task)
+        task._waiter = self._parent
         task.add_done_callback(self._on_done)
         return task
 

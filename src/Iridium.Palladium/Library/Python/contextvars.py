@@ -80,7 +80,7 @@ class ContextVar:
         return value
 
     def set(self, value, /):
-        holder = _current.variables
+        holder = _current.own()
         token = object.__new__(Token)
         token._var, token._holder, token._is_used = self, holder, False
         token._old_value = holder.values.get(self, Token.MISSING)

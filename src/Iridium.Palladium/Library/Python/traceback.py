@@ -1,5 +1,6 @@
 import sys
 
+from _iridium_tasks import remote_traceback
 from _sys import exception, suggestion, trace
 
 _cause = "\nThe above exception was the direct cause of the following exception:\n\n"
@@ -182,6 +183,7 @@ def format_exception(exc, /, value=None, tb=..., limit=None, chain=True):
     while error is not None and error not in seen:
         seen.append(error)
         entries = format_tb(error.__traceback__ if lines or tb is ... else tb, limit)
+        entries += [f"  {line}\n" for line in remote_traceback(error).splitlines()]
         own = ["Traceback (most recent call last):\n"] * bool(entries) + entries + format_exception_only(error)
         if isinstance(error, BaseExceptionGroup):
             own = _grouped(error, own, limit)

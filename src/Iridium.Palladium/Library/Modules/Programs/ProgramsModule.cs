@@ -36,7 +36,7 @@ internal static class ProgramsModule
     public const string Stub = """"
         from collections.abc import Awaitable, Callable
         from datetime import datetime, timedelta, tzinfo
-        from typing import Any, ParamSpec, TypeVar, overload
+        from typing import Any, Literal, ParamSpec, TypeVar, overload
 
         from . import testing as testing
 
@@ -66,7 +66,17 @@ internal static class ProgramsModule
         async def call(function: Callable[_Parameters, Awaitable[_Result]], /, *arguments: _Parameters.args, **named: _Parameters.kwargs) -> _Result: ...
         @overload
         async def call(function: Callable[_Parameters, _Result], /, *arguments: _Parameters.args, **named: _Parameters.kwargs) -> _Result:
-            """Calls a host function, or a function of another program, while this program's other tasks and calls run."""
+            """Calls a host function, or a function of another program, while this program's other tasks and calls run.
+
+            Cancelling the task cancels the other program's call, and waits for it to end. If that call had already
+            finished, the task gets its result, and `CancelledError` at its next `await`.
+            """
+        async def until(predicate: Callable[[], _Result], /) -> _Result:
+            """Waits until `predicate()` is true, and returns its value: `await until(lambda: approved)`.
+
+            The predicate is checked whenever another call or task has run. It should only read the program's variables.
+            For a deadline, use `asyncio.timeout` or `asyncio.wait_for`.
+            """
         @overload
         def send(function: Callable[..., Any], /, *arguments: Any, after: float | timedelta, **named: Any) -> Timer: ...
         @overload
@@ -78,15 +88,26 @@ internal static class ProgramsModule
             With `after` (seconds) or `at` (a naive time is in UTC), the call is a durable timer. The arguments are copied
             at once. If the function raises an exception, that becomes its program's last failure.
             """
-        def schedule(function: Callable[..., Any], /, *arguments: Any, cron: str, tz: str | tzinfo = "UTC", **named: Any) -> Timer:
-            """Calls a function as `send` does, at every occurrence of a cron expression in the time zone `tz`.
+        def schedule(function: Callable[..., Any], /, *arguments: Any, cron: str | None = None, every: float | timedelta | None = None, tz: str | tzinfo = "UTC", name: str | None = None, overlap: Literal["skip", "queue", "allow"] = "skip", **named: Any) -> Timer:
+            """Calls a function as `send` does, at each occurrence of `cron` in the time zone `tz`, or at the interval `every`.
 
-            The expression has five fields, or six with seconds first. Occurrences that are missed during an outage run once.
+            A cron expression has five fields, or six with seconds first. An interval is in seconds, and starts now.
+            Occurrences that are missed during an outage run once. `overlap` decides about an occurrence whose
+            predecessor has not ended: it is skipped, waits for it, or runs beside it.
+
+            A schedule replaces the one that has the same `name`, or without a name, the same function and arguments.
+            These five options are not passed to the function.
             """
+        def timers() -> list[PendingTimer]:
+            """Returns the timers and schedules that this program has set, the earliest first."""
         def watch(program: Any, function: Callable[..., Any], /, *arguments: Any, **named: Any) -> None:
             """Calls `function(*arguments, **named)` once, when `program` has ended or is deleted."""
-        def end(program: Any, /) -> None:
-            """Terminates a program. `end(me())` completes this service after the current call has returned."""
+        def end(program: Any, /, *, delete: bool = False) -> None:
+            """Ends a program. It accepts no new call, and the tasks that still wait are cancelled, so `finally` runs.
+
+            `end(me())` returns at once, and the calls that the service has accepted finish first. For another program,
+            `end` waits until it has ended. With `delete`, the next call to an instance starts it again without its state.
+            """
         def secret(name: str, /) -> str:
             """Returns a placeholder for one of the tenant's secrets, to use in a header of an `http` request.
 
@@ -102,6 +123,17 @@ internal static class ProgramsModule
 
         class Timer:
             """A pending call of `send`, or a schedule."""
+            def cancel(self) -> bool:
+                """Removes the timer, and returns whether that prevented a call."""
+
+        class PendingTimer:
+            """An item of `timers()`. `due` is its next time. `name`, `cron` and `every` are the options of a schedule."""
+            program: str
+            function: str
+            due: datetime
+            name: str | None
+            cron: str | None
+            every: timedelta | None
             def cancel(self) -> bool:
                 """Removes the timer, and returns whether that prevented a call."""
 
@@ -177,19 +209,12 @@ internal static class ProgramsModule
                 { "send", "function, /, *arguments, after=None, at=None, **named", Send },
                 {
                     "schedule",
-                    "function, /, *arguments, cron, tz='UTC', **named",
-                    static (ref call) =>
-                        Later(
-                            ref call,
-                            "schedule",
-                            default,
-                            call[0],
-                            call[1],
-                            call[4],
-                            call.String(2),
-                            TimerObject.ZoneOf(call[3])
-                        )
+                    "function, /, *arguments, cron=None, every=None, tz='UTC', name=None, overlap='skip', **named",
+                    Schedule
                 },
+                { "timers", "", static (ref call) => Ask(ref call, "timers") },
+                { "until", "predicate, /", static (ref call) => TasksModule.InLoop(ref call, "until", call[0]) },
+                { "PendingTimer", PendingTimer.Type },
                 { "Timer", TimerObject.Type },
                 { "testing", static (ref call) => call.Machine.ModuleOf(TestingModule.Name)! },
                 {
@@ -198,7 +223,12 @@ internal static class ProgramsModule
                     static (ref call) =>
                         Later(ref call, "watch", call.Object<ProgramObject>(0).Name, call[1], call[2], call[3])
                 },
-                { "end", "program, /", static (ref call) => Ask(ref call, "end", call.Object<ProgramObject>(0).Name) },
+                {
+                    "end",
+                    "program, /, *, delete=False",
+                    static (ref call) =>
+                        Ask(ref call, "end", call.Object<ProgramObject>(0).Name, PlainData.Unwrap(call[1]).Bits != 0)
+                },
             }
         )
         {
@@ -207,6 +237,7 @@ internal static class ProgramsModule
                 [ProgramObject.Type] = ProgramObject.Table,
                 [ProgramFunction.Type] = ProgramFunction.Table,
                 [TimerObject.Type] = TimerObject.Table,
+                [PendingTimer.Type] = PendingTimer.Table,
                 [HostObject.Type] = HostObject.Table,
                 [HostMethod.Type] = HostMethod.Table,
             },
@@ -245,6 +276,34 @@ internal static class ProgramsModule
                 TimerObject.TimeOf(call[3])
             )
             : call.Raise(ErrorKind.TypeError, "send() takes after= or at=, not both");
+
+    private static Value Schedule(ref NativeCall call)
+    {
+        if (call[2].IsNone == call[3].IsNone)
+            return call.Raise(ErrorKind.TypeError, "schedule() takes either cron= or every=");
+        Exchange.Overlap? overlap = call.String(6) switch
+        {
+            "skip" => Exchange.Overlap.Skip,
+            "queue" => Exchange.Overlap.Queue,
+            "allow" => Exchange.Overlap.Allow,
+            _ => null,
+        };
+        if (overlap is null)
+            return call.Raise(ErrorKind.ValueError, "schedule(): overlap= must be 'skip', 'queue' or 'allow'");
+        return Later(
+            ref call,
+            "schedule",
+            default,
+            call[0],
+            call[1],
+            call[7],
+            call[2].IsNone ? Value.None : call.String(2),
+            TimerObject.DelayOf(ref call, 3, "schedule(): every="),
+            TimerObject.ZoneOf(call[4]),
+            call[5].IsNone ? Value.None : call.String(5),
+            (long)overlap
+        );
+    }
 
     /// <summary>An upgrade finds migrations in the source, so the decorator only checks its argument.</summary>
     private static Value MarkMigration(ref NativeCall call) =>

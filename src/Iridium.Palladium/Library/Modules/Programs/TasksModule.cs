@@ -19,6 +19,14 @@ internal static class TasksModule
     public const string Entry = "in_loop";
 
     /// <summary>
+    /// The detail of another program's exception that has its text, if this program cannot compute it.
+    /// </summary>
+    public const string RemoteText = "<text>";
+
+    /// <summary>The detail of another program's exception that has its traceback there.</summary>
+    public const string RemoteTraceback = "<traceback>";
+
+    /// <summary>
     /// It is native because a blocked plain call can be cancelled in a program that has no event loop.
     /// </summary>
     public static ClassObject CancelledError { get; } =
@@ -42,14 +50,21 @@ internal static class TasksModule
                 },
                 { "take", "number, /", static (ref call) => Ask(ref call, "take", call.Integer(0)) },
                 { "abandon", "number, /", static (ref call) => Ask(ref call, "abandon", call.Integer(0)) },
+                { "cancel_call", "number, /", static (ref call) => Ask(ref call, "cancel", call.Integer(0)) },
+                { "was_absorbed", "number, /", static (ref call) => Ask(ref call, "absorbed", call.Integer(0)) },
+                {
+                    "remote_traceback",
+                    "error, /",
+                    static (ref call) => (call[0].Ref as ExceptionObject)?.Details?.Get(RemoteTraceback).String ?? ""
+                },
                 { "checkpoint", "", static (ref call) => Ask(ref call, "checkpoint") },
                 { "limit", "name, /", static (ref call) => Ask(ref call, "limit", call.String(0)) },
                 {
                     "returned",
-                    "call, result, /",
-                    static (ref call) => Ask(ref call, "returned", call.Integer(0), call[1])
+                    "call, result, has_absorbed, /",
+                    static (ref call) => Ask(ref call, "returned", call.Integer(0), call[1], call[2])
                 },
-                { "failed", "call, function, error, messages, /", Failed },
+                { "failed", "call, function, error, messages, has_absorbed, /", Failed },
             }
         );
 
@@ -100,6 +115,6 @@ internal static class TasksModule
     private static Value Failed(ref NativeCall call)
     {
         PythonTraceback.ChargeToDescribe(call.Machine, call.Object<ExceptionObject>(2), call[3]);
-        return Ask(ref call, "failed", call.Integer(0), call.String(1), call[2], call[3]);
+        return Ask(ref call, "failed", call.Integer(0), call.String(1), call[2], call[3], call[4]);
     }
 }

@@ -18,17 +18,9 @@ internal sealed class TimerObject(string program, long number) : LibraryObject(T
         new("Timer", "iridium", Classes.Object, static () => new TimerObject("", 0));
 
     public static MemberTable Table { get; } =
-        new()
-        {
-            {
-                "cancel",
-                "self, /",
-                static (ref call) =>
-                    call.Object<TimerObject>(0) is var timer
-                        ? ProgramsModule.Ask(ref call, "cancel", timer._program!, timer._number)
-                        : default
-            },
-        };
+        new() { { "cancel", "self, /", static (ref call) => call.Object<TimerObject>(0).Cancel(ref call) } };
+
+    public Value Cancel(ref NativeCall call) => ProgramsModule.Ask(ref call, "cancel", _program!, _number);
 
     /// <summary>Reads a duration.</summary>
     /// <returns>Seconds, or None.</returns>

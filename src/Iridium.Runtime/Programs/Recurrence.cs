@@ -1,4 +1,7 @@
+using System.Security.Cryptography;
+using System.Text;
 using Cronos;
+using Iridium.Palladium.Exchange;
 using NodaTime;
 using NodaTime.TimeZones;
 
@@ -8,13 +11,50 @@ namespace Iridium.Runtime.Programs;
 /// When a schedule fires. Time zones come from the database that is bundled with the engine, so every node replays the
 /// same times.
 /// </summary>
-internal sealed partial class CronRule
+internal sealed partial class Recurrence
 {
     private const int MaxLength = 200;
+
+    private const long MinInterval = TimeSpan.MicrosecondsPerMillisecond;
+
+    /// <summary>Creates the rule of a timer that has its recipient and its call.</summary>
+    public static Recurrence Of(ScheduledCall timer, ScheduleOptions options)
+    {
+        var rule = new Recurrence
+        {
+            Expression = options.Cron?.AsStored() ?? "",
+            Zone = options.Zone.AsStored(),
+            Interval = options.Cron is null ? Math.Max(1, options.Every.Ticks / TimeSpan.TicksPerMicrosecond) : 0,
+        };
+        byte[] identity = options.Name is null
+            ?
+            [
+                .. Encoding.UTF8.GetBytes($"call\n{timer.Program}\n{timer.Call.Function}\n"),
+                .. timer.Call.Arguments.Span,
+            ]
+            : Encoding.UTF8.GetBytes($"name\n{options.Name}");
+        rule.Identity = Convert.ToBase64String(SHA256.HashData(identity), 0, 15);
+        if (options.Name is not null)
+            rule.Name = options.Name.AsStored();
+        return rule;
+    }
+
+    public bool HasSameTimes(Recurrence other) =>
+        (Expression, Zone, Interval) == (other.Expression, other.Zone, other.Interval);
+
+    /// <summary>Describes the times, for a plan.</summary>
+    public string ToText() =>
+        Interval > 0 ? FormattableString.Invariant($"every {Interval / 1e6} s")
+        : Zone == "UTC" ? $"cron '{Expression}'"
+        : $"cron '{Expression}' in {Zone}";
 
     /// <summary>Returns why the rule is invalid; otherwise null.</summary>
     public string? Validate(DateTimeOffset now)
     {
+        if (Name.Length > MaxLength)
+            return $"name= may have {MaxLength} characters";
+        if (Interval > 0)
+            return Interval < MinInterval ? "every= must be at least 0.001 seconds" : null;
         if (Expression.Length > MaxLength || Zone.Length > MaxLength)
             return $"cron= and tz= may have {MaxLength} characters";
         if (DateTimeZoneProviders.Tzdb.GetZoneOrNull(Zone) is null)
@@ -36,8 +76,23 @@ internal sealed partial class CronRule
     public DateTimeOffset? Next(DateTimeOffset after)
     {
         string[] fields = Expression.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
+        // Cronos requires both the day and the weekday to match, but in POSIX either does.
+        if (fields is [_, _, .., not ("*" or "?"), _, not ("*" or "?")])
+        {
+            DateTimeOffset?[] either =
+            [
+                Next([.. fields[..^1], "*"], after),
+                Next([.. fields[..^3], "*", .. fields[^2..]], after),
+            ];
+            return either.Min();
+        }
+        return Next(fields, after);
+    }
+
+    private DateTimeOffset? Next(string[] fields, DateTimeOffset after)
+    {
         var cron = CronExpression.Parse(
-            Expression,
+            string.Join(' ', fields),
             fields.Length == 6 ? CronFormat.IncludeSeconds : CronFormat.Standard
         );
         bool isFixedHour =

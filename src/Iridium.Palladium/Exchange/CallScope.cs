@@ -1,0 +1,35 @@
+using Iridium.Vm.Execution;
+using Iridium.Vm.Values;
+
+namespace Iridium.Palladium.Exchange;
+
+/// <summary>
+/// Gives each call its own <c>contextvars</c> context, by resetting the variables of <c>_current.py</c>. The host does
+/// that, and not a <c>finally</c> block, because a call can be aborted. It costs no fuel.
+/// </summary>
+internal sealed class CallScope(Machine machine)
+{
+    private const string Module = "_current";
+
+    private readonly bool _isInImage = machine.Values!.Program.ModulesByName.ContainsKey("contextvars");
+
+    /// <summary>Makes the context of the top-level code the current one.</summary>
+    /// <param name="isInCall">Whether a change must go to a copy of it.</param>
+    public void Reset(bool isInCall)
+    {
+        ValueMachine values = machine.Values!;
+        ProgramCode program = values.Program;
+        // If the image lacks the module, the program can still load it at run time.
+        if (!_isInImage && program.Loaded is null)
+            return;
+        if (!program.ModulesByName.TryGetValue(Module, out int module) || !program.Modules[module].IsLibrary)
+            return;
+        int topLevel = program.SlotOf(module, "top_level");
+        int variables = program.SlotOf(module, "variables");
+        int flag = program.SlotOf(module, "is_in_call");
+        if (topLevel < 0 || variables < 0 || flag < 0 || !values.Globals[topLevel].IsBound)
+            return;
+        values.Globals[variables] = values.Globals[topLevel];
+        values.Globals[flag] = isInCall;
+    }
+}

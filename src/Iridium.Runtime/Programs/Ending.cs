@@ -1,0 +1,123 @@
+using Google.Protobuf;
+using Iridium.Runtime.Protocol;
+
+namespace Iridium.Runtime.Programs;
+
+/// <summary>
+/// The graceful end of a service. After <c>end(me())</c> it accepts no new call, and drains: what it has accepted runs
+/// until nothing is ready or in flight. Then it cancels the tasks that still wait, and ends when they have. Another
+/// program's <c>end()</c> starts with the cancellation.
+/// </summary>
+/// <remarks>
+/// The two phases together take at most <c>call-timeout</c>. Only a live program looks at the deadlines, or decides
+/// that a phase is over, and it records an event when it does.
+/// </remarks>
+internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
+{
+    /// <summary>How many requests of other programs are remembered, in case they are repeated.</summary>
+    private const int MaxCauses = 8;
+
+    private readonly List<ByteString> _causes = [.. snapshot.EndedBy];
+    private EndingState? _state = snapshot.Ending;
+
+    public bool HasBegun => _state is not null;
+
+    /// <summary>Null unless it has begun.</summary>
+    public EndingPhase? Phase => _state?.Phase;
+
+    /// <summary>Whether the draining is over.</summary>
+    public bool IsCancelling => _state is { Phase: not EndingPhase.Draining };
+
+    /// <summary>Whether a limit can still undo the call of <c>end(me())</c>.</summary>
+    public bool IsUndoable => _state is { IsUndoable: true };
+
+    public bool FreesName => _state is { FreesName: true };
+
+    public ProgramStatus Status => (ProgramStatus)_state!.Status;
+
+    /// <summary>The number of the async call that waits for the code that has called <c>end(me())</c>, or 0.</summary>
+    public long Caller => _state?.Caller ?? 0;
+
+    /// <summary>When the current phase is cut short, on the monotonic clock.</summary>
+    public long? Deadline => _state?.Deadline;
+
+    /// <summary>Whether a timer can still fire. Only those do that were due at the call of <c>end(me())</c>.</summary>
+    public bool Allows(ScheduledCall timer) =>
+        _state is null
+        || (_state.Phase == EndingPhase.Draining && timer.Due <= _state.Began && timer.Number < _state.HostCall);
+
+    public bool WasRequestedBy(Guid cause) => _causes.Contains(Causes.ToBytes(cause));
+
+    /// <summary>Handles <c>end(me())</c>.</summary>
+    public void Begin(ProgramMachine machine, bool freesName)
+    {
+        _state ??= new EndingState
+        {
+            Status = (int)ProgramStatus.Completed,
+            Deadline = clock.After(TimeSpan.FromMilliseconds(machine.CallTimeout) - CleanupTime(machine.CallTimeout)),
+            Caller = machine.Calls!.Loop.FindWaiter().Call,
+            Began = clock.Monotonic,
+            HostCall = machine.HostCalls + 1,
+            IsUndoable = true,
+        };
+        _state.FreesName |= freesName;
+    }
+
+    /// <summary>Returns the event that begins the cancellation.</summary>
+    /// <param name="callTimeout">Milliseconds.</param>
+    /// <param name="request">Null if the program's own ending has got that far.</param>
+    public ProgramEvent EventFor(long callTimeout, GracefulEnd? request = null) =>
+        new()
+        {
+            EndRequested = new EndRequest
+            {
+                Deadline = clock.After(CleanupTime(callTimeout)),
+                FreesName = request is { FreesName: true },
+                Cause = Causes.ToBytes(request?.Cause ?? Guid.Empty),
+            },
+        };
+
+    public void Apply(EndRequest request)
+    {
+        _state ??= new EndingState { Status = (int)ProgramStatus.Terminated };
+        _state.FreesName |= request.FreesName;
+        _state.IsUndoable = false;
+        if (_state.Phase == EndingPhase.Draining)
+        {
+            _state.Phase = EndingPhase.Cancelling;
+            _state.Deadline = request.Deadline;
+        }
+        if (!request.Cause.IsEmpty)
+            _causes.Add(request.Cause);
+        if (_causes.Count > MaxCauses)
+            _causes.RemoveAt(0);
+    }
+
+    public void NoteTasksCancelled() => _state!.Phase = EndingPhase.CleaningUp;
+
+    /// <summary>
+    /// Gives the phase time after an outage, which would otherwise prevent the <c>finally</c> blocks.
+    /// </summary>
+    /// <param name="callTimeout">Milliseconds.</param>
+    public void Extend(long callTimeout) =>
+        _state?.Deadline = Math.Max(_state.Deadline, clock.After(CleanupTime(callTimeout)));
+
+    public void Undo()
+    {
+        if (IsUndoable)
+            _state = null;
+    }
+
+    public void Confirm() => _state?.IsUndoable = false;
+
+    /// <summary>The program starts again.</summary>
+    public void Clear() => _state = null;
+
+    public void Save(ProgramSnapshot snapshot)
+    {
+        snapshot.Ending = _state;
+        snapshot.EndedBy.AddRange(_causes);
+    }
+
+    private static TimeSpan CleanupTime(long callTimeout) => TimeSpan.FromMilliseconds(callTimeout / 3);
+}
