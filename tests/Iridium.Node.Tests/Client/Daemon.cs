@@ -36,6 +36,8 @@ public class Daemon : IAsyncLifetime
 
     public string[] Arguments { get; set; } = ["--start-cluster"];
 
+    public string Config { get; set; } = "iridium.modules.kv = on";
+
     /// <summary>The environment of the daemon and of the client commands.</summary>
     public Dictionary<string, string> Variables { get; } = [];
 
@@ -44,7 +46,7 @@ public class Daemon : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        string config = Folder.File("node.conf", "iridium.modules.kv = on");
+        string config = Folder.File("node.conf", Config);
         _process = Start([
             "--daemon-mode",
             "--node-alias=node1",
@@ -71,11 +73,18 @@ public class Daemon : IAsyncLifetime
         await _process.WaitForExitAsync().WaitAsync(Patience);
     }
 
-    public Task DisposeAsync()
+    /// <summary>Ends the daemon as <c>kill -9</c> does. It can be started again on the same data.</summary>
+    public void Kill()
     {
         _process?.Kill();
         _process?.WaitForExit();
         _process?.Dispose();
+        _process = null;
+    }
+
+    public Task DisposeAsync()
+    {
+        Kill();
         Folder.Dispose();
         return Task.CompletedTask;
     }

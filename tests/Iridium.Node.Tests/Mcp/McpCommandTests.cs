@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using System.Threading.Channels;
 using Iridium.Mcp;
 using Iridium.Node.Options;
 using Iridium.Node.Tests.Client;
@@ -26,7 +27,7 @@ public sealed class McpCommandTests : IAsyncLifetime
     [Fact]
     public async Task The_command_wraps_other_servers_asks_for_approvals_and_ends_with_its_input()
     {
-        await using WebApplication other = await StartOtherServerAsync();
+        await using WebApplication other = await StartOtherServerAsync((string order) => $"refunded {order}");
         var shop = new { url = other.Urls.Single(), requireApproval = new[] { "refund" } };
         var servers = new { shop, gone = new { command = "/no/such/program" } };
         string config = _tool.Folder.File("mcp.json", JsonSerializer.Serialize(new { mcpServers = servers }));
@@ -68,6 +69,49 @@ public sealed class McpCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_killed_node_keeps_a_decision_and_does_not_repeat_a_tool_that_had_started()
+    {
+        const string Code = """
+            for order in "A1", "B2":
+                try:
+                    refund(order=order)
+                except Exception as error:
+                    print(type(error).__name__)
+            """;
+        var started = Channel.CreateUnbounded<string>();
+        await using WebApplication other = await StartOtherServerAsync(
+            async (string order, CancellationToken aborted) =>
+            {
+                started.Writer.TryWrite(order);
+                await Task.Delay(Timeout.Infinite, aborted);
+            }
+        );
+        _tool.Arguments = [];
+        _tool.Config = $$"""mcpServers.shop { url = "{{other.Urls.Single()}}", requireApproval = true }""";
+        await _tool.InitializeAsync();
+        JsonElement cell = await RunAsync("notebooks", "run", "chat", Code, "--no-wait");
+        string id = cell.GetProperty("callId").ToString();
+
+        await RunAsync("pending", "fail", PendingOf(cell));
+        _tool.Kill();
+        await _tool.InitializeAsync();
+        await RunAsync("pending", "complete", PendingOf(await RunAsync("notebooks", "result", id, "--no-wait")));
+        Assert.Equal("B2", await started.Reader.ReadAsync().AsTask().WaitAsync(Daemon.Patience));
+        _tool.Kill();
+        await _tool.InitializeAsync();
+
+        JsonElement ended = await RunAsync("notebooks", "result", id);
+        Assert.Equal("HostRejected\nHostOutcomeUnknown\n", ended.GetProperty("output").ToString());
+        Assert.Equal(0, started.Reader.Count);
+
+        async Task<JsonElement> RunAsync(params string[] words) =>
+            JsonElement.Parse((await _tool.RunAsync([.. words, "--output=json"])).Output);
+
+        static string PendingOf(JsonElement cell) =>
+            Assert.Single(cell.GetProperty("pending").EnumerateArray()).GetProperty("id").ToString();
+    }
+
+    [Fact]
     public void The_servers_are_read_in_the_usual_form()
     {
         const string Text = """
@@ -105,7 +149,7 @@ public sealed class McpCommandTests : IAsyncLifetime
         Assert.Contains("line 2", error);
     }
 
-    private static async Task<WebApplication> StartOtherServerAsync()
+    private static async Task<WebApplication> StartOtherServerAsync(Delegate refund)
     {
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
@@ -115,7 +159,7 @@ public sealed class McpCommandTests : IAsyncLifetime
             .WithHttpTransport()
             .WithTools([
                 McpServerTool.Create((int a, int b) => a + b, new() { Name = "add" }),
-                McpServerTool.Create((string order) => $"refunded {order}", new() { Name = "refund" }),
+                McpServerTool.Create(refund, new() { Name = "refund" }),
                 McpServerTool.Create(string () => throw new McpException("out of stock"), new() { Name = "order" }),
             ]);
         WebApplication application = builder.Build();
