@@ -87,6 +87,7 @@ public sealed class IridiumOptionsTests
                     "iridium.limits",
                     "iridium.store",
                     "iridium.modules",
+                    "iridium.notebooks",
                     "iridium.secrets",
                 ]
         )
