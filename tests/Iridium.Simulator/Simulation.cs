@@ -16,6 +16,7 @@ internal sealed class Simulation : IDisposable
     private const long MaxPhaseEvents = 400_000;
 
     private readonly Dictionary<Task, string> _tasks = [];
+    private readonly TaskCompletionSource _faultsOver = new();
     private TimeSpan _busyUntil;
     private bool _isShuttingDown;
 
@@ -58,7 +59,8 @@ internal sealed class Simulation : IDisposable
     /// <summary>Whether clients should start new work.</summary>
     public bool IsBusy => Timeline.Now < _busyUntil;
 
-    public bool AreFaultsOver { get; private set; }
+    /// <summary>Completes when no fault is in effect or will be, so that no rewind can take anything back.</summary>
+    public Task FaultsOver => _faultsOver.Task;
 
     /// <summary>The probability that an actor waits long for a thread.</summary>
     public double SlowActorRate { get; set; }
@@ -132,7 +134,7 @@ internal sealed class Simulation : IDisposable
         Task work = ForEachAsync(workloads, "work", one => one.RunAsync());
         Task faults = Start("for the faults to end", new Nemesis(this).RunAsync);
         await Timeline.RunAsync(until: () => Log.Failure is not null || (faults.IsCompleted && !IsBusy));
-        AreFaultsOver = true;
+        _faultsOver.SetResult();
         await RunPhaseAsync("the recovery", () => RecoverAsync(work));
         await RunPhaseAsync("the checks", () => ForEachAsync(workloads, "checks", one => one.CheckAsync()));
         await RunPhaseAsync("the check of the store", () => new StoreChecks(this, client).RunAsync());

@@ -60,6 +60,11 @@ internal sealed class ActivationMachine
     /// </summary>
     private static readonly TimeSpan ClaimDelay = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>
+    /// Passivation withdraws a program's calls, so it stays at least this long for their callees to be activated.
+    /// </summary>
+    private static readonly TimeSpan DeliveryTime = TimeSpan.FromSeconds(2);
+
     /// <summary>After this time, no copy of a caller's request is still on its way.</summary>
     private static readonly TimeSpan CallerSilence = TimeSpan.FromMinutes(10);
 
@@ -985,6 +990,8 @@ internal sealed class ActivationMachine
         if (_phase == Phase.Passivating)
             return;
         TimeSpan after = _node.Options.Node.PassivateAfter;
+        if (_host.HasCallsInFlight && after < DeliveryTime)
+            after = DeliveryTime;
         var idle = TimeSpan.FromMilliseconds(_host.Milliseconds - _usedAt);
         _row.FlushUsage();
         _isClaimDue = true;

@@ -117,7 +117,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
                 : store.ReleaseRevokedAsync(node.Id, _clock.Now, ReleasePage);
             int programs = await release.ConfigureAwait(false);
             if (isDead && programs > 0)
-                _logger.Recovering(programs, node.Alias);
+                _logger.Recovering(programs, node.Alias is "" ? $"{node.Id:x}" : node.Alias);
             return new Released(programs, isDead);
         });
 

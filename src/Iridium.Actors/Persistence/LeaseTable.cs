@@ -192,7 +192,7 @@ internal static class LeaseTable
         List<bool> revoked = await transaction
             .QueryAsync("SELECT is_revoked FROM iridium_node WHERE id = $1 {lock}", row => row.Bool(), node)
             .ConfigureAwait(false);
-        return revoked is [true]
+        return revoked is [true] or []
             ? await ReleaseAsync(transaction, node, page, hasCrashed: false, now).ConfigureAwait(false)
             : 0;
     }
@@ -250,8 +250,25 @@ internal static class LeaseTable
     /// <param name="grant">The statement that changes one row if the lease is granted.</param>
     private sealed class Reading(SqlTransaction transaction, SqlStatement? grant)
     {
+        /// <summary>
+        /// The claim of a dying node can commit after its row has been deleted. An owner without a row therefore counts
+        /// as a node whose lease was revoked long ago. The recursion reads one entry of the index for each owner.
+        /// </summary>
+        private const string NodesQuery = """
+            WITH RECURSIVE owners (id) AS (
+                SELECT MIN(owner) FROM iridium_program {index iridium_program_owner} WHERE owner IS NOT NULL
+                UNION ALL
+                SELECT (SELECT MIN(owner) FROM iridium_program {index iridium_program_owner} WHERE owner > owners.id)
+                FROM owners WHERE id IS NOT NULL
+            )
+            SELECT id, alias, address, process, renewed_at, is_revoked FROM iridium_node
+            UNION ALL
+            SELECT id, '', '', '', 0, 1 FROM owners WHERE id IS NOT NULL AND id NOT IN (SELECT id FROM iridium_node)
+            ORDER BY 1
+            """;
+
         private readonly SqlQuery<NodeRecord> _nodes = transaction.Add(
-            "SELECT id, alias, address, process, renewed_at, is_revoked FROM iridium_node ORDER BY id",
+            NodesQuery,
             row => new NodeRecord(row.Long(), row.Text(), row.Text(), row.Text())
             {
                 RenewedAt = row.Time(),

@@ -55,7 +55,7 @@ internal sealed class DeletionWorkload(Simulation world, Clients clients) : Work
         }
         TimeSpan ended = Now;
         bool isFound = await IsCallableAsync(_items.Keys.First());
-        await World.UntilAsync("the faults are over", () => World.AreFaultsOver);
+        await World.FaultsOver;
         _isAcknowledged = !World.Store.MayHaveLost(began);
         Check(
             !(isFound && _isAcknowledged),

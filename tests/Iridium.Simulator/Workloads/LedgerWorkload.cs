@@ -99,6 +99,7 @@ internal sealed class LedgerWorkload(Simulation world, Clients clients) : Worklo
             Random.Chance(0.5) ? WhileBusyAsync(5, MoveAsync) : Task.CompletedTask,
             Random.Chance(0.5) ? DeployEditionsAsync() : Task.CompletedTask
         );
+        await World.FaultsOver;
         foreach (
             Entry entry in _entries.Where(entry => entry.AcknowledgedAt is not null && World.Items.IsSafe(entry.Item))
         )

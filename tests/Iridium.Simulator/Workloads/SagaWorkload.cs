@@ -53,6 +53,7 @@ internal sealed class SagaWorkload(Simulation world, Clients clients) : Workload
     public override async Task RunAsync()
     {
         await WhileBusyAsync(3, PlaceAsync);
+        await World.FaultsOver;
         foreach ((string item, _) in _orders.Where(order => World.Items.IsSafe(order.Item)))
             await World.UntilAsync($"'{OrderOf(item).Name}' has closed", () => World.Host.Has("closed", item));
     }
