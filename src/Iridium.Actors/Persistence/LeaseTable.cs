@@ -267,14 +267,16 @@ internal static class LeaseTable
             ORDER BY 1
             """;
 
-        private readonly SqlQuery<NodeRecord> _nodes = transaction.Add(
-            NodesQuery,
-            row => new NodeRecord(row.Long(), row.Text(), row.Text(), row.Text())
-            {
-                RenewedAt = row.Time(),
-                IsRevoked = row.Bool(),
-            }
-        );
+        private readonly SqlQuery<NodeRecord> _nodes = transaction.Add(NodesQuery, row => new NodeRecord(
+            row.Long(),
+            row.Text(),
+            row.Text(),
+            row.Text()
+        )
+        {
+            RenewedAt = row.Time(),
+            IsRevoked = row.Bool(),
+        });
 
         private readonly SqlQuery<(long Revision, DateTimeOffset Now)> _store = transaction.Add(
             "SELECT revision, {now} FROM iridium_store",

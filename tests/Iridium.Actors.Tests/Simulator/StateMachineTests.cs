@@ -1,0 +1,59 @@
+using System.Reflection;
+using Iridium.Actors.Delivery;
+using Iridium.Actors.Node;
+using Iridium.Actors.Persistence;
+
+namespace Iridium.Actors.Tests.Simulator;
+
+public sealed class StateMachineTests
+{
+    private const BindingFlags Declared =
+        BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+
+    [Theory]
+    [InlineData(typeof(ActivationMachine))]
+    [InlineData(typeof(OutboxMachine))]
+    [InlineData(typeof(PlacementMachine))]
+    [InlineData(typeof(LeaseMachine))]
+    [InlineData(typeof(SchedulerMachine))]
+    [InlineData(typeof(JobMachine))]
+    public void A_state_machine_and_its_host_interface_have_no_actors_clocks_tasks_or_locks(Type machine)
+    {
+        Type host = machine
+            .GetConstructors()
+            .Single()
+            .GetParameters()
+            .Single(parameter => parameter.Name == "host")
+            .ParameterType;
+
+        Assert.Empty(TypesUsedBy(machine).Concat(TypesUsedBy(host)).Where(IsImpure));
+    }
+
+    [Fact]
+    public void No_actor_of_a_node_can_look_up_services()
+    {
+        IEnumerable<Type> node = typeof(VmActor).Assembly.GetTypes().Where(IsPartOfActors);
+
+        Assert.Empty(node.Where(type => TypesUsedBy(type).Contains(typeof(NodeServices))));
+    }
+
+    private static bool IsPartOfActors(Type type) =>
+        (type.Namespace == typeof(VmActor).Namespace || type.Namespace == typeof(OutboxMachine).Namespace)
+        && (type.DeclaringType ?? type) != typeof(NodeAccessor);
+
+    private static bool IsImpure(Type type) =>
+        type.Namespace?.Split('.') is ["Akka", ..] or ["System", "Threading", ..] || type == typeof(TimeProvider);
+
+    private static IEnumerable<Type> TypesUsedBy(Type type) =>
+        type.GetFields(Declared)
+            .Select(field => field.FieldType)
+            .Concat(type.GetMethods(Declared).SelectMany(TypesUsedBy))
+            .SelectMany(used => used.GenericTypeArguments.Append(used));
+
+    private static IEnumerable<Type> TypesUsedBy(MethodInfo method) =>
+        method
+            .GetParameters()
+            .Select(parameter => parameter.ParameterType)
+            .Concat(method.GetMethodBody()?.LocalVariables.Select(local => local.LocalType) ?? [])
+            .Append(method.ReturnType);
+}
