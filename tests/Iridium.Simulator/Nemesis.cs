@@ -9,6 +9,7 @@ internal enum Fault
     AllNodesCrash,
     NodeRestart,
     NodePause,
+    PoisonousCall,
     WorkerCrash,
     WorkerPause,
     Partition,
@@ -55,6 +56,7 @@ internal sealed class Nemesis(Simulation world)
             Fault.AllNodesCrash => Crash([.. world.Nodes]),
             Fault.NodeRestart => node.StopAsync(),
             Fault.NodePause => DuringAsync(fault, $"{node} is paused", node.Process.Pause, node.Process.Resume),
+            Fault.PoisonousCall => PoisonAsync(),
             Fault.WorkerCrash or Fault.WorkerPause => Disturb(node, fault),
             Fault.Partition => PartitionAsync(node),
             Fault.LossyNetwork => SetAsync(fault, Random.Pick(0.01, 0.1, 0.3), rate => world.Network.FaultRate = rate),
@@ -74,6 +76,14 @@ internal sealed class Nemesis(Simulation world)
         foreach (SimulatedNode node in nodes)
             node.Crash("crashes");
         return Task.CompletedTask;
+    }
+
+    /// <summary>It lasts for all the remaining time, because a quarantine takes several crashes in a row.</summary>
+    private async Task PoisonAsync()
+    {
+        world.Host.IsPoisoned = true;
+        await world.UntilAsync("the poison wears off", () => !world.IsBusy);
+        world.Host.IsPoisoned = false;
     }
 
     private SimulatedStore.Outage PickOutage() =>

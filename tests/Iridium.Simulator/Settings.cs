@@ -27,7 +27,8 @@ internal sealed class Settings(Random random)
 
     public int CommitLanes { get; } = random.Pick(1, 4);
 
-    public Fault[] Faults { get; } = [.. Enum.GetValues<Fault>().Where(_ => random.Chance(0.4))];
+    public Fault[] Faults { get; } =
+    [.. Enum.GetValues<Fault>().Where(fault => random.Chance(fault == Fault.PoisonousCall ? 0.1 : 0.4))];
 
     /// <summary>Whether one node stays without the store until the others have finished all work.</summary>
     public bool LeavesNodeCutOff => _mayLeaveNodeCutOff && Nodes > 1;

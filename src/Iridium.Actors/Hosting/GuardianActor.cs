@@ -113,6 +113,9 @@ internal sealed class GuardianActor : ReceiveActor
             node.Logger
         );
         var turns = new ProbationTurns(node.Environment.Time);
+        var outlets = new ProgramOutlets(node.OutputSinks, node.ProgramLogger, node.Outbox, node.Watches);
+        var functions = new HostFunctionCaller(node.Hosts, node.Ledger, node.Options.Limits, node.Environment.Time);
+        var modules = new ModuleTemplates(node.Catalog, node.Session, node.Environment);
         VmActor.PartsFactory createParts = (activation, actor) =>
             new VmActor.Parts(
                 new ProgramStorage(
@@ -126,12 +129,26 @@ internal sealed class GuardianActor : ReceiveActor
                     node.Logger
                 ),
                 new WorkerSeat(activation, node.Workers, actor),
-                new ProgramEffects(activation, node, actor),
+                new ProgramEffects(activation, settings, node.Tenants, outlets, () => HostCallsOf(activation, actor)),
                 new ProgramMemory(activation, node.Memory, node.Catalog, actor),
                 new ProgramAlarm(node.Clock, actor),
                 node.Clock
             );
         return activation => VmActor.Props(activation, settings, createParts);
+
+        HostCallRunner HostCallsOf(Activation activation, IActorRef actor)
+        {
+            var operations = new ProgramOperations(
+                activation,
+                modules,
+                node.Membership,
+                node.Session,
+                node.Outbox,
+                node.Watches,
+                node.Options.Limits
+            );
+            return new HostCallRunner(activation, functions, operations, node.Outbox, settings, node.Clock, actor);
+        }
     }
 
     private static Props SchedulerProps(NodeServices node) =>

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Iridium.Actors.Cluster;
 using Iridium.Actors.Delivery;
 using Iridium.Actors.Persistence;
@@ -8,7 +7,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Node;
 
-/// <summary>What the actors and clients of one node share. Every member is thread-safe.</summary>
+/// <summary>
+/// The parts of one node, for its clients. An actor gets only those that it uses. Each is thread-safe.
+/// </summary>
 internal sealed class NodeServices
 {
     public required IridiumOptions Options { get; init; }
@@ -53,14 +54,6 @@ internal sealed class NodeServices
     public required UpgradeSource Upgrades { get; init; }
 
     public NodeEnvironment Environment => Clock.Environment;
-
-    /// <summary>
-    /// The templates of the modules that programs have started, for as long as their image is in use.
-    /// </summary>
-    public ConditionalWeakTable<
-        Blob,
-        Dictionary<HostCallRunner.ModuleKey, HostCallRunner.StoredModule>
-    > StartedModules { get; } = [];
 
     public bool HasStopped { get; set; }
 

@@ -1,14 +1,29 @@
-using Akka.Actor;
 using Iridium.Actors.Delivery;
 using Iridium.Actors.Diagnostics;
+using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Node;
+
+/// <summary>Where the effects of a node's programs go that have no result.</summary>
+/// <param name="Logger">Receives the records of Python's <c>logging</c>.</param>
+internal sealed record ProgramOutlets(
+    IReadOnlyList<IProgramOutputSink> Sinks,
+    ILogger Logger,
+    Outbox Outbox,
+    WatchDelivery Watches
+);
 
 /// <summary>
 /// Performs what one program does to the outside, and charges it to the program's tenant. The tenant and the program of
 /// every effect are the activation's, whatever its worker says. Only its <see cref="VmActor"/> uses it.
 /// </summary>
-internal sealed class ProgramEffects(Activation activation, NodeServices node, IActorRef actor) : IDisposable
+internal sealed class ProgramEffects(
+    Activation activation,
+    ActivationSettings node,
+    TenantRegistry tenants,
+    ProgramOutlets outlets,
+    Func<HostCallRunner> createHostCalls
+) : IDisposable
 {
     private static readonly TimeSpan StorageCheck = TimeSpan.FromSeconds(1);
 
@@ -16,7 +31,7 @@ internal sealed class ProgramEffects(Activation activation, NodeServices node, I
     private CallSpans? _spans;
     private TokenBucket? _outputRate;
 
-    public HostCallRunner HostCalls => _hostCalls ??= new HostCallRunner(activation, node, actor);
+    public HostCallRunner HostCalls => _hostCalls ??= createHostCalls();
 
     /// <summary>The bytes of the host calls and sends that are in flight.</summary>
     public long Bytes => _hostCalls?.Bytes ?? 0;
@@ -30,7 +45,7 @@ internal sealed class ProgramEffects(Activation activation, NodeServices node, I
         if (tenant.Limits.MaxStoredBytes is { } maxStored && activation.Template.IsDurable)
         {
             // Timers and sends need no client, whose calls would keep the tenant's usage current.
-            node.Tenants.Refresh(tenant);
+            tenants.Refresh(tenant);
             if (tenant.StoredBytes > maxStored)
                 return new Pause(
                     ProgramStatus.Stalled,
@@ -48,7 +63,7 @@ internal sealed class ProgramEffects(Activation activation, NodeServices node, I
     {
         string? overrun = activation.Tenant.Overrun;
         if (overrun is not null)
-            node.Tenants.Refresh(activation.Tenant);
+            tenants.Refresh(activation.Tenant);
         return overrun;
     }
 
@@ -61,7 +76,7 @@ internal sealed class ProgramEffects(Activation activation, NodeServices node, I
                 break;
             case StepEffect.Log log:
                 activation.Tenant.Log.Write(
-                    node.ProgramLogger,
+                    outlets.Logger,
                     activation.Id,
                     log with
                     {
@@ -87,7 +102,7 @@ internal sealed class ProgramEffects(Activation activation, NodeServices node, I
                 _ = WakeAsync(new ProgramId(activation.Id.Tenant, wake.Program));
                 break;
             case StepEffect.Exited { IsFinal: true } when activation.Id.Node is null:
-                node.Watches.Nudge(activation.Id.Tenant);
+                outlets.Watches.Nudge(activation.Id.Tenant);
                 break;
         }
     }
@@ -141,7 +156,7 @@ internal sealed class ProgramEffects(Activation activation, NodeServices node, I
         try
         {
             var request = new PendingRequest(caller, new Wake());
-            await node
+            await outlets
                 .Outbox.SendAsync(request, node.Options.Limits.CallTimeout, CancellationToken.None)
                 .ConfigureAwait(false);
         }
@@ -159,7 +174,7 @@ internal sealed class ProgramEffects(Activation activation, NodeServices node, I
         OutputOptions limits = node.Options.Vm.Output;
         _outputRate ??= new TokenBucket(limits.Rate, limits.Burst, activation.Tenant.Environment.Time);
         _outputRate.Spend(chunk.Text.Length);
-        foreach (IProgramOutputSink sink in node.OutputSinks)
+        foreach (IProgramOutputSink sink in outlets.Sinks)
         {
             try
             {

@@ -81,6 +81,7 @@ internal sealed class CancellationWorkload(Simulation world, Clients clients) : 
     public override async Task RunAsync()
     {
         await WhileBusyAsync(3, TravelAsync);
+        await World.FaultsOver;
         foreach (string item in _items.Where(World.Items.IsSafe))
             await World.UntilAsync($"'{TripOf(item).Name}' has ended", () => World.Host.Has("travelled", item));
     }

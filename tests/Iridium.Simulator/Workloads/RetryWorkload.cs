@@ -23,7 +23,7 @@ internal sealed class RetryWorkload(Simulation world, Clients clients) : Workloa
 
     public override Task SetUpAsync() => Clients.DeployAsync(Counter.Tenant, Counter.Name, Source);
 
-    public override Task RunAsync() => Task.WhenAll(Enumerable.Range(0, Random.Next(2, 8)).Select(_ => AddAsync()));
+    public override Task RunAsync() => Task.WhenAll(Enumerable.Range(0, Random.Next(2, 12)).Select(_ => AddAsync()));
 
     public override async Task CheckAsync()
     {

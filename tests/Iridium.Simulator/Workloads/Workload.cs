@@ -15,7 +15,7 @@ internal abstract partial class Workload(Simulation world, Clients clients)
 
     protected TimeSpan Now => world.Timeline.Now;
 
-    /// <summary>Returns the workloads of one run. Each is in about half of all runs.</summary>
+    /// <summary>Returns the workloads of one run.</summary>
     public static Workload[] Choose(Simulation world, Clients clients)
     {
         Workload[] all =
@@ -26,9 +26,12 @@ internal abstract partial class Workload(Simulation world, Clients clients)
             new RestoreWorkload(world, clients),
             new DeletionWorkload(world, clients),
             new InMemoryWorkload(world, clients),
+            new ApprovalWorkload(world, clients),
             new CancellationWorkload(world, clients),
+            new MutexWorkload(world, clients),
+            new EndingWorkload(world, clients),
         ];
-        Workload[] chosen = [.. all.Where(one => world.Random.Chance(one is LedgerWorkload ? 0.8 : 0.4))];
+        Workload[] chosen = [.. all.Where(one => world.Random.Chance(one is LedgerWorkload ? 0.7 : 0.3))];
         return chosen.Length > 0 ? chosen : all[..1];
     }
 

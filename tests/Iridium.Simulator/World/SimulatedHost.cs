@@ -11,22 +11,52 @@ internal sealed class SimulatedHost(Simulation world)
 {
     private readonly Dictionary<string, (IdempotencyKey Key, TimeSpan At)> _keys = [];
     private readonly Dictionary<IdempotencyKey, string> _meanings = [];
+    private string? _poison;
 
-    public static ImmutableArray<string> FunctionNames { get; } = ["host.report"];
+    public static ImmutableArray<string> FunctionNames { get; } = ["host.refund", "host.report"];
 
     /// <summary>The time at which each report was last made.</summary>
     public Dictionary<string, TimeSpan> Reports { get; } = [];
 
+    /// <summary>The items whose refund an operator has begun to approve.</summary>
+    public HashSet<string> Approved { get; } = [];
+
+    /// <summary>The item of each refund that has started.</summary>
+    public List<string> Refunds { get; } = [];
+
+    /// <summary>Whether the next report becomes one that crashes every node that makes it.</summary>
+    public bool IsPoisoned { get; set; }
+
     public bool Has(string what, string item) => Reports.ContainsKey($"{what} {item}");
 
-    /// <summary>Adds <c>host.report(what, item)</c>. It declines a <c>what</c> that is <c>"declined"</c>.</summary>
-    public void AddTo(HostFunctions functions, SimulatedNode node) =>
+    /// <summary>
+    /// Adds <c>host.report(what, item)</c>, which declines a <c>what</c> that is <c>"declined"</c>, and
+    /// <c>host.refund(item)</c>, which requires an approval and runs at most once.
+    /// </summary>
+    public void AddTo(HostFunctions functions, SimulatedNode node)
+    {
         functions.Add("report", async (HostCallContext context, IdempotencyKey key, string what, string item) =>
         {
             Record(node, context.Program, key, what, item);
+            if (IsPoisoned && (_poison ??= item) == item)
+                node.Crash($"crashes in the host call for {item}");
             await Task.Delay(world.Random.Between(0.001, 2), node.Process);
             return what == "declined" ? throw new HostException("declined") : world.Random.Next();
         });
+        functions.Add(
+            "refund",
+            (HostCallContext context, string item) => RefundAsync(node, context.Program, item),
+            new HostFunctionOptions { RequiresApproval = true, IsAtMostOnce = true }
+        );
+    }
+
+    private Task RefundAsync(SimulatedNode node, string? program, string item)
+    {
+        world.Log.Write($"{node}", $"refunds {item}", program);
+        world.Log.Check(Approved.Contains(item), program, $"The refund {item} has run without an approval.");
+        Refunds.Add(item);
+        return Task.Delay(world.Random.Between(0.001, 2), node.Process);
+    }
 
     private void Record(SimulatedNode node, string? program, IdempotencyKey key, string what, string item)
     {

@@ -1,0 +1,87 @@
+using System.Diagnostics;
+using System.Security.Cryptography;
+using System.Text;
+using System.Threading.RateLimiting;
+using Iridium.Actors.Diagnostics;
+using Iridium.Palladium;
+using Iridium.Palladium.Exchange;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>
+/// Calls the application's host functions for programs, within their tenants' limits. It is thread-safe.
+/// </summary>
+internal sealed class HostFunctionCaller(
+    TenantHosts hosts,
+    LedgerServices ledgers,
+    LimitOptions limits,
+    TimeProvider time
+)
+{
+    public async Task<HostResultData> CallAsync(
+        Activation activation,
+        HostCallRequest.HostFunction function,
+        StepEffect.CallHost effect,
+        CancellationToken cancelled
+    )
+    {
+        ProgramId program = activation.Id;
+        int heapBytes = activation.Tenant.ProgramLimits.HeapBytes;
+        Task running = Task.CompletedTask;
+        var ledger = new HostCallLedger(activation, effect, function, ledgers, cancelled);
+        var context = new HostCallContext(KeyOf(effect.Cause, program.Tenant))
+        {
+            Ledger = ledger,
+            Program = program.Name,
+            CallNumber = effect.Number,
+            ProgramKey = effect.Cause,
+            Caller = activation.Grants,
+            IsFromSharedWorker = activation.IsInSharedWorker,
+            Started = call => running = call,
+        };
+        long began = Stopwatch.GetTimestamp();
+        using Activity? span = Telemetry.StartHostCall(program, function.Name, effect.TraceParent);
+        HostResultData result;
+        RateLimitLease? permit = null;
+        try
+        {
+            permit = await activation.Tenant.HostCalls.AcquireAsync(1, cancelled).ConfigureAwait(false);
+            HostFunctions host = await hosts.GetAsync(activation.Tenant).ConfigureAwait(false);
+            result = await ledger
+                .RunAsync(host, heapBytes, () => HostCalls.CallAsync(host, function, context, heapBytes, cancelled))
+                .ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (cancelled.IsCancellationRequested)
+        {
+            // The runtime no longer waits for this number, and ignores the result.
+            result = HostResultData.Cancelled;
+        }
+        finally
+        {
+            _ = ReleaseAfterAsync(running, permit);
+        }
+        Telemetry.EndHostCall(span, program.Tenant, function.Name, began, result.Type);
+        return result;
+    }
+
+    /// <summary>
+    /// Keeps a permit while its function runs on after a cancellation. Otherwise a program could start any number of
+    /// threads by abandoning its calls. A function that hangs does not keep the permit for good.
+    /// </summary>
+    private async Task ReleaseAfterAsync(Task running, RateLimitLease? permit)
+    {
+        await running.WaitAsync(limits.HostCallTimeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        permit?.Dispose();
+    }
+
+    /// <summary>Derives a host call's idempotency key.</summary>
+    /// <remarks>
+    /// A worker or a forged archive can choose the cause. The key is a hash of the cause and the tenant, so no choice
+    /// leads to another tenant's key.
+    /// </remarks>
+    private static IdempotencyKey KeyOf(Guid cause, string tenant)
+    {
+        byte[] hash = SHA256.HashData([.. cause.ToByteArray(), .. Encoding.UTF8.GetBytes(tenant)]);
+        return new IdempotencyKey(new Guid(hash.AsSpan(0, 16))) { Tenant = tenant };
+    }
+}

@@ -1,0 +1,82 @@
+using System.Runtime.CompilerServices;
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
+using Iridium.Palladium.Exchange;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>Stores the templates of the modules that programs start. It is thread-safe.</summary>
+internal sealed class ModuleTemplates(ProgramCatalog catalog, StoreSession session, NodeEnvironment environment)
+{
+    /// <summary>The stored templates, for as long as their image or their <see cref="SourceHold"/> is in use.</summary>
+    private readonly ConditionalWeakTable<object, Dictionary<ModuleKey, StoredModule>> _known = [];
+
+    /// <param name="Generation">A store that has gone back in time may have lost the template.</param>
+    private sealed record ModuleKey(
+        string Image,
+        string Grants,
+        long Generation,
+        string Tenant,
+        string Module,
+        bool IsDurable,
+        string Deployment,
+        int Version
+    );
+
+    /// <param name="Generation">The catalog's at the time. A deletion since then may have removed the blobs.</param>
+    private sealed record StoredModule(Creation Creation, long StoredAt, (long, long) Generation);
+
+    /// <summary>
+    /// Stores the template of a started module. It is stored again after an hour, which keeps it from being swept.
+    /// </summary>
+    /// <param name="hold">What keeps the code of a program without a deployment in the store; otherwise null.</param>
+    public async Task<Creation> StoreAsync(
+        ProgramId starter,
+        HostCallRequest.Start start,
+        StepEffect.CallHost call,
+        StoredVersion code,
+        SourceHold? hold
+    )
+    {
+        Template parent = code.Template;
+        Blob image = code.Image ?? Blob.Of(call.Image);
+        Dictionary<ModuleKey, StoredModule> known = _known.GetOrCreateValue(hold ?? (object)image);
+        var key = new ModuleKey(
+            image.Hash,
+            parent.Grants,
+            session.Generation,
+            starter.Tenant,
+            start.Module,
+            start.IsDurable,
+            parent.Deployment,
+            parent.Version
+        );
+        (long, long) generation = catalog.Generation;
+        lock (known)
+        {
+            if (
+                known.TryGetValue(key, out StoredModule? stored)
+                && stored.Generation == generation
+                && environment.Milliseconds - stored.StoredAt < TimeSpan.MillisecondsPerHour
+            )
+                return stored.Creation;
+        }
+        var template = Template.For(call.Module!, image.Hash, $"{start.Module}.py", ProgramKind.Service, start.Module);
+        (template.IsDurable, template.Deployment, template.Version) = (
+            start.IsDurable,
+            parent.Deployment,
+            parent.Version
+        );
+        template.Grants = parent.Grants;
+        BlobOwner owner = hold?.Owner ?? new BlobOwner(starter.Tenant, parent.Deployment);
+        owner = owner with { RequiresTenant = starter.Node is null };
+        BlobHash hash = await catalog.PutAsync(owner, template, image.Bytes).ConfigureAwait(false);
+        var creation = new Creation(hash.Hex, null, template.SourceHash)
+        {
+            Lineage = template.Deployment.Length > 0 ? template.Lineage : null,
+        };
+        lock (known)
+            known[key] = new StoredModule(creation, environment.Milliseconds, generation);
+        return creation;
+    }
+}

@@ -1,0 +1,191 @@
+using Iridium.Actors.Cluster;
+using Iridium.Actors.Delivery;
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
+using Iridium.Palladium.Exchange;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>
+/// Starts, finds, watches and ends other programs for one activation. The next activation can repeat each operation
+/// without its taking effect twice.
+/// </summary>
+internal sealed class ProgramOperations(
+    Activation activation,
+    ModuleTemplates modules,
+    Membership membership,
+    StoreSession session,
+    Outbox outbox,
+    WatchDelivery watches,
+    LimitOptions limits
+)
+{
+    private SourceHold? _hold;
+
+    /// <summary>The history of the store that the program acts in; null for an in-memory program.</summary>
+    public long? Generation { get; } = activation.Template.IsDurable ? session.Generation : null;
+
+    private ProgramId Id => activation.Id;
+
+    /// <summary>Call this on the actor's thread. The operation itself runs on the pool.</summary>
+    public Task<HostResultData> PerformAsync(StepEffect.CallHost call, CancellationToken stopped)
+    {
+        var code = new StoredVersion(activation.Template, activation.Image);
+        if (call.Request is HostCallRequest.Start && activation.Template.Deployment.Length == 0)
+            _hold ??= new SourceHold(Id.Tenant, session);
+        return Task.Run(() => RepeatAsync(call, code, stopped), CancellationToken.None);
+    }
+
+    /// <summary>Lets the store forget the code that only this activation could start.</summary>
+    public void Release() => _ = _hold?.ReleaseAsync();
+
+    private async Task<HostResultData> RepeatAsync(
+        StepEffect.CallHost call,
+        StoredVersion code,
+        CancellationToken stopped
+    )
+    {
+        while (true)
+        {
+            try
+            {
+                return await (
+                    call.Request switch
+                    {
+                        HostCallRequest.Start start => StartAsync(start, call, code, stopped),
+                        HostCallRequest.Find find => FindAsync(find.Program),
+                        HostCallRequest.Watch watch => WatchAsync(watch, call),
+                        HostCallRequest.End end => EndAsync(end, call.Cause, stopped),
+                        _ => throw new InvalidOperationException(
+                            $"{call.Request} is not performed outside the runtime."
+                        ),
+                    }
+                ).ConfigureAwait(false);
+            }
+            catch (ArgumentException invalid)
+            {
+                return HostResultData.Error("ValueError", invalid.Message);
+            }
+            catch (QuotaExceededException exceeded)
+            {
+                return HostResultData.LimitExceeded(exceeded.Message);
+            }
+            // An outage of the store is never a durable program's result.
+            catch (IridiumException outage)
+                when (activation.Template.IsDurable
+                    && (
+                        outage is StoreUnavailableException
+                        || (outage is IridiumTimeoutException && session.Problem is not null)
+                    )
+                )
+            {
+                await session.PauseAsync(stopped).ConfigureAwait(false);
+            }
+            catch (IridiumException failure) when (failure is not NodeUnavailableException)
+            {
+                return HostResultData.Error(
+                    failure is IridiumTimeoutException ? "TimeoutError" : "RuntimeError",
+                    failure.Message
+                );
+            }
+        }
+    }
+
+    private async Task<HostResultData> StartAsync(
+        HostCallRequest.Start start,
+        StepEffect.CallHost call,
+        StoredVersion code,
+        CancellationToken stopped
+    )
+    {
+        string name = start.Name.Length > 0 ? start.Name : $"{start.Module}-{call.Cause.ToString("N")[..20]}";
+        Names.ValidateDeployment(name, null!);
+        if (start.Node.Length > 0 && membership.View.Find(start.Node) is null)
+            return HostResultData.Error("RuntimeError", $"{name} was not started: there is no node {start.Node}");
+        _hold?.BeginStart();
+        Creation creation = await modules.StoreAsync(Id, start, call, code, _hold).ConfigureAwait(false);
+        var request = new PendingRequest(new ProgramId(Id.Tenant, name), new Invoke("", [], CallMode.Call))
+        {
+            Generation = Generation,
+            Creation = creation with { Node = start.Node.Length > 0 ? start.Node : null },
+        };
+        // The wait is bounded even for a durable program, because the new program's top-level code could call back.
+        IResponse response = await SendAsync(request, limits.CallTimeout, stopped).ConfigureAwait(false);
+        _hold?.EndStart();
+        return response is Failed failure
+            ? HostResultData.Error(
+                failure.Kind == FailureKind.Rejected ? "ValueError" : "RuntimeError",
+                $"{name} was not started: {failure.Message}"
+            )
+            : HostResultData.OfProgram(name);
+    }
+
+    private async Task<HostResultData> FindAsync(string name)
+    {
+        ProgramId program;
+        try
+        {
+            program = ProgramId.Parse(Id.Tenant, name);
+        }
+        catch (ArgumentException)
+        {
+            return HostResultData.None;
+        }
+        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        return
+            await store.FindProgramAsync(program).ConfigureAwait(false) is { State.Status: < ProgramStatus.Completed }
+            ? HostResultData.OfProgram(name)
+            : HostResultData.None;
+    }
+
+    private async Task<HostResultData> WatchAsync(HostCallRequest.Watch watch, StepEffect.CallHost call)
+    {
+        Names.ValidateNonEmpty(watch.Function, null!, "function's name");
+        ProgramId target = ProgramId.Parse(Id.Tenant, watch.Program ?? Id.Name);
+        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        await store
+            .AddWatchAsync(
+                new WatchRecord(
+                    WatchRecord.KeyOf(Id.Tenant, $"watch-{activation.Record.Sender:x}-{call.Number:x8}-{call.Cause:N}"),
+                    ProgramId.Parse(Id.Tenant, watch.Watched),
+                    target.Name,
+                    watch.Function,
+                    watch.Arguments
+                ),
+                Id.Node is null ? activation.Record.Instance : null,
+                activation.Tenant.Limits.MaxStoredBytes
+            )
+            .ConfigureAwait(false);
+        watches.Nudge(Id.Tenant);
+        return HostResultData.None;
+    }
+
+    private async Task<HostResultData> EndAsync(HostCallRequest.End end, Guid cause, CancellationToken stopped)
+    {
+        var terminate = new Terminate { Graceful = new GracefulEnd(cause, end.FreesName, end.Waits) };
+        var request = new PendingRequest(ProgramId.Parse(Id.Tenant, end.Program), terminate)
+        {
+            Generation = Generation,
+        };
+        if (
+            await SendAsync(request, limits.CallTimeout, stopped).ConfigureAwait(false) is Failed
+            {
+                Kind: FailureKind.Faulted
+            } faulted
+        )
+            return HostResultData.Error("RuntimeError", faulted.Message);
+        // Watchers are notified of the end before anything that this program does next.
+        await watches.DeliverAsync(Id.Tenant).ConfigureAwait(false);
+        return HostResultData.None;
+    }
+
+    private async Task<IResponse> SendAsync(PendingRequest request, TimeSpan timeout, CancellationToken stopped) =>
+        await outbox.SendAsync(request, timeout, stopped).ConfigureAwait(false) switch
+        {
+            Failed { Kind: FailureKind.NodeUnavailable } stopping => throw new NodeUnavailableException(
+                stopping.Message
+            ),
+            Failed { Kind: FailureKind.StoreUnavailable } outage => throw new StoreUnavailableException(outage.Message),
+            var response => response,
+        };
+}
