@@ -2,6 +2,7 @@ using Akka.Actor;
 using Iridium.Actors.Delivery;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Persistence;
+using Iridium.Palladium.Exchange;
 
 namespace Iridium.Actors.Node;
 
