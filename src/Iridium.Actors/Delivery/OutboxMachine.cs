@@ -256,7 +256,7 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
         // A new correlation ignores the responses to the call, which would not prove that its result is retained.
         _pending.Remove(request.Correlation);
         Correlate(request);
-        request.Body = invoke with { Mode = CallMode.Send, Arguments = request.IsAccepted ? [] : invoke.Arguments };
+        request.Body = invoke with { Mode = CallMode.Send };
         if (request.IsInFlight)
             Transmit(request);
     }

@@ -44,7 +44,7 @@ internal sealed class ApprovalWorkload(Simulation world, Clients clients) : Work
         )
         {
             string[] outcomes = OutcomesOf(item);
-            int runs = World.Host.Refunds.Count(item);
+            int runs = World.Host.Refunds.Count(one => one == item);
             bool isRight = isApproved
                 ? (outcomes, runs) is (["refunded"], 1) or (["unknown"], <= 1)
                 : (outcomes, runs) is (["rejected"], 0);
