@@ -781,9 +781,12 @@ internal sealed class ActivationMachine
         if (IsLive)
             _host.SpendFuel(fuel);
         CheckProbation();
+        ImmutableArray<StepEffect> effects = IsDurable && IsNamed ? _gate.HoldDenials(result.Effects) : result.Effects;
+        if (_gate.NeedsCommit)
+            _row.RequireWrite();
         if (result.Commit is { } commit)
             Commit(commit, isLast);
-        _gate.Hold(result.Effects);
+        _gate.Hold(effects);
         if (_gate.IsOpen)
         {
             Describe();

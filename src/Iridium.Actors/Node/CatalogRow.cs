@@ -131,6 +131,9 @@ internal sealed class CatalogRow(
     /// <summary>Makes the next commit record the usage, for a program that may otherwise never commit.</summary>
     public void FlushUsage() => IsChanged |= _meteredCalls != _state.Calls || _meteredFuel != _state.Fuel;
 
+    /// <summary>Has the next step commit, even if nothing has changed.</summary>
+    public void RequireWrite() => IsChanged = true;
+
     public void Note(StepNotice.Failed failed, DateTimeOffset now)
     {
         _hasFailedSinceSnapshot = true;
@@ -215,7 +218,11 @@ internal sealed class CatalogRow(
             : CommitKind.Activate;
         ProgramCommit commit = CommitOf(_record, kind, taken, now, options, activation.Tenant.MaxPrograms);
         if (kind == CommitKind.Activate)
-            commit = commit with { PreviousEpoch = activation.Record.Epoch };
+            commit = commit with
+            {
+                PreviousEpoch = activation.Record.Epoch,
+                PreviousFuel = activation.Record.State.Fuel,
+            };
         if (kind == CommitKind.Create && _originBlobs is null)
             commit = commit with { IsFromDeployment = activation.Template.Module.Length == 0 };
         // The point before an upgrade is kept for a restore, as a failure is for the debugger.

@@ -15,7 +15,12 @@ internal static class CatalogWrites
     public static async Task<bool> ReplaceAsync(this IProgramStore store, ProgramRecord record, ProgramRecord next) =>
         await store
             .CommitAsync(
-                new ProgramCommit(next, CommitKind.Activate) { PreviousEpoch = record.Epoch, State = next.State }
+                new ProgramCommit(next, CommitKind.Activate)
+                {
+                    PreviousEpoch = record.Epoch,
+                    PreviousFuel = record.State.Fuel,
+                    State = next.State,
+                }
             )
             .ConfigureAwait(false) == CommitOutcome.Committed;
 }

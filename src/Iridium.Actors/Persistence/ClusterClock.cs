@@ -9,23 +9,53 @@ internal sealed class ClusterClock(TimeProvider? provider, NodeEnvironment envir
 {
     private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(1);
 
-    private long _offsetTicks;
+    /// <summary>After this time without the database, the system clock is trusted again.</summary>
+    private static readonly TimeSpan MaxExtrapolation = TimeSpan.FromMinutes(1);
+
+    private volatile Reading? _reading;
 
     public TimeProvider Provider { get; } = provider ?? environment.Time;
 
     /// <summary>Has the monotonic clock, which times everything that is not a program's own timer.</summary>
     public NodeEnvironment Environment => environment;
 
-    public DateTimeOffset Now => Provider.GetUtcNow().AddTicks(Volatile.Read(ref _offsetTicks));
+    /// <remarks>
+    /// A step of the system clock counts only when the database confirms it. A program's clock never goes back, so even
+    /// a brief error would delay its timers by the size of the step.
+    /// </remarks>
+    public DateTimeOffset Now
+    {
+        get
+        {
+            DateTimeOffset local = Provider.GetUtcNow();
+            if (_reading is not { } reading)
+                return local;
+            TimeSpan elapsed = Provider.GetElapsedTime(reading.Timestamp);
+            DateTimeOffset expected = reading.Time + elapsed;
+            DateTimeOffset actual = local + reading.Offset;
+            bool hasStepped = (actual - expected).Duration() > Tolerance;
+            return hasStepped && elapsed < MaxExtrapolation ? expected : actual;
+        }
+    }
 
     /// <param name="databaseTime">
     /// What the database's clock said, at some point within <paramref name="roundTrip"/> before now.
     /// </param>
     public void Synchronize(DateTimeOffset databaseTime, TimeSpan roundTrip)
     {
-        if (Provider != environment.Time || (databaseTime - Now).Duration() <= Tolerance + roundTrip)
+        if (Provider != environment.Time)
             return;
-        TimeSpan offset = databaseTime - Provider.GetUtcNow();
-        Volatile.Write(ref _offsetTicks, offset.Duration() <= Tolerance + roundTrip ? 0 : offset.Ticks);
+        TimeSpan tolerance = Tolerance + roundTrip;
+        DateTimeOffset local = Provider.GetUtcNow();
+        TimeSpan offset = _reading?.Offset ?? TimeSpan.Zero;
+        if ((databaseTime - local - offset).Duration() > tolerance)
+            offset = (databaseTime - local).Duration() > tolerance ? databaseTime - local : TimeSpan.Zero;
+        _reading = new Reading(offset, local + offset, Provider.GetTimestamp());
     }
+
+    /// <summary>The latest comparison with the database's clock.</summary>
+    /// <param name="Offset">What is added to the system clock.</param>
+    /// <param name="Time">The result at the time.</param>
+    /// <param name="Timestamp">The monotonic clock at the time.</param>
+    private sealed record Reading(TimeSpan Offset, DateTimeOffset Time, long Timestamp);
 }

@@ -149,8 +149,14 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         {
             (CommitKind.Create, _) => CatalogTable.Insert(transaction, pending.Origin!, commit),
             (CommitKind.Append, { } entry) => HistoryTables.Append(transaction, pending.Instance, epoch, entry),
-            (_, { } entry) => HistoryTables.AppendAfterRecovery(transaction, pending.Instance, epoch, entry),
-            _ => HistoryTables.CheckEnd(transaction, pending.Instance, epoch, commit.JournalEnd),
+            (_, { } entry) => HistoryTables.AppendAfterRecovery(
+                transaction,
+                pending.Instance,
+                epoch,
+                commit.PreviousFuel,
+                entry
+            ),
+            _ => HistoryTables.CheckEnd(transaction, pending.Instance, epoch, commit.PreviousFuel, commit.JournalEnd),
         };
     }
 

@@ -59,12 +59,13 @@ internal static class HistoryTables
         SqlTransaction transaction,
         long instance,
         long epoch,
+        long fuel,
         PackedEntry entry
     ) =>
         transaction.Add(
             $$"""
             {{InsertEntry}} {{IfEpoch}} AND NOT EXISTS (SELECT 1 FROM iridium_snapshot s WHERE s.instance = $1
-            AND s.sequence >= $2)
+            AND s.sequence >= $2) AND $7 IN (-1, fuel)
             {lock} ON CONFLICT DO NOTHING
             """,
             instance,
@@ -72,25 +73,27 @@ internal static class HistoryTables
             entry.Timestamp,
             entry.Checksum,
             entry.Data,
-            epoch
+            epoch,
+            fuel
         );
 
     /// <summary>
     /// Locks a program's row, and counts it as changed, if it has the epoch and its history ends at a sequence number.
     /// </summary>
     /// <param name="end">0 for any.</param>
-    public static SqlStatement CheckEnd(SqlTransaction transaction, long instance, long epoch, long end) =>
+    public static SqlStatement CheckEnd(SqlTransaction transaction, long instance, long epoch, long fuel, long end) =>
         transaction.Add(
             $"""
             UPDATE iridium_program SET epoch = epoch WHERE instance = $1 AND epoch = $2 AND ($3 = 0 OR $3 = (
                 SELECT MAX(sequence) FROM (
                     SELECT MAX(sequence) AS sequence FROM iridium_journal WHERE instance = $1
                     UNION ALL SELECT MAX(sequence) FROM iridium_snapshot WHERE instance = $1) latest))
-                AND {CatalogTable.IsVisible}
+                AND $4 IN (-1, fuel) AND {CatalogTable.IsVisible}
             """,
             instance,
             epoch,
-            end
+            end,
+            fuel
         );
 
     /// <summary>

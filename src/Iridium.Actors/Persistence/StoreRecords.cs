@@ -145,6 +145,12 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     public long PreviousEpoch { get; init; }
 
     /// <summary>
+    /// For <see cref="CommitKind.Activate"/>: the fuel that the row must have; -1 for any. The previous activation can
+    /// commit after its row has been read, and the usage that it adds must not be overwritten and billed again.
+    /// </summary>
+    public long PreviousFuel { get; init; } = -1;
+
+    /// <summary>
     /// For a commit without an <see cref="Entry"/>: the sequence number at which the journal must end; 0 for any.
     /// </summary>
     public long JournalEnd { get; init; }

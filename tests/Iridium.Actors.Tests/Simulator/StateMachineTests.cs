@@ -39,7 +39,7 @@ public sealed class StateMachineTests
 
     private static bool IsPartOfActors(Type type) =>
         (type.Namespace == typeof(VmActor).Namespace || type.Namespace == typeof(OutboxMachine).Namespace)
-        && (type.DeclaringType ?? type) != typeof(NodeAccessor);
+        && (type.DeclaringType ?? type).Name is not (nameof(NodeAccessor) or nameof(NodeServices));
 
     private static bool IsImpure(Type type) =>
         type.Namespace?.Split('.') is ["Akka", ..] or ["System", "Threading", ..] || type == typeof(TimeProvider);
