@@ -32,9 +32,14 @@ public interface IIridiumCluster
     /// <param name="cancellationToken">Ends the subscription.</param>
     IAsyncEnumerable<NodeEvent> SubscribeAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Forms a cluster of one. Durable programs are passivated first.</summary>
+    /// <summary>
+    /// Forms a cluster of one. If a running cluster uses this node's store, the node joins that cluster instead.
+    /// Durable programs are passivated first.
+    /// </summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <exception cref="JoinFailedException">The node has no cluster endpoint, or runs in-memory services.</exception>
+    /// <exception cref="JoinFailedException">
+    /// The node has no cluster endpoint, runs in-memory services, or cannot join the cluster that uses its store.
+    /// </exception>
     Task<JoinResult> StartClusterAsync(CancellationToken cancellationToken = default);
 
     /// <summary>
@@ -92,7 +97,11 @@ public sealed record NodeStatus(bool IsReady, string? Reason, int ActivePrograms
 /// The Akka.NET address of the member that was joined; this node's own if it formed the cluster.
 /// </param>
 /// <param name="WasMember">Whether the node already was a member, so that nothing changed.</param>
-public sealed record JoinResult(string Address, bool WasMember);
+public sealed record JoinResult(string Address, bool WasMember)
+{
+    /// <summary>Whether the node was asked to form a cluster, and has joined the one that uses its store.</summary>
+    public bool HasJoinedInstead { get; init; }
+}
 
 /// <summary>A member of the cluster.</summary>
 /// <param name="Alias">

@@ -90,4 +90,7 @@ public enum JoinFailure
 
     /// <summary>This node runs in-memory services, whose names the cluster may already use.</summary>
     InMemoryServices = 11,
+
+    /// <summary>The store belongs to a running cluster, which this node could not join.</summary>
+    StoreInUse = 12,
 }

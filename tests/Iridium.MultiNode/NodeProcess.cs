@@ -86,6 +86,8 @@ internal sealed class NodeProcess : IAsyncDisposable
         // profile.
         start.Environment["DOTNET_TieredPGO"] = "0";
         start.Environment["DOTNET_TC_CallCountThreshold"] = $"{4096:X}";
+        // The log belongs in the transcript.
+        start.Environment["IRIDIUM_LOG_FILE"] = "-";
         foreach ((string variable, string value) in environment)
             start.Environment[variable] = value;
         return new NodeProcess(name, Process.Start(start)!);

@@ -90,12 +90,15 @@ internal sealed class IridiumCluster : IIridiumCluster
         ?? SubscribeWhenStartedAsync(cancellationToken);
 
     public Task<JoinResult> StartClusterAsync(CancellationToken cancellationToken = default) =>
-        EnterClusterAsync(membership => membership.StartClusterAsync(cancellationToken), cancellationToken);
+        EnterClusterAsync(
+            node => new ClusterStarter(node, _context.Options.Node.JoinTimeout).StartAsync(cancellationToken),
+            cancellationToken
+        );
 
     public Task<JoinResult> JoinAsync(string host, int port, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(host);
-        return EnterClusterAsync(membership => membership.JoinAsync(host, port, cancellationToken), cancellationToken);
+        return EnterClusterAsync(node => node.Membership.JoinAsync(host, port, cancellationToken), cancellationToken);
     }
 
     public async Task DrainAsync(string node, CancellationToken cancellationToken = default)
@@ -139,7 +142,7 @@ internal sealed class IridiumCluster : IIridiumCluster
     /// share.
     /// </summary>
     private async Task<JoinResult> EnterClusterAsync(
-        Func<Membership, Task<JoinResult>> enter,
+        Func<NodeServices, Task<JoinResult>> enter,
         CancellationToken cancellationToken
     )
     {
@@ -164,7 +167,7 @@ internal sealed class IridiumCluster : IIridiumCluster
                     throw new JoinFailedException(JoinFailure.InMemoryServices, service.Message);
                 await node.Session.SuspendAsync().ConfigureAwait(false);
             }
-            return await enter(node.Membership).ConfigureAwait(false);
+            return await enter(node).ConfigureAwait(false);
         }
         finally
         {

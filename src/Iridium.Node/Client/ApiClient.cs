@@ -68,6 +68,9 @@ internal sealed class ApiClient : IDisposable
 
     public string Address { get; }
 
+    /// <summary>How the user of this command gives another address.</summary>
+    public string HowToAddress { get; init; } = "with --server or IRIDIUM_SERVER";
+
     /// <summary>Returns <c>deployment</c> or <c>deployment/key</c> as segments of a path.</summary>
     public static string PathOf(string program) => string.Join('/', program.Split('/', 2).Select(Segment));
 
@@ -276,14 +279,23 @@ internal sealed class ApiClient : IDisposable
     }
 
     private UserErrorException NotReached(string cause) =>
-        new(
-            new(
-                $"no node replied: {cause}",
-                Address,
-                "is the node running? It prints its HTTP address when it starts",
-                ExitCode.NotReached
-            )
-        );
+        new(new($"no node replied: {cause}", Address, SuggestAnotherNode(), ExitCode.NotReached));
+
+    /// <remarks>
+    /// The client does not try another node by itself, because that may belong to another cluster, and must not get
+    /// this one's token or changes.
+    /// </remarks>
+    private string SuggestAnotherNode()
+    {
+        var url = new Uri(Address);
+        string[] others = url.IsLoopback
+            ? [.. RunningNodes.List().Where(node => !node.EndsWith($":{url.Port}", StringComparison.Ordinal))]
+            : [];
+        return others.Length == 0
+            ? "is the node running? It prints its HTTP address when it starts"
+            : $"give the address of a node that is running on this machine, {HowToAddress}:\n"
+                + string.Join('\n', others);
+    }
 
     private UserErrorException NotAnApi(HttpResponseMessage response) =>
         new(

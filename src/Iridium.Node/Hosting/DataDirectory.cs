@@ -42,14 +42,10 @@ public sealed record DataDirectory(string Path, string? Note)
         );
     }
 
-    private static IEnumerable<string> Fallbacks(Func<string, string?> variable)
-    {
-        if (variable("XDG_STATE_HOME") is { Length: > 0 } state)
-            yield return System.IO.Path.Combine(state, "iridium");
-        if (variable("HOME") is { Length: > 0 } home)
-            yield return System.IO.Path.Combine(home, ".local/state/iridium");
-        yield return System.IO.Path.Combine(System.IO.Path.GetTempPath(), $"iridium-{Environment.UserName}");
-    }
+    private static IEnumerable<string> Fallbacks(Func<string, string?> variable) =>
+        StateDirectory
+            .FindAll(variable)
+            .Append(System.IO.Path.Combine(System.IO.Path.GetTempPath(), $"iridium-{Environment.UserName}"));
 
     private static string? ProblemWith(string directory)
     {

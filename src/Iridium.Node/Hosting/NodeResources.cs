@@ -19,11 +19,13 @@ internal sealed class NodeResources : IDisposable
             Notes.Add(folder.Note);
         _identity = options.Alias is null ? NodeIdentity.Claim(Folder, () => $"node-{Guid.NewGuid():N}"[..11]) : null;
         Alias = options.Alias ?? _identity!.Id;
-        // Log lines on a terminal would corrupt the prompt.
-        LogFile =
-            options.LogFile is { } file ? Path.GetFullPath(file)
-            : hasTerminal && !Console.IsErrorRedirected ? Path.Combine(Folder, $"iridium-{Alias}.log")
-            : null;
+        LogFile = options.LogFile switch
+        {
+            "-" => null,
+            { } file => Path.GetFullPath(file),
+            // Standard error usually ends up where standard output does, and the log would be mixed into the shell's.
+            null => options.DaemonMode ? null : Path.Combine(Folder, $"iridium-{Alias}.log"),
+        };
     }
 
     public string Alias { get; }

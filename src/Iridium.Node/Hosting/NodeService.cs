@@ -94,9 +94,13 @@ internal sealed class NodeService(
 
     private async Task ServeAsync(CancellationToken stopping)
     {
+        // A daemon's summary has the process id.
+        if (!options.DaemonMode)
+            resources.Notes.Add($"This is {resources.Alias}, process {Environment.ProcessId}.");
         NoteClusterEndpoint();
         await security.CheckAuthenticationAsync(services, stopping);
         Socket http = Open(options.Http, "the HTTP endpoint");
+        using IDisposable? registration = RunningNodes.Register(resources.Alias, LocalUrlOf(http));
         if (security.IsOpenToNetwork)
             resources.Notes.Add(
                 $"insecure = on: until a token is created, anyone who can reach {http.LocalEndPoint} controls "
@@ -104,9 +108,7 @@ internal sealed class NodeService(
             );
         // A script that reads the node's output finds the address in the summary.
         if (options.DevNodes > 1 || options.IsDemo || (resources.HasTerminal && !options.DaemonMode))
-            resources.Notes.Add(
-                $"The dashboard is at {(security.UsesHttps ? "https" : "http")}://{http.LocalEndPoint}/"
-            );
+            resources.Notes.Add($"The dashboard is at {LocalUrlOf(http)}/");
         Socket? remote = options.RemoteAccess ? Open(options.RemoteShell, "the remote shell") : null;
         var shell = new RemoteShell(RemoteShellLimits.From(system.Settings.Config), screen => sessions.Open(screen));
         // The sockets already queue connections, so an interactive node can show its prompt before ASP.NET Core starts.
@@ -220,10 +222,19 @@ internal sealed class NodeService(
     private async Task StartClusterAsync(CancellationToken stopping)
     {
         var akka = Cluster.Get(system);
-        if (resources.FormerMembers.IsEmpty)
-            await cluster.StartClusterAsync(stopping);
-        else
+        if (!resources.FormerMembers.IsEmpty)
+        {
             akka.JoinSeedNodes([akka.SelfAddress, .. resources.FormerMembers]);
+            return;
+        }
+        try
+        {
+            await cluster.StartClusterAsync(stopping);
+        }
+        catch (JoinFailedException failed)
+        {
+            throw NotJoined(Texts.JoinFailed(failed.Reason, failed.Detail), "option --start-cluster");
+        }
     }
 
     private async Task JoinAsync(Endpoint peer, ILocalScreen screen, CancellationToken stopping)
@@ -240,16 +251,19 @@ internal sealed class NodeService(
             screen.Write([ScreenLine.Of(Texts.JoinFailure, TextStyle.Bad), ScreenLine.Of(reason, TextStyle.Bad)]);
             if (!options.DaemonMode)
                 return;
-            throw new UserErrorException(
-                new(
-                    $"the cluster was not joined: {reason}",
-                    $"{peer}",
-                    "check the other node with `iridium pbm`, and see this node's log",
-                    ExitCode.NotJoined
-                )
-            );
+            throw NotJoined(reason, $"{peer}");
         }
     }
+
+    private static UserErrorException NotJoined(string reason, string where) =>
+        new(
+            new(
+                $"the cluster was not joined: {reason}",
+                where,
+                "check the other node with `iridium pbm`, and see this node's log",
+                ExitCode.NotJoined
+            )
+        );
 
     /// <summary>
     /// Retries transient failures: the peer may still be starting, and after a crash this node's previous incarnation
@@ -293,6 +307,17 @@ internal sealed class NodeService(
         return socket;
     }
 
+    /// <summary>Returns the URL at which this machine reaches the HTTP endpoint.</summary>
+    private string LocalUrlOf(Socket http)
+    {
+        var address = (IPEndPoint)http.LocalEndPoint!;
+        if (address.Address.Equals(IPAddress.Any))
+            address = new IPEndPoint(IPAddress.Loopback, address.Port);
+        else if (address.Address.Equals(IPAddress.IPv6Any))
+            address = new IPEndPoint(IPAddress.IPv6Loopback, address.Port);
+        return $"{(security.UsesHttps ? "https" : "http")}://{address}";
+    }
+
     private void NoteClusterEndpoint()
     {
         Endpoint wanted = options.Server.Endpoint;
@@ -315,7 +340,8 @@ internal sealed class NodeService(
             resources.Alias,
             $"{ClusterEndpoint}",
             $"{(security.UsesHttps ? "https://" : "")}{http.LocalEndPoint}",
-            remote?.LocalEndPoint?.ToString()
+            remote?.LocalEndPoint?.ToString(),
+            Environment.ProcessId
         ).ToText(options.Json);
 
     private void EndWithInput() =>

@@ -228,8 +228,8 @@ public static class SettingTable
         SettingKind.Path,
         "iridium.log.file",
         "",
-        "File that the log is appended to; the default is a file in the data directory if there is a terminal, "
-            + "and otherwise standard error"
+        "File that the log is appended to, or - for standard error; the default is standard error in daemon mode, "
+            + "and otherwise a file in the data directory"
     );
 
     public static readonly Setting ConfigFile = new(

@@ -23,14 +23,14 @@ internal enum AttachReason
 /// notices are rate limited by dropping lines. Named programs lose no lines: they are slowed instead, by acknowledging
 /// their updates late.
 /// </summary>
-internal sealed class BackgroundOutput(int maxLinesPerSecond, bool isInteractive, List<SessionEffect> effects)
+internal sealed class BackgroundOutput(ShellOptions options, bool isInteractive, List<SessionEffect> effects)
 {
     private const int BatchesPerSecond = 10;
 
     private readonly Dictionary<ProgramId, Attachment> _attached = [];
     private readonly Dictionary<ProgramId, long> _shownOffsets = [];
     private readonly List<QueuedLine> _queue = [];
-    private readonly LineRateLimiter _rateLimiter = new(maxLinesPerSecond);
+    private readonly LineRateLimiter _rateLimiter = new(options.MaxLinesPerSecond);
     private bool _isBatchDue = true;
 
     /// <param name="Label">How messages name the program.</param>
@@ -159,8 +159,12 @@ internal sealed class BackgroundOutput(int maxLinesPerSecond, bool isInteractive
             _ => Texts.AttachedTo(name, attached),
         };
         program.WasLocated = true;
-        if (text is not null)
-            Announce(program.Id, ScreenLine.Of(text, TextStyle.Good));
+        if (text is null)
+            return;
+        // Users kill this process to see the program move, and must know if that also ends their shell.
+        if (attached.Node == options.Node)
+            text += Texts.AlsoRunsShell;
+        Announce(program.Id, ScreenLine.Of(text, TextStyle.Good));
     }
 
     private void OnOutput(Attachment program, OutputChunk chunk, TimeSpan now)
@@ -230,7 +234,7 @@ internal sealed class BackgroundOutput(int maxLinesPerSecond, bool isInteractive
         foreach (Attachment program in _attached.Values.Where(program => program.NeedsAcknowledgement))
         {
             // About one second of output may be queued.
-            if (program.Id.Node is null && _queue.Count >= maxLinesPerSecond)
+            if (program.Id.Node is null && _queue.Count >= options.MaxLinesPerSecond)
                 continue;
             program.NeedsAcknowledgement = false;
             effects.Add(new SessionEffect.Acknowledge(program.Id));
@@ -241,7 +245,7 @@ internal sealed class BackgroundOutput(int maxLinesPerSecond, bool isInteractive
     {
         // A person reads a limited number of lines per second; a file or a pipe takes them all.
         int count = isInteractive
-            ? Math.Min(_queue.Count, Math.Max(1, maxLinesPerSecond / BatchesPerSecond))
+            ? Math.Min(_queue.Count, Math.Max(1, options.MaxLinesPerSecond / BatchesPerSecond))
             : _queue.Count;
         foreach (QueuedLine line in _queue.Take(count))
         {

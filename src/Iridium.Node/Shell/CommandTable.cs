@@ -313,7 +313,12 @@ public static class CommandTable
             },
             new CommandArgument("count", ArgumentKind.Text, Required: false)
         ),
-        Entry(ShellCommand.StartCluster, "!start_cluster", "Starts a cluster that other nodes can join.", ""),
+        Entry(
+            ShellCommand.StartCluster,
+            "!start_cluster",
+            "Starts a cluster that other nodes can join.",
+            "If a running cluster uses this node's store, the node joins that cluster instead."
+        ),
         Entry(
             ShellCommand.JoinCluster,
             "!join_cluster",

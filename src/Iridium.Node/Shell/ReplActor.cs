@@ -32,7 +32,7 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
     {
         IActorRef self = Self;
         (_client, _cluster, _screen) = (client, cluster, screen);
-        _session = new Session(options, screen.IsInteractive);
+        _session = new Session(options with { Node = cluster.Alias }, screen.IsInteractive);
         _prompt = new PromptEvaluator(client, options.RequestTimeout, item => self.Ask(item, _stopped.Token));
         _requests = new RequestHandler(client, cluster, _prompt, files, options);
 

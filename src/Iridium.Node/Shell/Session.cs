@@ -39,7 +39,7 @@ internal sealed partial class Session
     {
         _options = options;
         _isInteractive = isInteractive;
-        _background = new BackgroundOutput(options.MaxLinesPerSecond, isInteractive, Effects);
+        _background = new BackgroundOutput(options, isInteractive, Effects);
     }
 
     private enum Wait

@@ -11,6 +11,9 @@ public sealed record ShellOptions
     /// <summary>A line to execute before the first prompt.</summary>
     public string? FirstLine { get; init; }
 
+    /// <summary>The alias of the node that runs the session.</summary>
+    public string? Node { get; init; }
+
     /// <summary>The node's <c>iridium.node.join-timeout</c>.</summary>
     public TimeSpan JoinTimeout { get; init; } = TimeSpan.FromSeconds(10);
 

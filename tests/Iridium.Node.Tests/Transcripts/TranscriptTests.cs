@@ -72,8 +72,11 @@ public sealed partial class TranscriptTests : IDisposable
         await process.WaitForExitAsync().WaitAsync(Timeout);
         Assert.Equal("", await errors);
         Assert.Equal(0, process.ExitCode);
-        // Masks what varies between runs: the ports that the system chose, and this folder.
-        return Regex.Replace(await output, @"(127\.0\.0\.1[: ])\d+", "$1PORT").Replace(Folder(), "FOLDER");
+        // Masks what varies between runs: the ports that the system chose, the process id, and this folder.
+        return Regex
+            .Replace(await output, @"(127\.0\.0\.1[: ])\d+", "$1PORT")
+            .Replace($"process {process.Id}.", "process ID.")
+            .Replace(Folder(), "FOLDER");
     }
 
     private static string Folder([CallerFilePath] string here = "") => Path.GetDirectoryName(here)!;

@@ -43,7 +43,7 @@ internal sealed class PbmClient(ClientSession session)
             );
         PbmRequest request = PbmCommands.Parse(words);
         string? tenant = request.Arguments.GetValueOrDefault("tenant");
-        using var api = new ApiClient(server, token, tenant, interrupted);
+        using var api = new ApiClient(server, token, tenant, interrupted) { HowToAddress = "as the first argument" };
         return await new ClientSession(api, tenant, json, output, errors, interrupted).RunAsync(session =>
             new PbmClient(session).RunAsync(request)
         );

@@ -268,9 +268,12 @@ internal static partial class ReplyTexts
             endpoint = $"{endpoint[..colon]} {endpoint[(colon + 1)..]}";
         return
         [
-            .. result.WasMember
-                ? Warning($"This node is already in a cluster, as {result.Address}.")
-                : Plain(Texts.ClusterStarted),
+            .. result switch
+            {
+                { WasMember: true } => Warning($"This node is already in a cluster, as {result.Address}."),
+                { HasJoinedInstead: true } => Warning(Texts.JoinedInstead(result.Address)),
+                _ => Plain(Texts.ClusterStarted),
+            },
             .. Quiet($"Other nodes can join with !join_cluster {endpoint}"),
         ];
     }

@@ -33,6 +33,7 @@ internal static class Texts
     public const string Busy = "A program is still running in this shell's VM. Ctrl+C or !kill stops it.";
     public const string WaitsForInput = "The program is waiting for input. It receives the next line that you type.";
     public const string NothingRuns = "No program is running in this shell's VM. !ps lists the background programs.";
+    public const string AlsoRunsShell = ", which also runs this shell";
     public const string Canceled = "Canceled.";
     public const string NameNeedsDurable = "Only durable scripts have names. Add --durable, or remove --name.";
     public const string NoFile = "No file was specified.";
@@ -120,8 +121,13 @@ internal static class Texts
             Actors.JoinFailure.InMemoryServices =>
                 "This node runs in-memory services, whose names the cluster may already use. "
                     + "Delete them with !kill first.",
+            Actors.JoinFailure.StoreInUse => $"This node's store is in use by {detail}, which could not be joined. "
+                + "Stop that node's cluster, or start this node with another --store.",
             _ => $"Unknown reason {reason:D}: {detail}",
         };
+
+    public static string JoinedInstead(string member) =>
+        $"This node's store belongs to the cluster of {member}, so this node has joined that cluster.";
 
     public static string AliasStillTaken(string holder, TimeSpan timeout) =>
         Invariant($"{holder} has this node's alias. It may have just stopped, so the join is retried for ")

@@ -50,7 +50,7 @@ internal static class Hosting
     {
         // begin-snippet: tutorial-cluster
         builder
-            .Services.AddIridium()
+            .Services.AddIridium(options => options.Node.Alias = $"process-{Environment.ProcessId}")
             .UsePostgreSql(builder.Configuration.GetConnectionString("Iridium")!)
             .AddHostModule<Payments>("payments");
         builder.Services.AddAkka("shop", akka =>
