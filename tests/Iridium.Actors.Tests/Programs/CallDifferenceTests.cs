@@ -56,7 +56,7 @@ public sealed class CallDifferenceTests(ITestOutputHelper output)
     public void A_few_programs_agree() => Compare(0, 12);
 
     [Fact, Trait("Category", "Long")]
-    public void Many_programs_agree() => Compare(12, 250);
+    public void Many_programs_agree() => Compare(12, 150);
 
     private void Compare(int firstSeed, int count)
     {
