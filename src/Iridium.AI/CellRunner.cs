@@ -3,7 +3,7 @@ using Iridium.Actors;
 namespace Iridium.AI;
 
 /// <summary>
-/// Runs a model's cells in one notebook. Each step can be repeated with the same outcome, except a start.
+/// Runs a model's cells in one notebook. Each step can be repeated with the same outcome.
 /// </summary>
 internal sealed class CellRunner(IIridiumClient iridium, string name)
 {
@@ -13,8 +13,12 @@ internal sealed class CellRunner(IIridiumClient iridium, string name)
 
     public INotebook Notebook { get; } = iridium.Notebooks.Get(name);
 
-    public async Task<CallId> StartAsync(string code, CancellationToken cancellationToken) =>
-        (await Notebook.RunAsync(code, NoWait, cancellationToken).ConfigureAwait(false)).CallId;
+    /// <param name="key">The cell's idempotency key; null if the start is never repeated.</param>
+    public async Task<CallId> StartAsync(string code, string? key, CancellationToken cancellationToken)
+    {
+        CellOptions options = NoWait with { IdempotencyKey = key };
+        return (await Notebook.RunAsync(code, options, cancellationToken).ConfigureAwait(false)).CallId;
+    }
 
     public async Task<CallId?> FindLatestAsync(CancellationToken cancellationToken) =>
         await GetCellsAsync(cancellationToken).ConfigureAwait(false) is [.., var latest] ? latest.Result.CallId : null;

@@ -86,7 +86,7 @@ internal sealed class CodeModeAgent(AIAgent inner, IIridiumClient iridium, CodeM
                 call.Result = CodeFunction.MissingCode;
                 continue;
             }
-            call.Cell ??= (await cells.StartAsync(code, cancellationToken).ConfigureAwait(false)).ToString();
+            call.Cell ??= (await cells.StartAsync(code, call.Key, cancellationToken).ConfigureAwait(false)).ToString();
             Save(session, state);
             CellResult result = await cells.WaitAsync(CallId.Parse(call.Cell), cancellationToken).ConfigureAwait(false);
             if (!result.HasEnded)

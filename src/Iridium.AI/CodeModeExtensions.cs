@@ -71,7 +71,7 @@ public static class CodeModeExtensions
         {
             CallId? cell = string.IsNullOrWhiteSpace(code)
                 ? await cells.FindLatestAsync(stop).ConfigureAwait(false)
-                : await cells.StartAsync(code, stop).ConfigureAwait(false);
+                : await cells.StartAsync(code, key: null, stop).ConfigureAwait(false);
             if (cell is null)
                 return CodeFunction.MissingCode;
             CellResult result = await cells.WaitAsync(cell, stop).ConfigureAwait(false);

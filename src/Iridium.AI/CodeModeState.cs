@@ -67,6 +67,11 @@ internal sealed class CodeModeState
 /// <param name="Request">How the inner agent has handed it back.</param>
 internal sealed record CodeCall(ToolApprovalRequestContent Request)
 {
+    /// <summary>
+    /// The cell's idempotency key. A session that was saved before the cell started thus finds that cell again.
+    /// </summary>
+    public string Key { get; init; } = Guid.NewGuid().ToString("N");
+
     /// <summary>The cell's call id; null until it has been started.</summary>
     public string? Cell { get; set; }
 

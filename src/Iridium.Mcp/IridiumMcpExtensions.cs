@@ -70,7 +70,7 @@ public static class IridiumMcpExtensions
         ILogger audit = loggers.CreateLogger(IridiumAuthorization.AuditCategory);
         using var deployments = new DeploymentTools(options.Deployments);
         IIridiumClient client = services.GetRequiredService<IIridiumClient>().ForTenant(caller.Tenant);
-        var calls = new CallerCalls(client, caller, options, change =>
+        var calls = new CallerCalls(client, caller, caller.Name, options, change =>
             audit.Decided(caller.Name, caller.Tenant, change)
         );
         var server = new McpServerOptions();

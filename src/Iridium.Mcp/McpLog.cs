@@ -19,4 +19,12 @@ internal static partial class McpLog
 
     [LoggerMessage(12, LogLevel.Information, "The MCP server {Server} wrote: {Line}")]
     public static partial void ServerWrote(this ILogger logger, string server, string line);
+
+    [LoggerMessage(
+        13,
+        LogLevel.Warning,
+        "The MCP server {Server} has no tool that matches '{Pattern}' of requireApproval. If the name is misspelled, "
+            + "the tool runs without approval."
+    )]
+    public static partial void ApprovalUnmatched(this ILogger logger, string server, string pattern);
 }

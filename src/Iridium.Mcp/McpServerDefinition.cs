@@ -28,7 +28,7 @@ public sealed record McpServerDefinition(string Name)
     public IReadOnlyDictionary<string, string> Headers { get; init; } = new Dictionary<string, string>();
 
     /// <summary>
-    /// The tools whose calls wait for an approval, by the names that the server gives them. A name that ends with
+    /// The tools whose calls wait for an approval, by their names in the server or in cells. A name that ends with
     /// <c>*</c> stands for all that start with the rest of it. By default there are none.
     /// </summary>
     public IReadOnlyList<string> RequireApproval { get; init; } = [];

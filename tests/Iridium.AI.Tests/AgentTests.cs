@@ -138,6 +138,21 @@ public abstract class AgentTests(bool isStreaming) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_cell_behind_a_waiting_one_runs_once_if_the_session_goes_back()
+    {
+        await StartAsync([Python(Refund), Python("send_mail('ada', 'Hi', '')", "c2")]);
+        ToolApprovalRequestContent request = RequestsOf(await RunAsync("Refund it.")).Single();
+        JsonElement saved = await _agent.SerializeSessionAsync(_session);
+        await RunAsync(request.CreateResponse(true));
+
+        _session = await _agent.DeserializeSessionAsync(saved);
+        AgentResponse answer = await RunAsync(request.CreateResponse(true));
+
+        Assert.Equal(["refund A-1001 5", "mail ada Hi 0"], _shop.Effects);
+        Assert.Equal("'R-A-1001' | 'sent'", answer.Text);
+    }
+
+    [Fact]
     public async Task A_message_during_the_wait_is_held_and_someone_else_can_approve()
     {
         ScriptedModel model = await StartAsync([Python(Refund)]);

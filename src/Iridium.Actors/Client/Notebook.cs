@@ -34,7 +34,15 @@ internal sealed class Notebook(ProgramId id, IIridiumClient client, ClientContex
                 cancellationToken
             )
             .ConfigureAwait(false);
-        return await wait.RunAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            return await wait.RunAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (StoreUnavailableException) when (options.Timeout != Timeout.InfiniteTimeSpan)
+        {
+            // The cell has been accepted. A caller that got an error in place of its id would run it again.
+            return new CellResult(CellIdOf(key), CellStatus.Running);
+        }
     }
 
     public Task<string> DescribeAsync(CancellationToken cancellationToken = default) =>

@@ -179,6 +179,22 @@ internal sealed class ToolModule(
         return ToolStubs.Write(found.Take(MaxSearchResults)) + more;
     }
 
+    private async Task<NamedTool> RequireAsync(string id, HostCallContext call, CancellationToken cancellationToken)
+    {
+        try
+        {
+            NamedTool[] tools = await GetAsync(call, cancellationToken).ConfigureAwait(false);
+            return Array.Find(tools, one => one.Id == id)
+                ?? throw new HostException("call() is no longer available; search_tools() lists the current tools");
+        }
+        catch (HostException)
+        {
+            // The error says that nothing has run, which is wrong if an attempt had started before a crash.
+            await call.StartAtMostOnceAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
     /// <summary>After an approval, the node calls this again with the arguments that it has stored.</summary>
     private async Task<JsonElement?> CallAsync(
         string id,
@@ -187,10 +203,10 @@ internal sealed class ToolModule(
         CancellationToken cancellationToken
     )
     {
-        NamedTool[] tools = await GetAsync(call, cancellationToken).ConfigureAwait(false);
-        (_, string name, NotebookTool tool) = Array.Find(tools, one => one.Id == id)
-            ?? throw new HostException("call() is no longer available; search_tools() lists the current tools");
+        (_, string name, NotebookTool tool) = await RequireAsync(id, call, cancellationToken).ConfigureAwait(false);
         JsonElement arguments = ParseArguments(json);
+        if (tool.RequiresApproval || tool.RequiresApprovalWhen is not null)
+            DeclaredKeys.Check(name, tool.ParameterSchema, arguments);
         if (tool.RequiresApproval || tool.RequiresApprovalWhen?.Invoke(arguments) == true)
         {
             var approval = new PendingCallOptions

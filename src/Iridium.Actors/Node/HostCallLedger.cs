@@ -88,6 +88,13 @@ internal sealed class HostCallLedger(
         {
             if (_isApproved)
                 return;
+            // The function would be called again after the approval, and would then find that it has started before.
+            if (_isStarted)
+                throw Fail(
+                    "HostError",
+                    $"{draft.Function}() asked for an approval after it had started, but it runs at most once. The "
+                        + "application must require the approval in the function's options instead"
+                );
             StoredPendingCall approval = await OpenAsync(PendingCallKind.Approval, draft).ConfigureAwait(false);
             _isApproved = IsGranted(approval);
             if (_isApproved)

@@ -121,6 +121,10 @@ internal sealed class ServerTools : INotebookToolProvider, IHostedService, IDisp
                 .ListToolsAsync(cancellationToken: patience.Token)
                 .ConfigureAwait(false);
             _tools = [.. listed.Select(tool => Adapt(tool.ProtocolTool))];
+            foreach (
+                string pattern in _server.RequireApproval.Where(one => !listed.Any(tool => Selects(one, tool.Name)))
+            )
+                _logger.ApprovalUnmatched(_server.Name, pattern);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
@@ -133,6 +137,16 @@ internal sealed class ServerTools : INotebookToolProvider, IHostedService, IDisp
         }
     }
 
+    /// <summary>Whether a pattern names a tool as its server does, or as cells do.</summary>
+    private bool Selects(string pattern, string tool)
+    {
+        string[] patterns = [Fold(pattern)];
+        return NamePattern.Matches(patterns, Fold(tool)) || NamePattern.Matches(patterns, Fold(_prefix + tool));
+
+        static string Fold(string name) =>
+            string.Concat(name.Select(letter => char.IsLetterOrDigit(letter) || letter == '*' ? letter : '_'));
+    }
+
     private NotebookTool Adapt(Tool tool) =>
         new(_prefix + tool.Name, (arguments, _, cancellationToken) =>
             CallAsync(tool.Name, arguments, cancellationToken)
@@ -141,7 +155,7 @@ internal sealed class ServerTools : INotebookToolProvider, IHostedService, IDisp
             Description = tool.Description ?? "",
             ParameterSchema = tool.InputSchema,
             ResultSchema = tool.OutputSchema ?? default,
-            RequiresApproval = NamePattern.Matches(_server.RequireApproval, tool.Name),
+            RequiresApproval = _server.RequireApproval.Any(pattern => Selects(pattern, tool.Name)),
             IsIdempotent = tool.Annotations is { ReadOnlyHint: true } or { IdempotentHint: true },
         };
 

@@ -11,10 +11,12 @@ namespace Iridium.Mcp.Server;
 /// A model chooses the names of notebooks and the ids of calls, so it must not reach anything else through them. It
 /// has the notebooks of its caller's identity, and the instances of the deployments that are published.
 /// </remarks>
+/// <param name="identity">Selects the notebooks. No other user of the tenant may have the same.</param>
 /// <param name="audit">Writes a decision to the audit log.</param>
 internal sealed class CallerCalls(
     IIridiumClient client,
     IridiumCaller caller,
+    string identity,
     IridiumMcpOptions options,
     Action<string> audit
 )
@@ -26,7 +28,7 @@ internal sealed class CallerCalls(
     private const int MaxApprovals = 20;
 
     private readonly string _notebookPrefix =
-        $"mcp-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(caller.Name)))[..IdentityHashLength]}-";
+        $"mcp-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(identity)))[..IdentityHashLength]}-";
 
     public IIridiumClient Client => client;
 
@@ -59,7 +61,15 @@ internal sealed class CallerCalls(
             .GetProgram(tool.Deployment, key)
             .SendAsync(tool.Function.Name, [arguments], null, cancellationToken)
             .ConfigureAwait(false);
-        return await WaitAsync(id, timeout, waitsForApprovals: false, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            return await WaitAsync(id, timeout, waitsForApprovals: false, cancellationToken).ConfigureAwait(false);
+        }
+        catch (StoreUnavailableException)
+        {
+            // The call has been accepted. A model that got an error in place of its id would make it again.
+            return Replies.Unfinished(id, []);
+        }
     }
 
     /// <exception cref="CallNotFoundException">It is not the id of a call that this caller may follow.</exception>

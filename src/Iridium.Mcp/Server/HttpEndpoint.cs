@@ -1,3 +1,4 @@
+using System.Security.Claims;
 using System.Text.Json.Nodes;
 using System.Threading.RateLimiting;
 using Iridium.AspNetCore;
@@ -76,7 +77,8 @@ internal sealed class HttpEndpoint
         try
         {
             IridiumCaller caller = await _access.AdmitAsync(context, IridiumRoles.Call);
-            string account = caller.BoundTenants.IsEmpty ? $"user {caller.Name}" : $"tenant {caller.Tenant}";
+            string identity = IdentityOf(caller, context.User);
+            string account = caller.BoundTenants.IsEmpty ? $"user {identity}" : $"tenant {caller.Tenant}";
             using RateLimitLease lease = _limiter.AttemptAcquire(account);
             if (!lease.IsAcquired)
                 throw new BadHttpRequestException(
@@ -85,7 +87,7 @@ internal sealed class HttpEndpoint
                 );
             if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
                 limit.MaxRequestBodySize = MaxBodyBytes;
-            var calls = new CallerCalls(ClientOf(caller), caller, _options, change =>
+            var calls = new CallerCalls(ClientOf(caller), caller, identity, _options, change =>
                 _access.LogChange(context, caller, change)
             );
             context.Features.Set(new ToolServer(calls, _deployments, _options));
@@ -100,6 +102,12 @@ internal sealed class HttpEndpoint
             await RejectAsync(context.Response, StatusCodes.Status503ServiceUnavailable, outage.Message);
         }
     }
+
+    /// <summary>An identity provider gives several users the same name, but never the same subject.</summary>
+    private static string IdentityOf(IridiumCaller caller, ClaimsPrincipal user) =>
+        (user.FindFirst("sub") ?? user.FindFirst(ClaimTypes.NameIdentifier)) is { } subject
+            ? $"{subject.Issuer}\n{subject.Value}"
+            : caller.Name;
 
     private static Task RejectAsync(HttpResponse response, int status, string message)
     {
