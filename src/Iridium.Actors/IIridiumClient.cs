@@ -215,6 +215,11 @@ public interface IIridiumClient
         CancellationToken cancellationToken = default
     );
 
+    /// <summary>Counts the programs that <see cref="ListProgramsAsync"/> would list. It activates nothing.</summary>
+    /// <param name="query">Filters.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task<long> CountProgramsAsync(ProgramQuery? query = null, CancellationToken cancellationToken = default);
+
     /// <summary>Writes the tenant, a deployment or a program to an archive, with its state and its history.</summary>
     /// <remarks>
     /// Programs keep running unless <see cref="ExportOptions.Move"/> is set. Each is exported as of one of its commits,

@@ -188,6 +188,16 @@ public interface IProgramHandle
     Task ResumeAsync(bool skip = false, CancellationToken cancellationToken = default);
 
     /// <summary>
+    /// Marks the program's <see cref="ProgramDescription.OpenFailures"/> as dealt with, so that it is no longer
+    /// <see cref="ProgramStatus.Failed"/>. It does not activate the program, and keeps its last failure.
+    /// </summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The number of failures that were open.</returns>
+    /// <exception cref="ProgramNotFoundException">The program does not exist.</exception>
+    /// <exception cref="ProgramRejectedException">The program has ended, or is an unnamed script.</exception>
+    Task<long> DismissFailuresAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>
     /// Returns a durable program's code and state to a point in its retained history. It stays on that version until
     /// the next deploy.
     /// </summary>

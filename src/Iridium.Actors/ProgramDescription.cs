@@ -34,6 +34,12 @@ public sealed record ProgramDescription
     /// <summary>What it is doing.</summary>
     public ProgramStatus Status { get; init; }
 
+    /// <summary>
+    /// The line at which it waits; <see langword="null"/> if it does not wait in its own Python code. Of several tasks,
+    /// this is the oldest call's; see <see cref="Tasks"/>.
+    /// </summary>
+    public SourceLocation? WaitingAt { get; init; }
+
     /// <summary>Why it is stalled, or the call that it is in and how many are queued.</summary>
     public string? Detail { get; init; }
 
@@ -74,13 +80,19 @@ public sealed record ProgramDescription
     public long Failures { get; init; }
 
     /// <summary>
+    /// How many sent calls, timers and background tasks of a service have failed, and have not been dismissed. While
+    /// there are any, it is <see cref="ProgramStatus.Failed"/>. It is 0 for a program that has ended.
+    /// </summary>
+    public long OpenFailures { get; init; }
+
+    /// <summary>
     /// The asyncio tasks of a service that wait for something, oldest first; at most 100. They are also known while it
     /// is passivated.
     /// </summary>
     public ImmutableArray<ProgramTask> Tasks { get; init; } = [];
 
-    /// <summary>Whether it has completed, failed, was terminated or was lost.</summary>
-    public bool HasEnded => Status is >= ProgramStatus.Completed and not ProgramStatus.Suspended;
+    /// <summary>Whether it will never run again. A service that has <see cref="OpenFailures"/> has not ended.</summary>
+    public bool HasEnded => Status is >= ProgramStatus.Completed and not ProgramStatus.Suspended && OpenFailures == 0;
 }
 
 /// <summary>Filters for <see cref="IIridiumClient.ListProgramsAsync"/>. All that are set must match.</summary>
@@ -98,6 +110,15 @@ public sealed record ProgramQuery
     /// <summary>Only programs in this status.</summary>
     public ProgramStatus? Status { get; init; }
 
+    /// <summary>Only programs whose <see cref="ProgramDescription.WaitingAt"/> is this line.</summary>
+    public SourceLocation? WaitingAt { get; init; }
+
+    /// <summary>Only programs that were created at this time or later.</summary>
+    public DateTimeOffset? CreatedSince { get; init; }
+
+    /// <summary>Only programs that were created before this time.</summary>
+    public DateTimeOffset? CreatedBefore { get; init; }
+
     /// <summary>Only programs that have a <see cref="ProgramDescription.LastFailure"/>.</summary>
     public bool HasFailure { get; init; }
 
@@ -108,6 +129,9 @@ public sealed record ProgramQuery
 
     /// <summary>Only names after this one. Pass the last name of a page to get the next.</summary>
     public string? After { get; init; }
+
+    /// <summary>Only programs that have not ended. It applies instead of <see cref="Status"/>.</summary>
+    internal bool IsAlive { get; init; }
 }
 
 /// <summary>The unnamed scripts of a cluster.</summary>

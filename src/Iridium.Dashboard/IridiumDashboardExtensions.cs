@@ -71,6 +71,7 @@ public static class IridiumDashboardExtensions
         Action("query", IridiumRoles.Read, ProgramActions.QueryAsync, isAudited: false);
         Action("input", IridiumRoles.Call, ProgramActions.WriteInputAsync);
         Action("move", IridiumRoles.Admin, ProgramActions.MoveAsync, isClusterWide: true);
+        Action("dismiss", IridiumRoles.Admin, ProgramActions.DismissAsync);
         Action("resume", IridiumRoles.Admin, ProgramActions.ResumeAsync);
         Action("terminate", IridiumRoles.Admin, ProgramActions.TerminateAsync);
         Action("delete", IridiumRoles.Admin, ProgramActions.DeleteAsync);

@@ -29,7 +29,7 @@ internal sealed class ProgramRules
         Require(program.Sender != 0, "has no id");
         Require(program.CalculateSize() <= MaxTextBytes, "has too long a description");
         var status = (ProgramStatus)program.Status;
-        Require(status is >= ProgramStatus.Passivated and <= ProgramStatus.Terminated, "has an invalid status");
+        Require(status is >= StoredStatus.Passivated and <= ProgramStatus.Terminated, "has an invalid status");
         bool hasEnded = status >= ProgramStatus.Completed;
         Require(hasEnded || !program.HasDetail, "has a reason for an end that it has not reached");
         long[] counters =
@@ -38,6 +38,7 @@ internal sealed class ProgramRules
             program.Fuel,
             program.MemoryBytes,
             program.Failures,
+            program.OpenFailures,
             program.Restarts,
             program.HeldVersion,
             program.LastSequence,

@@ -477,14 +477,9 @@ internal sealed class Deployer(
                     .ToArray<Task>()
             )
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        foreach (ProgramStatus status in Planner.LiveStatuses)
-        {
-            if (await ListAsync(status, 1).ConfigureAwait(false) is [var found])
-                return found;
-        }
-        return null;
+        return await ListAsync(null, 1).ConfigureAwait(false) is [var found] ? found : null;
 
-        Task<IReadOnlyList<ProgramRecord>> ListAsync(ProgramStatus status, int limit) =>
+        Task<IReadOnlyList<ProgramRecord>> ListAsync(ProgramStatus? status, int limit) =>
             store
                 .ListProgramsAsync(
                     tenant,
@@ -493,6 +488,7 @@ internal sealed class Deployer(
                         Deployment = name,
                         Version = version,
                         Status = status,
+                        IsAlive = true,
                     },
                     limit
                 )

@@ -291,7 +291,12 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     public IAsyncEnumerable<ProgramDescription> ListProgramsAsync(
         ProgramQuery? query = null,
         CancellationToken cancellationToken = default
-    )
+    ) => new ProgramLister(tenant, context).ListAsync(Validate(query), cancellationToken);
+
+    public Task<long> CountProgramsAsync(ProgramQuery? query = null, CancellationToken cancellationToken = default) =>
+        new ProgramLister(tenant, context).CountAsync(Validate(query), cancellationToken);
+
+    private static ProgramQuery Validate(ProgramQuery? query)
     {
         query ??= new ProgramQuery();
         if (query is { Version: not null, Deployment: null })
@@ -302,7 +307,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
             Names.ValidateDeployment(query.Deployment, nameof(query));
         if ($"{query.NamePrefix}{query.After}".Any(char.IsControl))
             throw new ArgumentException("Names do not contain control characters.", nameof(query));
-        return new ProgramLister(tenant, context).ListAsync(query, cancellationToken);
+        return query;
     }
 
     public async Task<IReadOnlyList<NodeActivity>> GetActivityAsync(CancellationToken cancellationToken = default) =>

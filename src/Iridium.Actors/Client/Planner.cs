@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Numerics;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
@@ -32,10 +31,6 @@ internal sealed class Planner(
     /// one instance is bounded by its worker, so a busy node tries fewer instances, but never none.
     /// </summary>
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(20);
-
-    /// <summary>The stored statuses of programs that have not ended.</summary>
-    public static ImmutableArray<ProgramStatus> LiveStatuses { get; } =
-    [ProgramStatus.Running, ProgramStatus.Passivated, ProgramStatus.Stalled, ProgramStatus.Faulted];
 
     private string Name => candidate.Template.Deployment;
 

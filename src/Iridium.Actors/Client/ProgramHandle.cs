@@ -223,6 +223,21 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             );
     }
 
+    public async Task<long> DismissFailuresAsync(CancellationToken cancellationToken = default)
+    {
+        if (id.Node is not null)
+            throw new ProgramRejectedException($"{id} is an unnamed script, and only services have open failures.");
+        ProgramRecord record = await FindAsync(cancellationToken).ConfigureAwait(false);
+        if (record.State.Status >= ProgramStatus.Completed)
+            throw new ProgramRejectedException(
+                $"The program '{id}' has ended, so its status is final. Delete it if you no longer need it."
+            );
+        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        if (record.OpenFailures > 0)
+            await CatalogTable.DismissAsync(store.Database, record).WaitAsync(cancellationToken).ConfigureAwait(false);
+        return record.OpenFailures;
+    }
+
     public async Task RestoreAsync(RestorePoint point, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(point);
@@ -273,9 +288,9 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             return false;
         bool cannotRun =
             record.State.Status is ProgramStatus.Faulted or ProgramStatus.Stalled
-            || record is { Suspension: not null, State.Status: ProgramStatus.Passivated }
+            || record is { Suspension: not null, State.Status: StoredStatus.Passivated }
             || (
-                record.State.Status == ProgramStatus.Passivated
+                record.State.Status == StoredStatus.Passivated
                 && (await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false)).IsSuspended
             );
         return cannotRun

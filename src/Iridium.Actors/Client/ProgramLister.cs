@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Text;
 using Iridium.Actors.Cluster;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
@@ -25,22 +24,30 @@ internal sealed class ProgramLister(string tenant, ClientContext context)
     /// </summary>
     private static readonly TimeSpan BystanderTimeout = TimeSpan.FromMilliseconds(250);
 
-    public IAsyncEnumerable<ProgramDescription> ListAsync(ProgramQuery query, CancellationToken cancellationToken) =>
-        query.Status switch
-        {
-            // The catalog stores every active program as running.
-            ProgramStatus.Waiting or ProgramStatus.Throttled or ProgramStatus.Restarting => ReadAsync(
-                query,
-                ProgramStatus.Running,
-                cancellationToken
-            ),
-            ProgramStatus.Stalled => MergeAsync(
-                ReadAsync(query, ProgramStatus.Running, cancellationToken),
-                ReadAsync(query, ProgramStatus.Stalled, cancellationToken),
-                cancellationToken
-            ),
-            _ => ReadAsync(query, query.Status, cancellationToken),
-        };
+    public IAsyncEnumerable<ProgramDescription> ListAsync(ProgramQuery query, CancellationToken cancellationToken)
+    {
+        if (!NeedsNodes(query))
+            return ReadAsync(query, query, cancellationToken);
+        IAsyncEnumerable<ProgramDescription> active = ReadActiveAsync(query, cancellationToken);
+        return query.Status == ProgramStatus.Running
+            ? active
+            : MergeAsync(active, ReadAsync(query, query, cancellationToken), cancellationToken);
+    }
+
+    public async Task<long> CountAsync(ProgramQuery query, CancellationToken cancellationToken)
+    {
+        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        long active = NeedsNodes(query)
+            ? await ReadActiveAsync(query, cancellationToken).LongCountAsync(cancellationToken).ConfigureAwait(false)
+            : 0;
+        if (query.Status == ProgramStatus.Running)
+            return active;
+        return active
+            + await store
+                .Database.ReadAsync(transaction => CatalogQueries.CountAsync(transaction, tenant, query))
+                .WaitAsync(cancellationToken)
+                .ConfigureAwait(false);
+    }
 
     public async Task<ProgramDescription[]> DescribeAsync(
         IReadOnlyList<ProgramRecord> records,
@@ -66,7 +73,7 @@ internal sealed class ProgramLister(string tenant, ClientContext context)
                 record,
                 await node.Catalog.GetTemplateAsync(tenant, record.Origin.Template.Hex).ConfigureAwait(false)
             );
-            descriptions[index] = (
+            ProgramDescription current = (
                 stored.Status is ProgramStatus.Faulted or ProgramStatus.Suspended
                     ? null
                     : active[record.Id].MaxBy(one => one.Node == owner?.Profile.Alias)
@@ -76,18 +83,34 @@ internal sealed class ProgramLister(string tenant, ClientContext context)
                     : owner is { IsReachable: true } ? stored with { Node = owner.Profile.Alias }
                     : stored with { Status = ProgramStatus.Stalled, Node = owner?.Profile.Alias, Detail = NodeFailed }
                 );
+            descriptions[index] = StoredStatus.WithFailures(current, record);
         }
         return descriptions;
     }
 
+    /// <summary>Whether a query asks what programs are doing. The row of an active program does not say.</summary>
+    private static bool NeedsNodes(ProgramQuery query) =>
+        query.Status is < ProgramStatus.Faulted or ProgramStatus.Failed
+        || query is { Status: null, WaitingAt: not null };
+
+    private static bool Matches(ProgramDescription program, ProgramQuery query) =>
+        (query.Status is null || program.Status == query.Status)
+        && (query.WaitingAt is null || program.WaitingAt == query.WaitingAt);
+
+    private IAsyncEnumerable<ProgramDescription> ReadActiveAsync(
+        ProgramQuery query,
+        CancellationToken cancellationToken
+    ) => ReadAsync(query, query with { Status = ProgramStatus.Running, WaitingAt = null }, cancellationToken);
+
+    /// <param name="stored">Finds the rows that may match the query.</param>
     private async IAsyncEnumerable<ProgramDescription> ReadAsync(
         ProgramQuery query,
-        ProgramStatus? stored,
+        ProgramQuery stored,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
         (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        ProgramQuery next = query with { Status = stored };
+        ProgramQuery next = stored;
         for (int limit = FirstPage; ; limit = Page)
         {
             IReadOnlyList<ProgramRecord> page = await store
@@ -100,7 +123,7 @@ internal sealed class ProgramLister(string tenant, ClientContext context)
                 ProgramDescription description in await DescribeAsync(page, cancellationToken).ConfigureAwait(false)
             )
             {
-                if (query.Status is null || description.Status == query.Status)
+                if (Matches(description, query))
                     yield return description;
             }
             if (page.Count < limit)
@@ -109,25 +132,27 @@ internal sealed class ProgramLister(string tenant, ClientContext context)
         }
     }
 
-    /// <param name="few">Bounded by the number of active programs.</param>
+    /// <summary>Merges two lists by name. A program that has moved from one to the other is returned once.</summary>
     private static async IAsyncEnumerable<ProgramDescription> MergeAsync(
-        IAsyncEnumerable<ProgramDescription> few,
-        IAsyncEnumerable<ProgramDescription> many,
+        IAsyncEnumerable<ProgramDescription> active,
+        IAsyncEnumerable<ProgramDescription> stored,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        var first = new Queue<ProgramDescription>(await few.ToListAsync(cancellationToken).ConfigureAwait(false));
-        await foreach (ProgramDescription next in many.ConfigureAwait(false))
+        IAsyncEnumerator<ProgramDescription> others = active.GetAsyncEnumerator(cancellationToken);
+        await using ConfiguredAsyncDisposable disposal = others.ConfigureAwait(false);
+        bool hasOther = await others.MoveNextAsync().ConfigureAwait(false);
+        await foreach (ProgramDescription next in stored.ConfigureAwait(false))
         {
-            byte[] name = Encoding.UTF8.GetBytes(next.Id.Name);
-            while (
-                first.TryPeek(out ProgramDescription? earlier)
-                && Encoding.UTF8.GetBytes(earlier.Id.Name).SequenceCompareTo(name) < 0
-            )
-                yield return first.Dequeue();
+            while (hasOther && CatalogQueries.CompareNames(others.Current.Id.Name, next.Id.Name) <= 0)
+            {
+                if (others.Current.Id != next.Id)
+                    yield return others.Current;
+                hasOther = await others.MoveNextAsync().ConfigureAwait(false);
+            }
             yield return next;
         }
-        foreach (ProgramDescription rest in first)
-            yield return rest;
+        for (; hasOther; hasOther = await others.MoveNextAsync().ConfigureAwait(false))
+            yield return others.Current;
     }
 }

@@ -140,7 +140,7 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
             DeletesPendingCalls = true,
             State = fenced.State with
             {
-                Status = ProgramStatus.Passivated,
+                Status = StoredStatus.Passivated,
                 Detail = null,
                 ReservedUntil = null,
                 WakeAt = now,

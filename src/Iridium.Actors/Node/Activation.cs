@@ -16,6 +16,7 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
     private volatile ProgramDescription _description = Describe(Record, Template) with
     {
         Status = ProgramStatus.Running,
+        WaitingAt = null,
     };
     private long _fuel = Record.State.Fuel;
     private long _calls = Record.State.Calls;
@@ -167,9 +168,12 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
             id,
             OriginOf(template, templateHash, clock.Now),
             Epoch: 0,
-            new CatalogState { Status = ProgramStatus.Passivated },
+            new CatalogState { Status = StoredStatus.Passivated },
             preferredNode
         );
+
+    /// <summary>Returns the place at which a program waits, unless that is outside its own code.</summary>
+    public static SourceLocation? Shown(SourceLocation? place) => place is { Line: > 0 } ? place : null;
 
     /// <summary>Describes a program from its catalog row alone.</summary>
     public static ProgramDescription Describe(ProgramRecord record, Template template)
@@ -184,10 +188,13 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
             Kind = record.Origin.Kind,
             IsDurable = record.Origin.IsDurable,
             CreatedAt = record.Origin.CreatedAt,
-            Status =
-                record.Suspension is not null && state.Status < ProgramStatus.Faulted
-                    ? ProgramStatus.Suspended
-                    : state.Status,
+            Status = state switch
+            {
+                { Status: < ProgramStatus.Faulted } when record.Suspension is not null => ProgramStatus.Suspended,
+                { Status: StoredStatus.Passivated, WaitsAt: not null } => ProgramStatus.Waiting,
+                _ => state.Status,
+            },
+            WaitingAt = Shown(state.WaitsAt),
             Detail = state.Detail,
             Fuel = state.Fuel,
             Calls = state.Calls,

@@ -44,7 +44,7 @@ internal sealed record ActivationFailure(
     public static CatalogState Interrupted(CatalogState state, DateTimeOffset now) =>
         state with
         {
-            Status = state.Status == ProgramStatus.Running ? ProgramStatus.Passivated : state.Status,
+            Status = state.Status == ProgramStatus.Running ? StoredStatus.Passivated : state.Status,
             WakeAt = now,
             Crashes = state.Crashes is null ? null : state.Crashes with { IsOnProbation = false },
         };

@@ -923,6 +923,7 @@ internal sealed class ActivationMachine
         bool isCurrent =
             (known.Node, known.Status, known.Detail, known.NextWakeUp, known.Restarts, known.Tasks, known.Failures)
                 == (_node.Alias, status, detail, program.NextWakeUp, program.Restarts, _row.Tasks, _row.State.Failures)
+            && known.WaitingAt == Activation.Shown(program.WaitsAt)
             && ReferenceEquals(known.LastFailure, _row.State.LastFailure);
         if (isCurrent)
             return;
@@ -930,6 +931,7 @@ internal sealed class ActivationMachine
         {
             Node = _node.Alias,
             Status = status,
+            WaitingAt = Activation.Shown(program.WaitsAt),
             Detail = detail,
             Restarts = program.Restarts,
             NextWakeUp = program.NextWakeUp,

@@ -143,6 +143,8 @@ internal sealed class CatalogRow(
         ProgramFailure failure = failed.Failure;
         activation.Tenant.Activity.AddFailure(activation.Id, failure, now);
         Change(_state with { Failures = Math.Max(failed.Count, _state.Failures), LastFailure = failure });
+        if (failed.IsUnobserved)
+            CountUnobserved();
         string function = failure.Function.Length > 0 ? $"{Log.Escape(failure.Function)}()" : "its top-level code";
         string message = Log.Escape(failure.Message);
         // An unnamed script reports to the client that spawned it.
@@ -164,7 +166,11 @@ internal sealed class CatalogRow(
     }
 
     /// <summary>Keeps a failure that the program does not count, because no replay repeats it.</summary>
-    public void SetLastFailure(ProgramFailure failure) => Change(_state with { LastFailure = failure });
+    public void SetLastFailure(ProgramFailure failure)
+    {
+        Change(_state with { LastFailure = failure });
+        CountUnobserved();
+    }
 
     /// <summary>Makes the next commit record the program's new origin, or that it has rejected a version.</summary>
     /// <remarks>
@@ -298,6 +304,12 @@ internal sealed class CatalogRow(
 
     private bool MayLog(string text) => activation.Tenant.Log.Admits(logger, activation.Id.Tenant, text);
 
+    private void CountUnobserved()
+    {
+        if (activation.Template.ProgramKind == ProgramKind.Service)
+            Change(_state with { UnobservedFailures = _state.UnobservedFailures + 1 });
+    }
+
     private void Change(CatalogState state)
     {
         _state = state;
@@ -312,6 +324,7 @@ internal sealed class CatalogRow(
             Fuel = _meteredFuel,
             Restarts = program.Restarts,
             Tasks = null,
+            WaitsAt = null,
             MemoryBytes = MemoryBytes < MemoryBudget.BaseBytes ? 0 : MemoryBytes,
             ExitCode = program.End?.Code ?? _state.ExitCode,
             EndedAt = program.End?.At,
@@ -320,11 +333,12 @@ internal sealed class CatalogRow(
     private CatalogState Passivated(CatalogState state, ProgramState program, DateTimeOffset now) =>
         state with
         {
-            Status = program.End is null ? ProgramStatus.Passivated : state.Status,
+            Status = program.End is null ? StoredStatus.Passivated : state.Status,
             Detail =
                 program.End is { IsNameFree: true } && !activation.Template.IsDurable ? FreeNameDetail : state.Detail,
             Owner = null,
             Tasks = Tasks.IsEmpty ? null : Tasks,
+            WaitsAt = program.WaitsAt,
             Crashes = state.Crashes is { IsOnProbation: true } unproven
                 ? unproven with
                 {

@@ -108,7 +108,7 @@ internal static class Quarantine
     public static CatalogState Resume(CatalogState state, bool skip, DateTimeOffset now) =>
         state with
         {
-            Status = ProgramStatus.Passivated,
+            Status = StoredStatus.Passivated,
             WakeAt = now,
             Crashes = new CrashRecord(0, now, Strikes: 1, IsOnProbation: false, skip),
         };

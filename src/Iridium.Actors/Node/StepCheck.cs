@@ -189,8 +189,14 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
             && state.Fuel - _fuel <= MaxIncrease;
         if (!areCountsPossible || state.Detail?.Length > MaxText)
             return "it reports impossible counts";
+        if (state.WaitsAt is { Line: < 0 } or { File.Length: > SourceLocation.MaxFileLength })
+            return "it waits at an impossible line";
         bool isStatusPossible = state.End is null
-            ? state.Status is ProgramStatus.Running or ProgramStatus.Waiting or ProgramStatus.Restarting
+            ? state.Status
+                is ProgramStatus.Running
+                    or ProgramStatus.Idle
+                    or ProgramStatus.Waiting
+                    or ProgramStatus.Restarting
             : state.Status is ProgramStatus.Completed or ProgramStatus.Failed or ProgramStatus.Terminated;
         return isStatusPossible ? null : "it reports a status that only a node can give";
     }

@@ -12,11 +12,9 @@ internal static class CatalogQueries
         (left, right) => left.AsSpan().SequenceCompareTo(right)
     );
 
-    private static readonly ProgramStatus[] StoredStatuses =
-    [
-        .. Enum.GetValues<ProgramStatus>().Where(status => status != ProgramStatus.Suspended),
-    ];
-
+    /// <remarks>
+    /// The status <see cref="ProgramStatus.Running"/> finds every active program, and no other status does.
+    /// </remarks>
     public static async ValueTask<IReadOnlyList<ProgramRecord>> ListAsync(
         SqlTransaction transaction,
         string tenant,
@@ -24,33 +22,108 @@ internal static class CatalogQueries
         int limit
     )
     {
-        // No name contains these, and PostgreSQL rejects them.
-        if (!IsStorable(query.NamePrefix) || !IsStorable(query.Deployment))
+        if (!CatalogFilter.IsPossible(query))
             return [];
-        if (query.Deployment is null)
-            return AddPage(transaction, tenant, query, origin: null, limit).Rows;
+        long[] codes = StoredStatus.CodesOf(query);
+        bool hasStatus = query.IsAlive || query.Status is not (null or ProgramStatus.Suspended);
+        List<long>? origins = query.Deployment is null
+            ? null
+            : await OriginTable.ListAsync(transaction, tenant, query.Deployment, query.Version).ConfigureAwait(false);
 
-        // The index is by origin and status, so a deployment is a few ranges, whose first pages are merged.
-        ProgramStatus[] statuses = query.Status is { } only ? [only] : StoredStatuses;
+        // An index is in the order of names only within one origin or one status, so the first pages of those ranges
+        // are merged.
         List<SqlQuery<ProgramRecord>> pages = [];
-        foreach (
-            long origin in await OriginTable
-                .ListAsync(transaction, tenant, query.Deployment, query.Version)
-                .ConfigureAwait(false)
-        )
+        string? narrow = new CatalogFilter(query).NarrowIndex;
+        if (narrow is not null)
         {
-            if (query.HasFailure || query.HasRejectedUpgrade)
-                pages.Add(AddPage(transaction, tenant, query, origin, limit));
-            else
-                pages.AddRange(
-                    statuses.Select(status =>
-                        AddPage(transaction, tenant, query with { Status = status }, origin, limit)
-                    )
-                );
+            IEnumerable<CatalogFilter> ranges =
+                narrow == "rejection" ? origins!.Select(OfOrigin)
+                : origins is null ? [OfTenant()]
+                : [OfTenant().Where("+p.origin {in ?}", origins.ToArray())];
+            foreach (CatalogFilter range in ranges)
+                AddPage(hasStatus ? range.Where("+p.status {in ?}", codes) : range, narrow);
         }
+        else if (origins is not null)
+        {
+            foreach (long origin in origins)
+            {
+                foreach (long code in codes)
+                    AddPage(OfOrigin(origin).Where("p.status = ?", code), "origin");
+            }
+        }
+        else if (hasStatus)
+        {
+            // Idle programs are most of the catalog, so the index of statuses omits them: they are found by their
+            // names.
+            const long Idle = (long)StoredStatus.Passivated;
+            foreach (long code in codes)
+            {
+                CatalogFilter range = OfTenant().Where("p.status = ?", code);
+                AddPage(code == Idle ? range : range.Where($"p.status <> {Idle}"), code == Idle ? "name" : "status");
+            }
+        }
+        else
+            AddPage(OfTenant(), "name");
         await transaction.FlushAsync().ConfigureAwait(false);
-        return [.. OrderByName(pages.SelectMany(page => page.Rows)).Take(limit)];
+        return pages is [var only] ? only.Rows : [.. OrderByName(pages.SelectMany(page => page.Rows)).Take(limit)];
+
+        CatalogFilter OfTenant() => new CatalogFilter(query).OfTenant(tenant).Where(CatalogTable.IsVisible);
+
+        CatalogFilter OfOrigin(long origin) => new CatalogFilter(query).Where("p.origin = ?", origin);
+
+        void AddPage(CatalogFilter filter, string index)
+        {
+            string rows = filter.Where(ImportTable.IsPublished("p")).Rows(index);
+            string sql = $"""
+                SELECT {CatalogTable.Columns} FROM (SELECT p.* {rows} ORDER BY p.name LIMIT {filter.Parameter(limit)}) p
+                JOIN iridium_origin o ON o.id = p.origin ORDER BY p.name
+                """;
+            pages.Add(transaction.Add(sql, row => CatalogTable.Read(row, tenant), filter.Arguments));
+        }
     }
+
+    /// <summary>Counts the rows that <see cref="ListAsync"/> finds, without those that show another status.</summary>
+    /// <remarks>The usual filters read nothing but an index, so the few suspended rows are subtracted.</remarks>
+    public static async ValueTask<long> CountAsync(SqlTransaction transaction, string tenant, ProgramQuery query)
+    {
+        if (!CatalogFilter.IsPossible(query))
+            return 0;
+        string wrong = $"NOT {ImportTable.IsPublished("p")}";
+        if (query.Status == ProgramStatus.Suspended)
+            wrong += $" OR p.status >= {(int)ProgramStatus.Faulted}";
+        else if (query.Status is not null)
+            wrong += $" OR p.status < {(int)ProgramStatus.Faulted}";
+        SqlQuery<long> all = Count(new CatalogFilter(query), new CatalogFilter(query).NarrowIndex ?? "origin");
+        SqlQuery<long> hidden = Count(
+            new CatalogFilter(query).Where($"p.suspension IS NOT NULL AND ({wrong})"),
+            "suspended"
+        );
+        await transaction.FlushAsync().ConfigureAwait(false);
+        return Math.Max(0, all.Rows[0] - hidden.Rows[0]);
+
+        SqlQuery<long> Count(CatalogFilter filter, string index)
+        {
+            string origins = $"""
+                SELECT o.id FROM iridium_origin o JOIN iridium_tenant t ON t.id = o.tenant
+                WHERE t.name = {filter.Parameter(tenant)} AND o.deleted_by IS NULL
+                """;
+            if (query.Deployment is not null)
+                origins += $" AND o.deployment = {filter.Parameter(query.Deployment)}";
+            if (query.Version is { } version)
+                origins += $" AND o.version = {filter.Parameter(version)}";
+            bool isByOrigin = index is "origin" or "rejection";
+            filter.Where($"{(isByOrigin ? "" : "+")}p.origin IN ({origins})");
+            if (!isByOrigin)
+                filter.OfTenant(tenant);
+            if (query.Status is not null || index == "origin")
+                filter.Where($"{(isByOrigin ? "" : "+")}p.status {{in ?}}", StoredStatus.CodesOf(query));
+            return transaction.Add($"SELECT COUNT(*) {filter.Rows(index)}", row => row.Long(), filter.Arguments);
+        }
+    }
+
+    /// <summary>Compares names as the catalog does.</summary>
+    public static int CompareNames(string left, string right) =>
+        ByteOrder.Compare(Encoding.UTF8.GetBytes(left), Encoding.UTF8.GetBytes(right));
 
     /// <summary>Orders programs as the catalog does.</summary>
     public static IEnumerable<ProgramRecord> OrderByName(IEnumerable<ProgramRecord> programs) =>
@@ -125,7 +198,7 @@ internal static class CatalogQueries
         // A program that is passivated with a message outstanding gets a wake-up time. One that was ended in the
         // catalog has a detail instead, and would send its messages after a restore.
         string isAtRest = $"""
-            owner IS NULL AND wake_at IS NULL AND (status = {(int)ProgramStatus.Passivated}
+            owner IS NULL AND wake_at IS NULL AND (status IN {StoredStatus.PassivatedCodes}
                 OR (status >= {(int)ProgramStatus.Completed} AND detail IS NULL))
             """;
         return database.QueryAsync(
@@ -139,93 +212,5 @@ internal static class CatalogQueries
             tenant,
             senders
         );
-    }
-
-    private static SqlQuery<ProgramRecord> AddPage(
-        SqlTransaction transaction,
-        string tenant,
-        ProgramQuery query,
-        long? origin,
-        int limit
-    )
-    {
-        List<SqlValue> arguments = [];
-        List<string> conditions = [ImportTable.IsPublished("iridium_program")];
-        if (origin is null || query.HasFailure || query.Status == ProgramStatus.Suspended)
-            Where("tenant = (SELECT id FROM iridium_tenant WHERE name = ?)", tenant);
-        if (origin is not null)
-            Where("origin = ?", origin);
-        else
-            conditions.Add(CatalogTable.IsVisible);
-        if (query.HasRejectedUpgrade)
-            conditions.Add("rejection IS NOT NULL");
-        if (query.Status == ProgramStatus.Suspended)
-            conditions.Add("suspension IS NOT NULL");
-        else if (query.Status is { } status)
-            Where("status = ?", (long)status);
-
-        // One lower bound, because SQLite would seek to either of two and filter by the other.
-        string prefix = query.NamePrefix ?? "";
-        string after = (query.After ?? "").Split('\0')[0];
-        if (ByteOrder.Compare(Encoding.UTF8.GetBytes(after), Encoding.UTF8.GetBytes(prefix)) >= 0)
-            Where("name > ?", Repair(after));
-        else
-            Where("name >= ?", prefix);
-        if (Successor(prefix) is { } end)
-            Where("name < ?", end);
-
-        // Passivated programs are most of the catalog, so the status index omits them: they are found by walking the
-        // names.
-        (string index, string? predicate) = query switch
-        {
-            { HasFailure: true } => ("failure", "last_failure IS NOT NULL"),
-            { HasRejectedUpgrade: true } => ("rejection", null),
-            { Status: ProgramStatus.Suspended } => ("suspended", null),
-            _ when origin is not null => ("origin", null),
-            { Status: not (null or ProgramStatus.Passivated) } => (
-                "status",
-                $"status <> {(int)ProgramStatus.Passivated}"
-            ),
-            _ => ("name", null),
-        };
-        if (predicate is not null)
-            conditions.Add(predicate);
-        arguments.Add(limit);
-        return transaction.Add(
-            $$"""
-            SELECT {{CatalogTable.Columns}}
-            FROM (SELECT * FROM iridium_program {index iridium_program_{{index}}} WHERE {{string.Join(
-                " AND ",
-                conditions
-            )}}
-                ORDER BY name LIMIT ${{arguments.Count}}) p
-            JOIN iridium_origin o ON o.id = p.origin ORDER BY p.name
-            """,
-            row => CatalogTable.Read(row, tenant),
-            [.. arguments]
-        );
-
-        void Where(string condition, SqlValue argument)
-        {
-            arguments.Add(argument);
-            conditions.Add(condition.Replace("?", $"${arguments.Count}"));
-        }
-    }
-
-    private static bool IsStorable(string? text) => text is null || (!text.Contains('\0') && Repair(text) == text);
-
-    private static string Repair(string text) => Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text));
-
-    /// <summary>Returns the first string after all that start with a prefix; null if there is none.</summary>
-    private static string? Successor(string prefix)
-    {
-        while (prefix.Length > 0)
-        {
-            Rune.DecodeLastFromUtf16(prefix, out Rune last, out int length);
-            prefix = prefix[..^length];
-            if (last.Value < 0x10FFFF)
-                return prefix + new Rune(last.Value == 0xD7FF ? 0xE000 : last.Value + 1);
-        }
-        return null;
     }
 }

@@ -14,7 +14,8 @@ internal static class CatalogTable
         p.status, p.owner,
         p.wake_at, p.ended_at, p.exit_code, p.restarts, p.calls, p.fuel, p.memory_bytes, p.failures, p.crashes,
         p.detail, p.last_failure,
-        p.held_version, p.rejection, p.reserved_until, p.preferred_node, p.sender, p.suspension,
+        p.held_version, p.rejection, p.reserved_until, p.unobserved_failures, p.waits_at, p.preferred_node,
+        p.dismissed_failures, p.sender, p.suspension,
         CASE WHEN p.suspension IS NOT NULL THEN (SELECT i.id FROM iridium_import i WHERE i.id = p.suspension) END
         """;
 
@@ -42,15 +43,15 @@ internal static class CatalogTable
             $"""
             INSERT INTO iridium_program (tenant, origin, instance, epoch, status, owner, wake_at, ended_at, exit_code,
                 restarts, calls, fuel, memory_bytes, failures, crashes, detail, last_failure, held_version, rejection,
-                name, created_at, preferred_node, billed_bytes, billed_sequence)
+                unobserved_failures, waits_at, name, created_at, preferred_node, billed_bytes, billed_sequence)
             SELECT o.tenant, o.id, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22, $23, $24,
-                $25, $26, $27, $28, $29
+                $25, $26, $27, $28, $29, $30, $31
             {OriginTable.ByKey} AND NOT EXISTS (SELECT 1 FROM iridium_tombstone WHERE instance = $8)
             ON CONFLICT DO NOTHING
             """,
             [
                 .. origin.ToArguments(),
-                .. StateArguments(commit),
+                .. StateArguments(commit, dismissed: 0),
                 commit.Program.Id.Name,
                 commit.Program.Origin.CreatedAt,
                 commit.Program.PreferredNode,
@@ -60,19 +61,36 @@ internal static class CatalogTable
         );
 
     /// <summary>
-    /// Writes the commit's epoch and state. The program's unbilled bytes must have been added to its tenant.
+    /// Writes the commit's epoch and state. The program's unbilled bytes must have been added to its tenant. Only the
+    /// row knows of the latest dismissal, so the statement decides whether the program is failed.
     /// </summary>
     public static void Checkpoint(SqlTransaction transaction, ProgramCommit commit) =>
         transaction.Add(
             $"""
-            UPDATE iridium_program SET epoch = $2, status = $3, owner = $4, wake_at = $5, ended_at = $6, exit_code = $7,
+            UPDATE iridium_program SET epoch = $2, owner = $4, wake_at = $5, ended_at = $6, exit_code = $7,
                 restarts = $8, calls = $9,
                 fuel = $10, memory_bytes = $11, failures = $12, crashes = $13, detail = $14, last_failure = $15,
-                held_version = $16, rejection = $17, reserved_until = $18,
+                held_version = $16, rejection = $17, unobserved_failures = $18, waits_at = $19, reserved_until = $20,
+                status = CASE WHEN $3 IN {StoredStatus.PassivatedCodes} AND $18 > dismissed_failures
+                    THEN {StoredStatus.FailedService} ELSE $3 END,
                 {StoredBytes.MarkBilled}
             WHERE instance = $1
             """,
-            [.. StateArguments(commit), commit.State!.ReservedUntil]
+            [.. StateArguments(commit, dismissed: long.MaxValue), commit.State!.ReservedUntil]
+        );
+
+    /// <summary>Dismisses the failures that a row had when it was read. Later ones stay open.</summary>
+    public static Task DismissAsync(SqlDatabase database, ProgramRecord program) =>
+        database.ExecuteAsync(
+            "dismiss",
+            $"""
+            UPDATE iridium_program SET dismissed_failures = $2,
+                status = CASE WHEN status <> {StoredStatus.FailedService} OR unobserved_failures > $2 THEN status
+                    WHEN waits_at IS NULL THEN {(int)ProgramStatus.Idle} ELSE {(int)ProgramStatus.Waiting} END
+            WHERE instance = $1 AND dismissed_failures < $2 AND unobserved_failures >= $2
+            """,
+            program.Instance,
+            program.State.UnobservedFailures
         );
 
     /// <summary>
@@ -115,7 +133,7 @@ internal static class CatalogTable
             row.Long(),
             new CatalogState
             {
-                Status = (ProgramStatus)row.Int(),
+                Status = StoredStatus.FromCode(row.Long()),
                 Owner = row.LongOrNull(),
                 WakeAt = row.TimeOrNull(),
                 EndedAt = row.TimeOrNull(),
@@ -132,23 +150,26 @@ internal static class CatalogTable
                 HeldVersion = row.Int(),
                 Rejection = row.BytesOrNull() is { } rejection ? ColumnCodec.DecodeText(rejection) : null,
                 ReservedUntil = row.TimeOrNull(),
+                UnobservedFailures = row.Long(),
+                WaitsAt = StoredStatus.ReadPlace(row.BytesOrNull()),
             },
             row.TextOrNull()
         )
         {
+            DismissedFailures = row.Long(),
             ImportedSender = row.LongOrNull(),
             Suspension = row.LongOrNull(),
             IsStaged = row.LongOrNull() is not null,
         };
 
-    private static SqlValue[] StateArguments(ProgramCommit commit)
+    private static SqlValue[] StateArguments(ProgramCommit commit, long dismissed)
     {
         CatalogState state = commit.State!;
         return
         [
             commit.Program.Instance,
             commit.Program.Epoch,
-            (long)state.Status,
+            StoredStatus.CodeOf(state, dismissed),
             state.Owner,
             state.WakeAt,
             state.EndedAt,
@@ -163,6 +184,8 @@ internal static class CatalogTable
             ColumnCodec.Encode(state.LastFailure),
             state.HeldVersion,
             state.Rejection is null ? null : ColumnCodec.Encode(state.Rejection),
+            state.UnobservedFailures,
+            StoredStatus.PlaceOf(state),
         ];
     }
 }

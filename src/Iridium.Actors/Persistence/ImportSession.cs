@@ -215,9 +215,10 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             """
             INSERT INTO iridium_program (instance, tenant, sender, name, origin, created_at, epoch, suspension, status,
                 wake_at, ended_at, exit_code, restarts, calls, fuel, memory_bytes, failures, held_version, detail,
-                last_failure, rejection, billed_bytes, billed_sequence, output_end, oldest_at)
+                last_failure, rejection, billed_bytes, billed_sequence, output_end, oldest_at, unobserved_failures,
+                waits_at)
             SELECT $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22,
-                $23, $24, $25
+                $23, $24, $25, $26, $27
             WHERE NOT EXISTS (SELECT 1 FROM iridium_program WHERE instance = $3 AND tenant = $2)
             ON CONFLICT DO NOTHING
             """,
@@ -229,7 +230,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             program.Origin.CreatedAt,
             program.Epoch,
             Id,
-            (long)state.Status,
+            StoredStatus.CodeOf(state, dismissed: 0),
             state.WakeAt,
             state.EndedAt,
             state.ExitCode,
@@ -245,7 +246,9 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             part.StoredBytes,
             part.Program.LastSequence,
             part.Program.OutputEnd,
-            OldestOf(part)
+            OldestOf(part),
+            state.UnobservedFailures,
+            StoredStatus.PlaceOf(state)
         );
     }
 

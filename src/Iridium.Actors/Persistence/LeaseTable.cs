@@ -213,15 +213,15 @@ internal static class LeaseTable
             (ProgramOrigin origin, CatalogState state) = (program.Record.Origin, program.Record.State);
             bool isLost = !origin.IsDurable && state.Status < ProgramStatus.Completed;
             bool isPassivated = !hasCrashed && state.Status == ProgramStatus.Running;
+            ProgramStatus status =
+                isLost ? ProgramStatus.Lost
+                : isPassivated ? StoredStatus.Passivated
+                : state.Status;
             transaction.Add(
                 "UPDATE iridium_program SET epoch = epoch + 1, owner = NULL, status = $2, wake_at = $3, "
                     + "ended_at = $4 WHERE instance = $1",
                 program.Instance,
-                (long)(
-                    isLost ? ProgramStatus.Lost
-                    : isPassivated ? ProgramStatus.Passivated
-                    : state.Status
-                ),
+                StoredStatus.CodeOf(state with { Status = status }, program.Record.DismissedFailures),
                 origin.IsDurable ? now : (DateTimeOffset?)null,
                 isLost ? now : state.EndedAt
             );

@@ -38,6 +38,14 @@ internal sealed record ProgramRecord(
     /// <summary>The id of the move or import that has suspended the program; null if it may run.</summary>
     public long? Suspension { get; init; }
 
+    /// <summary>
+    /// How many of the <see cref="CatalogState.UnobservedFailures"/> an operator has dismissed. No commit writes it, so
+    /// a dismissal needs no activation and fences none.
+    /// </summary>
+    public long DismissedFailures { get; init; }
+
+    public long OpenFailures => Math.Max(0, State.UnobservedFailures - DismissedFailures);
+
     /// <summary>Whether the row belongs to an import that has not been published.</summary>
     public bool IsStaged { get; init; }
 }
@@ -62,7 +70,7 @@ internal sealed record CatalogState
 {
     /// <summary>
     /// <see cref="ProgramStatus.Running"/> from activation until graceful passivation, so it remains after a crash.
-    /// Waiting, Throttled and Restarting are never stored.
+    /// See <see cref="StoredStatus"/>.
     /// </summary>
     public ProgramStatus Status { get; init; }
 
@@ -102,6 +110,12 @@ internal sealed record CatalogState
     public System.Collections.Immutable.ImmutableArray<ProgramTask>? Tasks { get; init; }
 
     public long Failures { get; init; }
+
+    /// <summary>How many failures of a service no caller has seen.</summary>
+    public long UnobservedFailures { get; init; }
+
+    /// <summary>Where a passivated program waits; null if it is idle.</summary>
+    public SourceLocation? WaitsAt { get; init; }
 
     public ProgramFailure? LastFailure { get; init; }
 

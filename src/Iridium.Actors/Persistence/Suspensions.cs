@@ -44,14 +44,16 @@ internal static class Suspensions
                 """
                 UPDATE iridium_program SET suspension = $2, epoch = $2, owner = NULL,
                     wake_at = CASE WHEN owner IS NULL THEN wake_at ELSE $3 END,
-                    status = CASE WHEN status = $4 THEN $5 ELSE status END
+                    status = CASE WHEN status <> $4 THEN status WHEN unobserved_failures > dismissed_failures THEN $6
+                        ELSE $5 END
                 WHERE instance {in $1} AND suspension IS NULL
                 """,
                 instances,
                 suspension,
                 now,
                 (long)ProgramStatus.Running,
-                (long)ProgramStatus.Passivated
+                (long)StoredStatus.Passivated,
+                StoredStatus.FailedService
             );
             return locked.Select(program => program.Record).Where(program => program.State.Owner is not null).ToList();
         });

@@ -130,6 +130,30 @@ internal sealed class ApiRequest : IDisposable
         Text(parameter) is { } text ? Duration.Parse(text, parameter.Name, max) : null;
 
     /// <param name="whenEmpty">What an empty body stands for; null if a body is required.</param>
+    /// <summary>Reads an ISO 8601 time, or a duration that is counted back from now.</summary>
+    public DateTimeOffset? PastTime(ApiParameter parameter)
+    {
+        if (Text(parameter) is not { } text)
+            return null;
+        if (!text.Contains('-') && !text.Contains(':'))
+        {
+            TimeProvider time = Context.RequestServices.GetService<TimeProvider>() ?? TimeProvider.System;
+            return time.GetUtcNow() - Duration.Parse(text, parameter.Name, Duration.Max);
+        }
+        // A plus sign that was not escaped arrives as a space.
+        string repaired = text.Contains('T') ? text.Replace(' ', '+') : text;
+        return DateTimeOffset.TryParse(
+            repaired,
+            CultureInfo.InvariantCulture,
+            DateTimeStyles.AssumeUniversal,
+            out var at
+        )
+            ? at
+            : throw ApiProblem.BadRequest(
+                $"'{parameter.Name}' must be a duration such as 2h, or a time such as 2030-01-31T10:00Z, not '{Shorten(text)}'."
+            );
+    }
+
     public async Task<T> ReadAsync<T>(int? maxBytes = null, T? whenEmpty = default)
     {
         using JsonDocument? body = await JsonBody.ReadAsync(this, maxBytes ?? Options.MaxBodyBytes);

@@ -13,6 +13,13 @@ internal sealed record NodeRequest(string Node);
 /// <param name="To">An event number, an ISO 8601 time, or <c>before-upgrade</c>.</param>
 internal sealed record RestoreRequest(string To);
 
+/// <param name="Next">The value of <c>after</c> for the next page; null on the last page.</param>
+/// <param name="Total">The number of programs on all pages; null if they were not counted.</param>
+internal sealed record ProgramPage(IReadOnlyList<ProgramDescription> Items, string? Next, long? Total);
+
+/// <param name="Dismissed">The number of failures that were open.</param>
+internal sealed record Dismissal(long Dismissed);
+
 /// <summary>
 /// Lists, inspects and manages programs. The segment <c>-</c> separates a program's name, whose key is optional, from
 /// the action.
@@ -21,27 +28,10 @@ internal sealed class ProgramRoutes(IServiceProvider services)
 {
     private const string Program = "/programs/{deployment}[/{key}]";
 
-    private static readonly ApiParameter Deployment = new("deployment", "string", "Only programs of this deployment.");
-    private static readonly ApiParameter Version = new(
-        "version",
-        "integer",
-        "Only programs on this version of that deployment."
-    );
-    private static readonly ApiParameter Prefix = new(
-        "prefix",
-        "string",
-        "Only programs whose names start with this string."
-    );
-    private static readonly ApiParameter Status = new("status", "string", "Only programs in this status.");
-    private static readonly ApiParameter HasFailure = new(
-        "hasFailure",
+    private static readonly ApiParameter Total = new(
+        "total",
         "boolean",
-        "Only programs that have a last failure."
-    );
-    private static readonly ApiParameter HasRejected = new(
-        "hasRejectedUpgrade",
-        "boolean",
-        "Only programs of that deployment that rejected a version."
+        "Whether to count all programs that match. The default is true."
     );
     private static readonly ApiParameter Offset = new("offset", "integer", "The first UTF-16 code unit to read.");
     private static readonly ApiParameter Follow = new(
@@ -74,7 +64,7 @@ internal sealed class ProgramRoutes(IServiceProvider services)
                 ApiHandler.Json(ListAsync)
             )
             {
-                Parameters = [Deployment, Version, Prefix, Status, HasFailure, HasRejected, Page.After, Page.Limit],
+                Parameters = [.. ProgramFilters.All, Page.Limit, Total],
             },
             new(
                 "listScripts",
@@ -161,6 +151,14 @@ internal sealed class ProgramRoutes(IServiceProvider services)
                 Parameters = [Skip],
             },
             new(
+                "dismissFailures",
+                "POST",
+                $"{Program}/-/dismiss",
+                IridiumRoles.Admin,
+                "Marks a service's open failures as dealt with, so that it is no longer failed.",
+                ApiHandler.Json(DismissAsync)
+            ),
+            new(
                 "restoreProgram",
                 "POST",
                 $"{Program}/-/restore",
@@ -191,29 +189,30 @@ internal sealed class ProgramRoutes(IServiceProvider services)
             ),
         ];
 
-    private static Task<Page<ProgramDescription>> ListAsync(ApiRequest request)
+    private static async Task<ProgramPage> ListAsync(ApiRequest request)
     {
-        var query = new ProgramQuery
-        {
-            Deployment = request.Text(Deployment),
-            Version = (int?)request.Number(Version, 1, int.MaxValue),
-            NamePrefix = request.Text(Prefix),
-            Status = request.Text(Status) is { } status ? ParseStatus(status) : null,
-            HasFailure = request.Flag(HasFailure),
-            After = request.Text(Page.After),
-            HasRejectedUpgrade = request.Flag(HasRejected),
-        };
-        return Page.TakeAsync(request, request.Client.ListProgramsAsync(query, request.Cancellation), program =>
-            program.Id.Name
+        ProgramQuery query = ProgramFilters.Read(request);
+        bool wantsTotal = request.Text(Total) is null || request.Flag(Total);
+        Page<ProgramDescription> page = await Page.TakeAsync(
+            request,
+            request.Client.ListProgramsAsync(query, request.Cancellation),
+            program => program.Id.Name
         );
+        bool isWhole = query.After is null && page.Next is null;
+        long? total =
+            !wantsTotal ? null
+            : isWhole ? page.Items.Count
+            : await request.Client.CountProgramsAsync(query with { After = null }, request.Cancellation);
+        return new ProgramPage(page.Items, page.Next, total);
     }
 
-    private static ProgramStatus ParseStatus(string text) =>
-        text.All(char.IsAsciiLetter) && Enum.TryParse(text, ignoreCase: true, out ProgramStatus status)
-            ? status
-            : throw ApiProblem.BadRequest(
-                $"'status' must be one of {string.Join(", ", Enum.GetNames<ProgramStatus>()).ToLowerInvariant()}."
-            );
+    private async Task<Dismissal> DismissAsync(ApiRequest request)
+    {
+        IProgramHandle program = await FindAsync(request);
+        long dismissed = await program.DismissFailuresAsync(request.Cancellation);
+        request.AuditDetail = $"{dismissed} failure(s)";
+        return new Dismissal(dismissed);
+    }
 
     private async Task ReadOutputAsync(ApiRequest request)
     {

@@ -109,7 +109,7 @@ internal static class ProgramsPage
                         {When(
                         program.LastFailure is not null,
                         $"""<span class="error clip narrow">{program.LastFailure!.Type}</span>"""
-                    )}</td><td>{Status(program.Status)}</td>
+                    )}</td><td>{Status(program.Status)} <span class="muted wide">{program.WaitingAt?.ToString()}</span></td>
                       <td class="wide">{(program.Version > 0 ? $"v{program.Version}" : "–")}</td><td class="wide">{(
                         visit.SeesCluster ? program.Node : null
                     ) ?? "–"}</td>

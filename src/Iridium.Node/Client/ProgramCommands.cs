@@ -1,12 +1,11 @@
 using System.CommandLine;
 using System.Text.Json;
-using Iridium.Actors;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Client;
 
 /// <summary>
-/// <c>ps</c>, <c>describe</c>, <c>logs</c>, <c>history</c>, <c>terminate</c> and <c>delete</c>.
+/// <c>ps</c>, <c>describe</c>, <c>logs</c>, <c>history</c>, <c>dismiss</c>, <c>terminate</c> and <c>delete</c>.
 /// </summary>
 internal static class ProgramCommands
 {
@@ -19,21 +18,6 @@ internal static class ProgramCommands
         var program = new Argument<string>("program")
         {
             Description = "deployment, deployment/key, or node/number for an unnamed script",
-        };
-        var deployment = new Argument<string?>("deployment")
-        {
-            Description = "Only the instances of this deployment",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
-        var status = new Option<string>("--status")
-        {
-            Description = "Only named programs in this status",
-            HelpName = "status",
-        };
-        status.CompletionSources.Add(_ => Enum.GetNames<ProgramStatus>().Select(name => name.ToLowerInvariant()));
-        var failures = new Option<bool>("--with-failures")
-        {
-            Description = "Only named programs that have a last failure",
         };
         var variables = new Option<bool>("--variables")
         {
@@ -56,17 +40,7 @@ internal static class ProgramCommands
 
         return
         [
-            commands.Define("ps", "List programs", [deployment, status, failures], (words, session) =>
-                ListAsync(
-                    session,
-                    ApiClient.WithQuery(
-                        "",
-                        ("deployment", words.GetValue(deployment)),
-                        ("status", words.GetValue(status)),
-                        ("hasFailure", words.GetValue(failures) ? "true" : null)
-                    )
-                )
-            ),
+            new ListCommand().Create(commands),
             commands.Define(
                 "describe",
                 "Show a program's status, its waiting tasks and its last failure",
@@ -86,6 +60,12 @@ internal static class ProgramCommands
                 (words, session) =>
                     ShowHistoryAsync(session, $"{PathOf(words)}/-/history?limit={words.GetValue(limit)}")
             ),
+            commands.Define(
+                "dismiss",
+                "Mark the failures of a failed service as dealt with",
+                [program],
+                (words, session) => DismissAsync(session, PathOf(words), words.GetRequiredValue(program))
+            ),
             commands.Define("terminate", "Stop a program for good, and keep its data", [program], (words, session) =>
                 ChangeAsync(words, session, HttpMethod.Post, "/-/terminate", "Terminated")
             ),
@@ -95,23 +75,17 @@ internal static class ProgramCommands
         ];
     }
 
-    private static async Task ListAsync(ClientSession session, string filters)
+    private static async Task DismissAsync(ClientSession session, string path, string name)
     {
-        JsonElement scripts = filters.Length == 0 ? await session.Api.GetAsync("/scripts") : default;
-        foreach (string node in scripts.Texts("unresponsiveNodes"))
-            session.Errors.WriteLine(ClientSession.Sanitize($"The node {node} did not list its scripts in time."));
-        await session.PrintTableAsync(
-            scripts.Items("scripts").ToAsyncEnumerable().Concat(session.Api.ListAsync($"/programs{filters}")),
-            filters.Length == 0
-                ? "There are no programs. The first call to a deployment creates one."
-                : "No program matches.",
-            ("PROGRAM", row => row.Text("id")),
-            ("STATUS", row => row.Text("status")),
-            ("NODE", row => row.TextOrNull("node") ?? "-"),
-            ("VERSION", row => row.Number("version") > 0 ? row.Text("version") : "-"),
-            ("CALLS", row => row.Text("calls")),
-            ("FAILURES", row => row.Text("failures")),
-            ("CREATED", row => ClientSession.Format(row.Time("createdAt")))
+        JsonElement result = await session.Api.PostAsync($"{path}/-/dismiss");
+        session.Print(
+            result,
+            result.Number("dismissed") switch
+            {
+                0 => $"{name} has no open failure.",
+                1 => $"Dismissed the failure of {name}.",
+                var count => $"Dismissed {count:N0} failures of {name}.",
+            }
         );
     }
 
@@ -122,7 +96,10 @@ internal static class ProgramCommands
         (string Label, string? Value)[] rows =
         [
             ("Program", program.Text("id")),
-            ("Status", program.Text("status") + (program.TextOrNull("detail") is { } detail ? $" ({detail})" : "")),
+            (
+                "Status",
+                ListCommand.StatusOf(program) + (program.TextOrNull("detail") is { } detail ? $" ({detail})" : "")
+            ),
             ("Kind", $"{program.Text("kind")}, {(program.Flag("isDurable") ? "durable" : "in memory")}"),
             (
                 "Code",
@@ -148,6 +125,12 @@ internal static class ProgramCommands
                 "Ended",
                 program.Time("endedAt") is { } end
                     ? $"{ClientSession.Format(end)}, exit code {program.Number("exitCode")}"
+                    : null
+            ),
+            (
+                "Open",
+                program.Number("openFailures") is > 0 and var open
+                    ? $"{open:N0} failure(s) that no caller has seen; `iridium dismiss` marks them as dealt with"
                     : null
             ),
             (

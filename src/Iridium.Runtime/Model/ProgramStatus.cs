@@ -13,13 +13,15 @@ public enum ProgramKind
     Interactive = 2,
 }
 
-/// <summary>What a program is doing.</summary>
+/// <summary>What a program is doing. It does not depend on whether the program is in memory.</summary>
 public enum ProgramStatus
 {
-    /// <summary>It is computing, or waiting for a host function or another program.</summary>
+    /// <summary>It is computing, or is in a call of a host function.</summary>
     Running = 1,
 
-    /// <summary>It is in memory, and waits for a call, a line or a timer.</summary>
+    /// <summary>
+    /// It is in the middle of its work, and waits for an event, a sleep, an approval, a line or another program.
+    /// </summary>
     Waiting = 2,
 
     /// <summary>It is paused because it prints faster than its limit or its readers allow.</summary>
@@ -33,8 +35,8 @@ public enum ProgramStatus
     /// </summary>
     Stalled = 5,
 
-    /// <summary>It is not in memory. Its next call, line or timer activates it.</summary>
-    Passivated = 6,
+    /// <summary>It has no work in progress. It continues with its next call or timer.</summary>
+    Idle = 6,
 
     /// <summary>
     /// It is quarantined because it crashed its node or its replay diverged, and does not run until it is resumed.
@@ -44,7 +46,11 @@ public enum ProgramStatus
     /// <summary>It ran to its end.</summary>
     Completed = 8,
 
-    /// <summary>It crashed or raised an exception: a script anywhere, or a service in its top-level code.</summary>
+    /// <summary>
+    /// A script or the top-level code of a service has raised an exception, which ends the program. A service also has
+    /// this status after a sent call, a timer or a background task has failed, until the failure is dismissed. It still
+    /// serves calls then.
+    /// </summary>
     Failed = 9,
 
     /// <summary>It was stopped.</summary>

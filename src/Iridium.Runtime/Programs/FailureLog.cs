@@ -8,26 +8,32 @@ namespace Iridium.Runtime.Programs;
 /// <param name="count">The failures before the snapshot.</param>
 internal sealed class FailureLog(EventLog log, ProgramOutput output, long count)
 {
-    private List<(long, ProgramFailure)>? _untaken;
+    private List<ReportedFailure>? _untaken;
 
     public long Count { get; private set; } = count;
 
-    public void Report(string function, string type, string message, string traceback)
+    public void Report(string function, string type, string message, string traceback, bool isUnobserved = false)
     {
         CallResult shortened = CallResult.Failed(FailureKind.Raised, message, type, traceback);
-        (_untaken ??= []).Add(
-            (
-                ++Count,
-                new ProgramFailure(log.Clock.Now, function, shortened.Type, shortened.Message, shortened.Traceback)
-            )
+        var failure = new ProgramFailure(
+            log.Clock.Now,
+            function,
+            shortened.Type,
+            shortened.Message,
+            shortened.Traceback
         );
+        Count++;
+        _untaken ??= [];
+        _untaken.Add(new ReportedFailure(Count, failure) { IsUnobserved = isUnobserved });
     }
 
     /// <summary>Reports a failure that a replay would not repeat.</summary>
-    public void ReportUncounted(string function, CallResult result) =>
-        (_untaken ??= []).Add(
-            (0, new ProgramFailure(log.Clock.Now, function, result.Type, result.Message, result.Traceback))
-        );
+    public void ReportUncounted(string function, CallResult result)
+    {
+        var failure = new ProgramFailure(log.Clock.Now, function, result.Type, result.Message, result.Traceback);
+        _untaken ??= [];
+        _untaken.Add(new ReportedFailure(0, failure) { IsUnobserved = true });
+    }
 
     /// <summary>
     /// Reports the failure of a call or task that nobody waits for, and prints it to the program's standard error.
@@ -38,7 +44,8 @@ internal sealed class FailureLog(EventLog log, ProgramOutput output, long count)
             function,
             result.FailureKind == FailureKind.MissingFunction ? "AttributeError" : result.Type,
             result.Message,
-            result.Traceback
+            result.Traceback,
+            isUnobserved: true
         );
         output.Printed.Add(
             new VmEffect.Print(result.Traceback.Length > 0 ? result.Traceback : $"{result.Message}\n")
@@ -77,12 +84,17 @@ internal sealed class FailureLog(EventLog log, ProgramOutput output, long count)
     /// the same numbers.
     /// </summary>
     /// <remarks>The number is 0 for a failure that is not counted, and that no replay repeats.</remarks>
-    public IReadOnlyList<(long Count, ProgramFailure Failure)> Take()
+    public IReadOnlyList<ReportedFailure> Take()
     {
-        (IReadOnlyList<(long, ProgramFailure)> failures, _untaken) = (
-            _untaken ?? (IReadOnlyList<(long, ProgramFailure)>)[],
-            null
-        );
+        IReadOnlyList<ReportedFailure> failures = _untaken ?? (IReadOnlyList<ReportedFailure>)[];
+        _untaken = null;
         return failures;
     }
+}
+
+/// <param name="Count">The number of failures so far; 0 for one that is not counted.</param>
+internal sealed record ReportedFailure(long Count, ProgramFailure Failure)
+{
+    /// <summary>Whether no caller was waiting, so that only an operator will learn of it.</summary>
+    public bool IsUnobserved { get; init; }
 }

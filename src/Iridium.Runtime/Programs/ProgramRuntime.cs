@@ -584,7 +584,7 @@ internal sealed class ProgramRuntime
     public List<Requester> TakeRequesters() => [.. _gate.TakeRequesters(), .. _inbox.Waiters];
 
     /// <inheritdoc cref="FailureLog.Take"/>
-    public IReadOnlyList<(long Count, ProgramFailure Failure)> TakeFailures() => _executor.Failures.Take();
+    public IReadOnlyList<ReportedFailure> TakeFailures() => _executor.Failures.Take();
 
     private byte[] TakeSnapshot()
     {

@@ -34,6 +34,7 @@ internal sealed class HostedProgram
     private OfferedVersion? _newOffer;
     private long _liveBytes;
     private long _tasksDescribedAt = -1;
+    private ImmutableArray<ProgramTask> _tasks = [];
     private bool _hasTasks = true;
 
     /// <exception cref="InvalidDataException">The image, the snapshot or the journal is invalid.</exception>
@@ -344,8 +345,8 @@ internal sealed class HostedProgram
 
     private void NoteChanges()
     {
-        foreach ((long count, ProgramFailure failure) in _runtime.TakeFailures())
-            _observer.Note(new StepNotice.Failed(count, failure));
+        foreach (ReportedFailure reported in _runtime.TakeFailures())
+            _observer.Note(new StepNotice.Failed(reported.Count, reported.Failure, reported.IsUnobserved));
         // Tasks change only while the program runs, or when it ends.
         if (_runtime.Execution.Fuel == _tasksDescribedAt && !_runtime.Execution.HasEnded)
             return;
@@ -354,12 +355,14 @@ internal sealed class HostedProgram
         if (_hasTasks || !tasks.IsEmpty)
             _observer.Note(new StepNotice.TasksChanged(tasks));
         _hasTasks = !tasks.IsEmpty;
+        _tasks = tasks;
     }
 
     private ProgramState StateAt(DateTimeOffset now)
     {
         IExecutionState execution = _runtime.Execution;
         bool holdsLargeResults = _runtime.ResultsInFlight.Sum(one => (long)one.Result.Size) > MaxUnconfirmedResultBytes;
+        SourceLocation? place = WaitingPlace.Of(_runtime, _context.Template.ProgramKind, _tasks);
         return new ProgramState
         {
             IsLive = _runtime.IsLive,
@@ -371,7 +374,8 @@ internal sealed class HostedProgram
             IsCallingHost = _runtime.IsCallingHost,
             IsWaitingForProgram = _runtime.IsWaitingForProgram,
             HasQueries = _queries is { IsEmpty: false },
-            Status = execution.Status,
+            Status = WaitingPlace.StatusOf(execution.Status, place),
+            WaitsAt = place,
             Detail = execution.Detail,
             End = execution is { HasEnded: true, RunExit: { } exit }
                 ? new ProgramEnd(

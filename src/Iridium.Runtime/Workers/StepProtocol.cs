@@ -162,6 +162,9 @@ internal sealed record ProgramState
 
     public ProgramStatus Status { get; init; }
 
+    /// <summary>Where it waits, if its status is <see cref="ProgramStatus.Waiting"/>; otherwise null.</summary>
+    public SourceLocation? WaitsAt { get; init; }
+
     public string? Detail { get; init; }
 
     /// <summary>How it has ended; null if it has not.</summary>
@@ -262,7 +265,8 @@ internal abstract record StepNotice
 
     /// <summary>A call or run has failed while no caller was waiting, or has exceeded a limit.</summary>
     /// <param name="Count">How many have, including this one.</param>
-    public sealed record Failed(long Count, ProgramFailure Failure) : StepNotice;
+    /// <param name="IsUnobserved">Whether no caller was waiting.</param>
+    public sealed record Failed(long Count, ProgramFailure Failure, bool IsUnobserved = false) : StepNotice;
 
     /// <summary>A call has raised an exception, which its caller receives.</summary>
     public sealed record Raised(ProgramFailure Failure, bool IsLive) : StepNotice;

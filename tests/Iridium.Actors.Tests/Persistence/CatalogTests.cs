@@ -27,7 +27,7 @@ public sealed class CatalogTests : StoreTest
                 of: origins[random.Next(4)],
                 state: new CatalogState
                 {
-                    Status = random.Next(2) == 0 ? ProgramStatus.Passivated : ProgramStatus.Running,
+                    Status = random.Next(2) == 0 ? StoredStatus.Passivated : ProgramStatus.Running,
                     LastFailure = random.Next(2) == 0 ? new ProgramFailure(Now, "f", "E", "m", "") : null,
                 }
             )
@@ -36,7 +36,7 @@ public sealed class CatalogTests : StoreTest
         IEnumerable<ProgramQuery> queries =
             from origin in ((string? Name, int? Version)[])[(null, null), ("cart", null), ("cart", 2), ("none", null)]
             from prefix in (string?[])[null, "cart/", "cart/a", "cart/\U0010FFFF", "\0"]
-            from status in (ProgramStatus?[])[null, ProgramStatus.Passivated, ProgramStatus.Running]
+            from status in (ProgramStatus?[])[null, StoredStatus.Passivated, ProgramStatus.Running]
             from hasFailure in (bool[])[false, true]
             select new ProgramQuery
             {
@@ -62,6 +62,10 @@ public sealed class CatalogTests : StoreTest
                         StringComparer.Ordinal
                     ),
                 listed
+            );
+            Assert.Equal(
+                listed.Count,
+                await Store.Database.ReadAsync(transaction => CatalogQueries.CountAsync(transaction, Tenant, query))
             );
         }
     }

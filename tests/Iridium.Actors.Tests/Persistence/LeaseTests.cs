@@ -123,7 +123,7 @@ public sealed class LeaseTests : StoreTest
         Assert.Equal(1, await Store.ReleaseRevokedAsync(1, Now, 10));
 
         Assert.Equal(
-            new CatalogState { Status = ProgramStatus.Passivated, WakeAt = Now },
+            new CatalogState { Status = StoredStatus.Passivated, WakeAt = Now },
             (await Store.FindProgramAsync(durable.Id))!.State
         );
         Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Append(durable, 2)));

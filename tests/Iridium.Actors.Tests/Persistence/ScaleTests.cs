@@ -105,13 +105,17 @@ public sealed class ScaleTests : StoreTest
             new() { Deployment = "rare" },
             new() { Deployment = "common", Version = 2 },
             new() { Status = ProgramStatus.Faulted },
-            new() { Status = ProgramStatus.Passivated },
+            new() { Status = StoredStatus.Passivated },
             new() { Status = ProgramStatus.Lost },
             new() { Deployment = "common", Status = ProgramStatus.Faulted },
-            new() { Deployment = "rare", Status = ProgramStatus.Passivated },
+            new() { Deployment = "rare", Status = StoredStatus.Passivated },
+            new() { Status = ProgramStatus.Failed },
+            new() { Status = ProgramStatus.Waiting },
+            new() { WaitingAt = new SourceLocation("common.py", 1) },
+            new() { WaitingAt = new SourceLocation("common.py", 1), Deployment = "common" },
             new() { HasFailure = true },
             new() { HasFailure = true, Deployment = "common" },
-            new() { HasFailure = true, Status = ProgramStatus.Passivated },
+            new() { HasFailure = true, Status = StoredStatus.Passivated },
         ];
         foreach (ProgramQuery query in queries)
             yield return (query.ToString(), () => store.ListProgramsAsync(Tenant, query, Page));

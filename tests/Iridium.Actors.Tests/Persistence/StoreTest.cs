@@ -19,7 +19,7 @@ public abstract class StoreTest : IAsyncLifetime
         5,
         TimeSpan.Zero
     ).AddTicks(6);
-    private protected static readonly CatalogState Passivated = new() { Status = ProgramStatus.Passivated };
+    private protected static readonly CatalogState Passivated = new() { Status = StoredStatus.Passivated };
 
     private readonly List<IProgramStore> _stores = [];
     private long _instance = 1L << 60;

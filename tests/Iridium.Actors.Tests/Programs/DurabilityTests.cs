@@ -96,7 +96,7 @@ public sealed class DurabilityTests : IDisposable
             await node.Client.ListProgramsAsync(new ProgramQuery { HasFailure = true }).AnyAsync()
         );
         if (isDurable)
-            await TestNode.Until(daily, described => described.Status == ProgramStatus.Passivated);
+            await TestNode.Until(daily, described => described.Node is null);
         await daily.Call("ping");
 
         ProgramDescription failed = Assert.Single(
@@ -268,7 +268,7 @@ public sealed class DurabilityTests : IDisposable
         IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
         for (int count = 0; count < 3; count++)
             await counter.Call("add", 1);
-        await TestNode.Until(counter, described => described.Status == ProgramStatus.Passivated);
+        await TestNode.Until(counter, described => described.Node is null);
         _store.Execute(corruption, [1, 2, 3, 4, 5, 6, 7, 8]);
         long entries = _store.Count("iridium_journal");
 

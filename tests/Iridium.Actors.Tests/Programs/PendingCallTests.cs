@@ -54,7 +54,7 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
 
         (CallId call, PendingCall pending) = await SendAsync(style, "refund", "A1", 1250);
 
-        await TestNode.Until(Shop, shop => shop.Status == ProgramStatus.Passivated);
+        await TestNode.Until(Shop, shop => shop.Node is null);
         Assert.Equal("""{"order":"A1","cents":1250}""", pending.Arguments.GetRawText());
         Assert.Equal("""host.refund(order="A1", cents=1250)""", pending.Description);
         Assert.Equal($"{call}", pending.CallId);
@@ -170,7 +170,7 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
     {
         await DeployAsync(options => options.Node.PassivateAfter = TimeSpan.FromMilliseconds(50));
         (CallId call, PendingCall pending) = await SendAsync(style, "refund", "A1", 7);
-        await TestNode.Until(Shop, shop => shop.Status == ProgramStatus.Passivated);
+        await TestNode.Until(Shop, shop => shop.Node is null);
         await _node.Tenants.SuspendAsync(ProgramId.DefaultTenant);
 
         await Pending.CompleteAsync(pending.Id);
@@ -210,7 +210,7 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
     {
         await DeployAsync(options => options.Node.PassivateAfter = TimeSpan.FromMilliseconds(50));
         (CallId call, PendingCall pending) = await SendAsync("awaited", "refund", "A1", 9);
-        await TestNode.Until(Shop, shop => shop.Status == ProgramStatus.Passivated);
+        await TestNode.Until(Shop, shop => shop.Node is null);
         IIridiumClient target = _node.Client.ForTenant("target");
 
         await target.ImportAsync(await _node.Client.ExportAsync(new ExportOptions { Move = true }));

@@ -37,7 +37,7 @@ public sealed class ServiceTests : IDisposable
         Assert.Equal(keys.Order(StringComparer.Ordinal), listed.Select(one => one.Id.Key));
         Assert.All(listed, one =>
             Assert.Equal(
-                (ProgramStatus.Waiting, "local", 1, isDurable),
+                (ProgramStatus.Idle, "local", 1, isDurable),
                 (one.Status, one.Node, one.Version, one.IsDurable)
             )
         );

@@ -96,15 +96,13 @@ public sealed class WorkflowTests : IDisposable
             IProgramHandle waiting = await first.DeployAsync("order", Order);
             placed = await waiting.SendAsync("place", []);
             await waiting.SendAsync("review", []);
-            await TestNode.Until(waiting, described =>
-                described is { Status: ProgramStatus.Passivated, Tasks.Length: 2 }
-            );
+            await TestNode.Until(waiting, described => described is { Node: null, Tasks.Length: 2 });
         }
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         IProgramHandle order = node.Client.GetProgram("order");
 
         ProgramDescription description = await order.DescribeAsync();
-        Assert.Equal(ProgramStatus.Passivated, description.Status);
+        Assert.Equal((ProgramStatus.Waiting, null), (description.Status, description.Node));
         Assert.Equal(
             [("place", "order.py", 5, "Event approved", 1.0), ("review", "order.py", 11, "Event approved", 2.0)],
             description.Tasks.Select(task =>

@@ -22,7 +22,7 @@ internal sealed class SimulatedProgram
     private readonly HashSet<CallKey> _replied = [];
     private readonly Dictionary<string, ProgramVersion> _versions = [];
     private readonly List<Action> _hostCalls = [];
-    private readonly List<(long Count, ProgramFailure Failure)> _uncommittedFailures = [];
+    private readonly List<ReportedFailure> _uncommittedFailures = [];
     private IEngine _engine = Interpreter.Instance;
     private RuntimeCommit? _commit;
     private int _failuresInCommit;

@@ -34,7 +34,7 @@ public sealed class WorkerTests
         await WorkerNode.KillAsync(first.ProcessId);
 
         Assert.Equal(Enumerable.Range(1, 200), (await Task.WhenAll(calls)).Order());
-        await TestNode.Until(idle, program => program is { Status: ProgramStatus.Passivated, NextWakeUp: null });
+        await TestNode.Until(idle, program => program is { Node: null, NextWakeUp: null });
         Assert.Equal(8, await idle.Call<int>("add", 1));
         Assert.NotEqual(first.ProcessId, node.WorkerOf()!.ProcessId);
         ProgramDescription lost = await TestNode.Until(cache, program => program.Status == ProgramStatus.Lost);

@@ -56,7 +56,7 @@ internal sealed class BenchmarkStore : IDisposable
                 - 1})
             INSERT INTO iridium_program (instance, name, status, {Same})
             SELECT n, '{program.Split('/')[0]}/' || (10000000 + n), {(int)
-                ProgramStatus.Passivated}, {Same} FROM numbers, iridium_program WHERE name = '{program}'
+                ProgramStatus.Idle}, {Same} FROM numbers, iridium_program WHERE name = '{program}'
             """
         );
     }

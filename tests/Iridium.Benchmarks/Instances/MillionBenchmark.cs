@@ -119,7 +119,7 @@ internal sealed class MillionBenchmark : IBenchmark
             ("after a name", new() { After = "counter/user-8" }),
             ("prefix", new() { NamePrefix = "counter/user-" }),
             ("deployment and version", new() { Deployment = "counter", Version = 1 }),
-            ("passivated", new() { Status = ProgramStatus.Passivated }),
+            ("idle", new() { Status = ProgramStatus.Idle }),
             ("faulted", new() { Status = ProgramStatus.Faulted }),
             ("with a failure", new() { HasFailure = true }),
         ];

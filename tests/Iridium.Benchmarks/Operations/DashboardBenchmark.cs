@@ -80,7 +80,7 @@ internal sealed class DashboardBenchmark : IBenchmark
             $"programs?after={middle}",
             $"programs?prefix={middle[..^2]}",
             "programs?deployment=shop&version=1",
-            "programs?status=Passivated",
+            "programs?status=Idle",
             "programs?status=Faulted",
             "programs?failed=1",
             "programs?failed=1&status=Faulted",

@@ -99,10 +99,13 @@ internal static class StoreMigrations
             billed_bytes BIGINT NOT NULL, billed_sequence BIGINT NOT NULL, unbilled_bytes BIGINT NOT NULL DEFAULT 0,
             output_end BIGINT NOT NULL DEFAULT 0, oldest_at BIGINT, held_version BIGINT NOT NULL,
             proven_sequence BIGINT NOT NULL DEFAULT 0, sender BIGINT, suspension BIGINT, reserved_until BIGINT,
-            crashes {bytes}, detail {bytes}, last_failure {bytes}, rejection {bytes});
+            unobserved_failures BIGINT NOT NULL DEFAULT 0, dismissed_failures BIGINT NOT NULL DEFAULT 0,
+            waits_at {bytes}, crashes {bytes}, detail {bytes}, last_failure {bytes}, rejection {bytes});
         CREATE UNIQUE INDEX iridium_program_name ON iridium_program (tenant, name);
         CREATE INDEX iridium_program_origin ON iridium_program (origin, status, name);
         CREATE INDEX iridium_program_status ON iridium_program (tenant, status, name) WHERE status <> 6;
+        CREATE INDEX iridium_program_waiting ON iridium_program (tenant, waits_at, name, origin, status)
+            WHERE waits_at IS NOT NULL;
         CREATE INDEX iridium_program_failure ON iridium_program (tenant, name) WHERE last_failure IS NOT NULL;
         CREATE INDEX iridium_program_rejection ON iridium_program (origin, name) WHERE rejection IS NOT NULL;
         CREATE INDEX iridium_program_owner ON iridium_program (owner) WHERE owner IS NOT NULL;

@@ -164,7 +164,7 @@ internal static class Tables
     }
 
     private static string Status(ProgramDescription program) =>
-        program.Status is ProgramStatus.Completed or ProgramStatus.Failed
+        program is { HasEnded: true, Status: ProgramStatus.Completed or ProgramStatus.Failed }
             ? string.Create(CultureInfo.InvariantCulture, $"{Texts.Status(program.Status)} {program.ExitCode}")
             : Texts.Status(program.Status);
 

@@ -1,0 +1,88 @@
+using Iridium.AspNetCore.Http;
+
+namespace Iridium.AspNetCore.Routes;
+
+/// <summary>The query parameters that select programs.</summary>
+internal static class ProgramFilters
+{
+    private static readonly ApiParameter Deployment = new("deployment", "string", "Only programs of this deployment.");
+    private static readonly ApiParameter Version = new(
+        "version",
+        "integer",
+        "Only programs on this version of that deployment."
+    );
+    private static readonly ApiParameter Prefix = new(
+        "prefix",
+        "string",
+        "Only programs whose names start with this string."
+    );
+    private static readonly ApiParameter Status = new("status", "string", "Only programs in this status.");
+    private static readonly ApiParameter HasFailure = new(
+        "hasFailure",
+        "boolean",
+        "Only programs that have a last failure."
+    );
+    private static readonly ApiParameter HasRejected = new(
+        "hasRejectedUpgrade",
+        "boolean",
+        "Only programs of that deployment that rejected a version."
+    );
+    private static readonly ApiParameter WaitingAt = new(
+        "waitingAt",
+        "string",
+        "Only programs that wait at this line, such as order.py:12."
+    );
+    private static readonly ApiParameter CreatedSince = new(
+        "createdSince",
+        "string",
+        "Only programs that were created since this ISO 8601 time, or within this duration, such as 2h."
+    );
+    private static readonly ApiParameter CreatedBefore = new(
+        "createdBefore",
+        "string",
+        "Only programs that were created before this ISO 8601 time, or longer ago than this duration."
+    );
+
+    public static ApiParameter[] All =>
+        [
+            Deployment,
+            Version,
+            Prefix,
+            Status,
+            WaitingAt,
+            CreatedSince,
+            CreatedBefore,
+            HasFailure,
+            HasRejected,
+            Page.After,
+        ];
+
+    public static ProgramQuery Read(ApiRequest request) =>
+        new()
+        {
+            Deployment = request.Text(Deployment),
+            Version = (int?)request.Number(Version, 1, int.MaxValue),
+            NamePrefix = request.Text(Prefix),
+            Status = request.Text(Status) is { } status ? ParseStatus(status) : null,
+            WaitingAt = request.Text(WaitingAt) is { } place ? ParseLocation(place) : null,
+            CreatedSince = request.PastTime(CreatedSince),
+            CreatedBefore = request.PastTime(CreatedBefore),
+            HasFailure = request.Flag(HasFailure),
+            HasRejectedUpgrade = request.Flag(HasRejected),
+            After = request.Text(Page.After),
+        };
+
+    private static SourceLocation ParseLocation(string text) =>
+        SourceLocation.TryParse(text, out SourceLocation? place) && place.Line > 0
+            ? place
+            : throw ApiProblem.BadRequest(
+                $"'waitingAt' must be a file and a line, such as order.py:12, not '{ApiRequest.Shorten(text)}'."
+            );
+
+    private static ProgramStatus ParseStatus(string text) =>
+        text.All(char.IsAsciiLetter) && Enum.TryParse(text, ignoreCase: true, out ProgramStatus status)
+            ? status
+            : throw ApiProblem.BadRequest(
+                $"'status' must be one of {string.Join(", ", Enum.GetNames<ProgramStatus>()).ToLowerInvariant()}."
+            );
+}

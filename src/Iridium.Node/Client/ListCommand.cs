@@ -1,0 +1,112 @@
+using System.CommandLine;
+using System.Text.Json;
+using Iridium.Actors;
+
+namespace Iridium.Node.Client;
+
+/// <summary><c>ps</c>, and its filters.</summary>
+internal sealed class ListCommand
+{
+    private readonly Argument<string?> _deployment = new("deployment")
+    {
+        Description = "Only the instances of this deployment",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+
+    private readonly Option<string> _status = new("--status")
+    {
+        Description = "Only named programs in this status",
+        HelpName = "status",
+    };
+
+    private readonly Option<string> _waitingAt = new("--waiting-at")
+    {
+        Description = "Only named programs that wait at this line, such as order.py:12",
+        HelpName = "file:line",
+    };
+
+    private readonly Option<string> _createdSince = new("--created-since")
+    {
+        Description = "Only named programs that were created since this time (UTC), or within a duration such as 2h",
+        HelpName = "time",
+    };
+
+    private readonly Option<string> _createdBefore = new("--created-before")
+    {
+        Description = "Only named programs that were created before this time (UTC), or longer ago than a duration",
+        HelpName = "time",
+    };
+
+    private readonly Option<bool> _withFailures = new("--with-failures")
+    {
+        Description = "Only named programs that have a last failure",
+    };
+
+    private readonly Option<bool> _count = new("--count")
+    {
+        Description = "Print only the number of named programs that match",
+    };
+
+    public Command Create(ClientCommands commands)
+    {
+        _status.CompletionSources.Add(_ => Enum.GetNames<ProgramStatus>().Select(name => name.ToLowerInvariant()));
+        return commands.Define(
+            "ps",
+            "List programs",
+            [_deployment, _status, _waitingAt, _createdSince, _createdBefore, _withFailures, _count],
+            RunAsync
+        );
+    }
+
+    /// <summary>Returns a program's status, with the line at which it waits.</summary>
+    public static string StatusOf(JsonElement program)
+    {
+        JsonElement place = program.Field("waitingAt");
+        return program.Text("status") == "waiting" && place.Number("line") > 0
+            ? $"waiting at {place.Text("file")}:{place.Number("line")}"
+            : program.Text("status");
+    }
+
+    private static Task PrintAsync(ClientSession session, IAsyncEnumerable<JsonElement> programs, string empty) =>
+        session.PrintTableAsync(
+            programs,
+            empty,
+            ("PROGRAM", row => row.Text("id")),
+            ("STATUS", StatusOf),
+            ("NODE", row => row.TextOrNull("node") ?? "-"),
+            ("VERSION", row => row.Number("version") > 0 ? row.Text("version") : "-"),
+            ("CALLS", row => row.Text("calls")),
+            ("FAILURES", row => row.Text("failures")),
+            ("CREATED", row => ClientSession.Format(row.Time("createdAt")))
+        );
+
+    private async Task RunAsync(ParseResult words, ClientSession session)
+    {
+        string filters = ApiClient.WithQuery(
+            "",
+            ("deployment", words.GetValue(_deployment)),
+            ("status", words.GetValue(_status)),
+            ("waitingAt", words.GetValue(_waitingAt)),
+            ("createdSince", words.GetValue(_createdSince)),
+            ("createdBefore", words.GetValue(_createdBefore)),
+            ("hasFailure", words.GetValue(_withFailures) ? "true" : null)
+        );
+        if (words.GetValue(_count))
+        {
+            JsonElement page = await session.Api.GetAsync(ApiClient.WithQuery($"/programs{filters}", ("limit", "1")));
+            session.PrintValue(page.Field("total"));
+            return;
+        }
+        JsonElement scripts = filters.Length == 0 ? await session.Api.GetAsync("/scripts") : default;
+        foreach (string node in scripts.Texts("unresponsiveNodes"))
+            session.Errors.WriteLine(ClientSession.Sanitize($"The node {node} did not list its scripts in time."));
+        string path = ApiClient.WithQuery($"/programs{filters}", ("total", "false"));
+        await PrintAsync(
+            session,
+            scripts.Items("scripts").ToAsyncEnumerable().Concat(session.Api.ListAsync(path)),
+            filters.Length == 0
+                ? "There are no programs. The first call to a deployment creates one."
+                : "No program matches."
+        );
+    }
+}

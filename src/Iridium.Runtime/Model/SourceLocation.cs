@@ -1,0 +1,37 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+
+namespace Iridium.Actors;
+
+/// <summary>A line of a program's source.</summary>
+/// <param name="File">The file's name, as tracebacks show it.</param>
+/// <param name="Line">The line, from 1.</param>
+public sealed record SourceLocation(string File, int Line)
+{
+    /// <summary>A location is a key of an index, so only the end of a longer name is kept.</summary>
+    internal const int MaxFileLength = 200;
+
+    /// <summary>Stands for a place outside the program's own Python code.</summary>
+    internal static SourceLocation Unknown { get; } = new("", 0);
+
+    /// <summary>Reads a location such as <c>order.py:12</c>.</summary>
+    /// <param name="text">The file and the line, separated by a colon.</param>
+    /// <param name="location">The location, if the text is one.</param>
+    /// <returns>Whether the text is a location.</returns>
+    public static bool TryParse(string? text, [NotNullWhen(true)] out SourceLocation? location)
+    {
+        location = null;
+        int colon = text?.LastIndexOf(':') ?? -1;
+        if (colon < 0)
+            return false;
+        if (int.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out int line))
+            location = Of(text![..colon], line);
+        return location is not null;
+    }
+
+    /// <summary>Returns the location as <c>order.py:12</c>.</summary>
+    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{File}:{Line}");
+
+    internal static SourceLocation Of(string file, int line) =>
+        new(file.Length > MaxFileLength ? file[^MaxFileLength..] : file, line);
+}

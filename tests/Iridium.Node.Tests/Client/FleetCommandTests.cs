@@ -1,0 +1,62 @@
+using System.Text.Json;
+
+namespace Iridium.Node.Tests.Client;
+
+/// <summary>The commands that operate many programs.</summary>
+public sealed class FleetCommandTests(Daemon node) : IClassFixture<Daemon>
+{
+    private const string Order = """
+        import asyncio
+        cents = 0
+        async def place(amount):
+            global cents
+            cents = amount
+            if amount < 0: raise ValueError(f"{amount} is negative")
+            await asyncio.Event().wait()
+
+        """;
+
+    [Fact]
+    public async Task Programs_are_listed_by_status_and_line_and_dismissed()
+    {
+        await PlaceAsync("status", 5, -1, 7);
+
+        Assert.Matches(@"(?m)^status/0 +waiting at status.py:7 ", await RunAsync("ps", "status"));
+        Assert.Equal("2", await RunAsync("ps", "--waiting-at", "status.py:7", "--created-since", "1h", "--count"));
+        Assert.Equal("0", await RunAsync("ps", "status", "--created-before", "2001-01-01", "--count"));
+        Assert.Contains("order.py:12", (await node.RunAsync("ps", "--waiting-at", "status.py")).Failed());
+        Assert.Equal(["status/1"], await IdsAsync("ps", "status", "--status", "failed"));
+        Assert.Contains("`iridium dismiss`", await RunAsync("describe", "status/1"));
+
+        Assert.Equal("Dismissed the failure of status/1.", await RunAsync("dismiss", "status/1"));
+        Assert.Equal("""{"dismissed":0}""", await RunAsync("dismiss", "status/1", "--output=json"));
+        Assert.Equal(["status/1"], await IdsAsync("ps", "status", "--status", "idle"));
+    }
+
+    /// <summary>Places an order for each amount, and waits until each has failed or waits.</summary>
+    private async Task PlaceAsync(string name, params int[] amounts)
+    {
+        await RunAsync("deploy", node.Folder.File($"{name}.py", Order));
+        using var patience = new CancellationTokenSource(Daemon.Patience);
+        foreach ((int key, int amount) in amounts.Index())
+        {
+            await RunAsync("send", $"{name}/{key}", "place", $"{amount}");
+            string status = amount < 0 ? "failed" : "waiting";
+            while (!(await IdsAsync("ps", name, "--status", status)).Contains($"{name}/{key}"))
+                patience.Token.ThrowIfCancellationRequested();
+        }
+    }
+
+    private async Task<string[]> IdsAsync(params string[] words)
+    {
+        Outcome outcome = await node.RunAsync([.. words, "--output=json"]);
+        return
+        [
+            .. outcome
+                .Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+                .Select(line => JsonElement.Parse(line).GetProperty("id").ToString()),
+        ];
+    }
+
+    private async Task<string> RunAsync(params string[] words) => (await node.RunAsync(words)).Succeeded();
+}
