@@ -31,6 +31,9 @@ public interface IIridiumClient
     /// <summary>The tenant's notebooks, which run the code of language models.</summary>
     IIridiumNotebooks Notebooks { get; }
 
+    /// <summary>The tenant's failures, in groups.</summary>
+    IIridiumFailures Failures { get; }
+
     /// <summary>Returns a client for another tenant. A tenant exists from its first use.</summary>
     /// <param name="tenant">1 to 128 of <c>A-Z a-z 0-9 . _ - @</c>.</param>
     IIridiumClient ForTenant(string tenant);

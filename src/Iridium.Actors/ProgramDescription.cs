@@ -113,6 +113,9 @@ public sealed record ProgramQuery
     /// <summary>Only programs whose <see cref="ProgramDescription.WaitingAt"/> is this line.</summary>
     public SourceLocation? WaitingAt { get; init; }
 
+    /// <summary>Only programs that have failed in the <see cref="Actors.FailureGroup"/> with this id.</summary>
+    public string? FailureGroup { get; init; }
+
     /// <summary>Only programs that were created at this time or later.</summary>
     public DateTimeOffset? CreatedSince { get; init; }
 

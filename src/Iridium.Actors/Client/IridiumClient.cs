@@ -22,6 +22,8 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
 
     public IIridiumSecrets Secrets => new IridiumSecrets(tenant, context);
 
+    public IIridiumFailures Failures => new IridiumFailures(tenant, context);
+
     public IIridiumPendingCalls PendingCalls => new IridiumPendingCalls(this, context);
 
     public IIridiumNotebooks Notebooks => new IridiumNotebooks(this, context);

@@ -47,6 +47,7 @@ internal sealed class CatalogRow(
     private long _meteredFuel = activation.Record.State.Fuel;
     private long _stateWrittenAt;
     private IReadOnlyList<ReadOnlyMemory<byte>>? _originBlobs;
+    private FailureTally? _failures;
     private long _upgradeFuel;
     private bool _hasFailedSinceSnapshot;
 
@@ -129,7 +130,8 @@ internal sealed class CatalogRow(
     }
 
     /// <summary>Makes the next commit record the usage, for a program that may otherwise never commit.</summary>
-    public void FlushUsage() => IsChanged |= _meteredCalls != _state.Calls || _meteredFuel != _state.Fuel;
+    public void FlushUsage() =>
+        IsChanged |= _meteredCalls != _state.Calls || _meteredFuel != _state.Fuel || _failures is { IsEmpty: false };
 
     /// <summary>Has the next step commit, even if nothing has changed.</summary>
     public void RequireWrite() => IsChanged = true;
@@ -143,6 +145,9 @@ internal sealed class CatalogRow(
         ProgramFailure failure = failed.Failure;
         activation.Tenant.Activity.AddFailure(activation.Id, failure, now);
         Change(_state with { Failures = Math.Max(failed.Count, _state.Failures), LastFailure = failure });
+        // A failure without a number belongs to a call, and has been reported as raised.
+        if (failed.Count > 0)
+            Tally(failure, now);
         if (failed.IsUnobserved)
             CountUnobserved();
         string function = failure.Function.Length > 0 ? $"{Log.Escape(failure.Function)}()" : "its top-level code";
@@ -161,7 +166,9 @@ internal sealed class CatalogRow(
         if (!raised.IsLive)
             return;
         activation.Tenant.Activity.AddFailure(activation.Id, raised.Failure, now);
-        IsChanged |= IsNamed && _state.LastFailure is null;
+        // An in-memory program commits rarely, and the first failure of its activation should not wait for that.
+        IsChanged |= IsNamed && (_state.LastFailure is null || (_failures is null && !activation.Template.IsDurable));
+        Tally(raised.Failure, now);
         _state = _state with { LastFailure = raised.Failure };
     }
 
@@ -169,6 +176,7 @@ internal sealed class CatalogRow(
     public void SetLastFailure(ProgramFailure failure)
     {
         Change(_state with { LastFailure = failure });
+        Tally(failure, failure.Time);
         CountUnobserved();
     }
 
@@ -223,6 +231,8 @@ internal sealed class CatalogRow(
             : activation.IsNew ? CommitKind.Create
             : CommitKind.Activate;
         ProgramCommit commit = CommitOf(_record, kind, taken, now, options, activation.Tenant.MaxPrograms);
+        if (_failures is { IsEmpty: false })
+            commit = commit with { Failures = _failures.Take() };
         if (kind == CommitKind.Activate)
             commit = commit with
             {
@@ -303,6 +313,15 @@ internal sealed class CatalogRow(
     }
 
     private bool MayLog(string text) => activation.Tenant.Log.Admits(logger, activation.Id.Tenant, text);
+
+    private void Tally(ProgramFailure failure, DateTimeOffset now)
+    {
+        // A call that was cancelled has done what it was asked to.
+        if (!IsNamed || failure.Type == CallResult.Cancelled)
+            return;
+        _failures ??= new FailureTally();
+        _failures.Add(FailureOccurrence.Of(failure, activation.Template.Version, now));
+    }
 
     private void CountUnobserved()
     {

@@ -6,14 +6,20 @@ namespace Iridium.Actors.Persistence;
 /// <summary>The conditions on the catalog that a query stands for, and the index that finds those rows.</summary>
 internal sealed class CatalogFilter
 {
+    /// <summary>Stands for the index of labels, which is not one of the catalog's.</summary>
+    private const string LabelIndex = "label";
+
     private readonly ProgramQuery _query;
+    private readonly (string Key, string Value)[] _labels;
     private readonly List<SqlValue> _arguments = [];
     private readonly List<string> _conditions = [];
+    private string? _tenant;
 
     /// <summary>Adds every condition of the query, except those on the deployment and the status.</summary>
     public CatalogFilter(ProgramQuery query)
     {
         _query = query;
+        _labels = query.FailureGroup is { } group ? [(LabelTable.FailureKey, group)] : [];
         if (query.HasFailure)
             Where("p.last_failure IS NOT NULL");
         if (query.HasRejectedUpgrade)
@@ -26,16 +32,6 @@ internal sealed class CatalogFilter
             Where("p.created_at >= ?", since);
         if (query.CreatedBefore is { } before)
             Where("p.created_at < ?", before);
-
-        // One lower bound, because SQLite would seek to either of two and filter by the other.
-        string prefix = query.NamePrefix ?? "";
-        string after = (query.After ?? "").Split('\0')[0];
-        if (CatalogQueries.CompareNames(after, prefix) >= 0)
-            Where("p.name > ?", Repair(after));
-        else
-            Where("p.name >= ?", prefix);
-        if (Successor(prefix) is { } end)
-            Where("p.name < ?", end);
     }
 
     /// <summary>
@@ -44,6 +40,7 @@ internal sealed class CatalogFilter
     public string? NarrowIndex =>
         _query switch
         {
+            _ when _labels.Length > 0 => LabelIndex,
             { WaitingAt: not null } => "waiting",
             { HasFailure: true } => "failure",
             { HasRejectedUpgrade: true } => "rejection",
@@ -66,8 +63,11 @@ internal sealed class CatalogFilter
     public CatalogFilter Where(string condition, SqlValue argument) =>
         Where(condition.Replace("?", Parameter(argument)));
 
-    public CatalogFilter OfTenant(string tenant) =>
-        Where("p.tenant = (SELECT id FROM iridium_tenant WHERE name = ?)", tenant);
+    public CatalogFilter OfTenant(string tenant)
+    {
+        _tenant = $"(SELECT id FROM iridium_tenant WHERE name = {Parameter(tenant)})";
+        return this;
+    }
 
     public string Parameter(SqlValue argument)
     {
@@ -75,9 +75,45 @@ internal sealed class CatalogFilter
         return $"${_arguments.Count}";
     }
 
-    /// <summary>Returns the FROM and WHERE clauses, in which a program is <c>p</c>.</summary>
-    public string Rows(string index) =>
-        $"FROM iridium_program p {{index iridium_program_{index}}} WHERE {string.Join(" AND ", _conditions)}";
+    /// <summary>Returns the column by which an index is in the order of names.</summary>
+    public static string OrderOf(string index) => $"{TableOf(index)}.name";
+
+    /// <summary>
+    /// Completes the filter for an index, and returns the FROM and WHERE clauses, in which a program is <c>p</c>.
+    /// </summary>
+    public string Rows(string index)
+    {
+        if (_tenant is not null)
+            Where($"{TableOf(index)}.tenant = {_tenant}");
+        LimitNames(OrderOf(index));
+        foreach ((int position, (string key, string value)) in _labels.Index())
+        {
+            string label =
+                $"l.instance = p.instance AND l.key = {Parameter(ColumnCodec.Encode(key))} "
+                + $"AND l.value = {Parameter(ColumnCodec.Encode(value))}";
+            Where(index == LabelIndex && position == 0 ? label : $"EXISTS (SELECT 1 FROM iridium_label l WHERE {label})");
+        }
+        string tables =
+            index == LabelIndex
+                ? "iridium_label l {index iridium_label_value} CROSS JOIN iridium_program p"
+                : $"iridium_program p {{index iridium_program_{index}}}";
+        return $"FROM {tables} WHERE {string.Join(" AND ", _conditions)}";
+    }
+
+    private static string TableOf(string index) => index == LabelIndex ? "l" : "p";
+
+    private void LimitNames(string column)
+    {
+        // One lower bound, because SQLite would seek to either of two and filter by the other.
+        string prefix = _query.NamePrefix ?? "";
+        string after = (_query.After ?? "").Split('\0')[0];
+        if (CatalogQueries.CompareNames(after, prefix) >= 0)
+            Where($"{column} > ?", Repair(after));
+        else
+            Where($"{column} >= ?", prefix);
+        if (Successor(prefix) is { } end)
+            Where($"{column} < ?", end);
+    }
 
     private static bool IsStorable(string? text) => text is null || (!text.Contains('\0') && Repair(text) == text);
 

@@ -75,7 +75,8 @@ internal static class CatalogQueries
         {
             string rows = filter.Where(ImportTable.IsPublished("p")).Rows(index);
             string sql = $"""
-                SELECT {CatalogTable.Columns} FROM (SELECT p.* {rows} ORDER BY p.name LIMIT {filter.Parameter(limit)}) p
+                SELECT {CatalogTable.Columns}
+                FROM (SELECT p.* {rows} ORDER BY {CatalogFilter.OrderOf(index)} LIMIT {filter.Parameter(limit)}) p
                 JOIN iridium_origin o ON o.id = p.origin ORDER BY p.name
                 """;
             pages.Add(transaction.Add(sql, row => CatalogTable.Read(row, tenant), filter.Arguments));

@@ -20,7 +20,14 @@ internal static class CatalogWrites
                     PreviousEpoch = record.Epoch,
                     PreviousFuel = record.State.Fuel,
                     State = next.State,
+                    Failures = NewFailures(record, next),
                 }
             )
             .ConfigureAwait(false) == CommitOutcome.Committed;
+
+    /// <summary>A fault is recorded without an activation, which would otherwise add it to its group.</summary>
+    private static FailureOccurrence[] NewFailures(ProgramRecord before, ProgramRecord after) =>
+        after.State.LastFailure is { } failure && failure != before.State.LastFailure
+            ? [FailureOccurrence.Of(failure, after.Origin.Version, failure.Time)]
+            : [];
 }

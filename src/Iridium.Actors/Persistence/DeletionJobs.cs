@@ -112,6 +112,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         await transaction.FlushAsync().ConfigureAwait(false);
         if (versions.Changes + origins.Changes == 0)
             return await JobTable.JoinAsync(transaction, job).ConfigureAwait(false);
+        FailureTable.HideDeployment(transaction, id, name);
         await JobTable.CancelForDeletionAsync(transaction, job).ConfigureAwait(false);
         await JobTable.RequireRoomAsync(transaction, job, maxJobs).ConfigureAwait(false);
         return Start(transaction, job with { TenantId = id });
@@ -133,6 +134,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         JobTable.DeleteOwned(transaction, tenant);
         TokenTable.RevokeTenant(transaction, tenant);
         BlobTable.ReleaseTenant(transaction, id);
+        FailureTable.HideTenant(transaction, id);
         SecretTable.DeleteAll(transaction, id);
         return Start(transaction, job with { TenantId = id });
     }
@@ -175,6 +177,8 @@ internal sealed class DeletionJobs(SqlDatabase database)
             .ConfigureAwait(false);
         if (running.Count == 0)
             return false;
+        if (await FailureTable.PurgeAsync(transaction, job.TenantId).ConfigureAwait(false))
+            return true;
         List<long> origins = await transaction
             .QueryAsync(
                 "SELECT id FROM iridium_origin WHERE deleted_by = $1 LIMIT $2",

@@ -30,6 +30,7 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
         if (commit.Results.Count > 0)
             Bytes += commit.Results.Sum(result => RowBytes + result.Key.Length + result.Data.Length);
         Bytes += RowBytes * commit.SettledHostCalls.Count;
+        Bytes += 2 * RowBytes * commit.Failures.Count;
         if (commit.OriginBlobs is { } blobs)
             Bytes += blobs.Sum(blob => (long)blob.Length);
     }
@@ -57,6 +58,7 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
         Snapshot is not null
         || Commit.Output.Count > 0
         || Commit.Results.Count > 0
+        || Commit.Failures.Count > 0
         || Commit.SettledHostCalls.Count > 0
         || Commit.DeletesPendingCalls;
 

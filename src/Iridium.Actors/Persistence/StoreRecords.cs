@@ -208,6 +208,9 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     /// <summary>Whether all of the program's rows in that table are deleted, because its state is replaced.</summary>
     public bool DeletesPendingCalls { get; init; }
 
+    /// <summary>The failures since the previous commit, for their groups.</summary>
+    public IReadOnlyList<FailureOccurrence> Failures { get; init; } = [];
+
     /// <summary>The new catalog state; null leaves the row unchanged. Required for Create and Activate.</summary>
     public CatalogState? State { get; init; }
 

@@ -27,6 +27,8 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
             () => PruneByAgeAsync(HistoryRetention.Cutoff(now, options.HistoryRetention)),
             () => VersionPruning.SweepAsync(database, now, options.HistoryRetention),
             () => JobTable.SweepAsync(database, HistoryRetention.Cutoff(now, options.EndedRetention), PageSize),
+            () => FailureInbox.SweepAsync(database),
+            () => FailureTable.SweepAsync(database, now),
             () => BlobTable.SweepAsync(database, now),
             database.ReclaimSpaceAsync,
         ];

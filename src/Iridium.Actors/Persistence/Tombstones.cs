@@ -17,6 +17,7 @@ internal static class Tombstones
         "iridium_snapshot",
         "iridium_output",
         "iridium_call",
+        "iridium_label",
         "iridium_pending",
     ];
 

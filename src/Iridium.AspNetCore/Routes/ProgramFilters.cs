@@ -32,6 +32,11 @@ internal static class ProgramFilters
         "string",
         "Only programs that wait at this line, such as order.py:12."
     );
+    private static readonly ApiParameter Failure = new(
+        "failure",
+        "string",
+        "Only programs that have failed in the group with this id."
+    );
     private static readonly ApiParameter CreatedSince = new(
         "createdSince",
         "string",
@@ -49,7 +54,7 @@ internal static class ProgramFilters
             Version,
             Prefix,
             Status,
-            WaitingAt,
+            WaitingAt, Failure,
             CreatedSince,
             CreatedBefore,
             HasFailure,
@@ -65,6 +70,7 @@ internal static class ProgramFilters
             NamePrefix = request.Text(Prefix),
             Status = request.Text(Status) is { } status ? ParseStatus(status) : null,
             WaitingAt = request.Text(WaitingAt) is { } place ? ParseLocation(place) : null,
+            FailureGroup = request.Text(Failure),
             CreatedSince = request.PastTime(CreatedSince),
             CreatedBefore = request.PastTime(CreatedBefore),
             HasFailure = request.Flag(HasFailure),

@@ -17,6 +17,7 @@ internal sealed class RouteTable
         [
             .. new CallRoutes(services, interfaces).All,
             .. new ProgramRoutes(services).All,
+            .. FailureRoutes.All,
             .. PendingRoutes.All,
             .. FileRoutes.All,
             .. new NotebookRoutes(services).All,

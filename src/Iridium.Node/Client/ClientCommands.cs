@@ -37,6 +37,7 @@ internal sealed class ClientCommands
             .. DeploymentCommands.Create(this),
             .. CallCommands.Create(this),
             .. ProgramCommands.Create(this),
+            FailureCommand.Create(this),
             PendingCommands.Create(this),
             FileCommands.Create(this),
             NotebookCommands.Create(this),

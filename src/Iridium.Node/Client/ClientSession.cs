@@ -129,6 +129,8 @@ internal sealed record ClientSession(
             or 409
                 when problem.Text("type").StartsWith("urn:iridium:problem:pending-call-", StringComparison.Ordinal) =>
                 "`iridium pending` lists the calls that can be decided",
+            404 when rejected.Message.Contains("no group of failures '") =>
+                "check the id and --tenant; `iridium failures` lists the groups",
             404 when rejected.Message.Contains("no job '") =>
                 "check the id and --tenant; `iridium jobs` lists the jobs",
             404 => "check the name and --tenant; `iridium deployments` and `iridium ps` list what exists",

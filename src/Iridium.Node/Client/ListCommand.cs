@@ -25,6 +25,12 @@ internal sealed class ListCommand
         HelpName = "file:line",
     };
 
+    private readonly Option<string> _failure = new("--failure")
+    {
+        Description = "Only programs that have failed in this group of `iridium failures`",
+        HelpName = "group",
+    };
+
     private readonly Option<string> _createdSince = new("--created-since")
     {
         Description = "Only named programs that were created since this time (UTC), or within a duration such as 2h",
@@ -53,7 +59,7 @@ internal sealed class ListCommand
         return commands.Define(
             "ps",
             "List programs",
-            [_deployment, _status, _waitingAt, _createdSince, _createdBefore, _withFailures, _count],
+            [_deployment, _status, _waitingAt, _failure, _createdSince, _createdBefore, _withFailures, _count],
             RunAsync
         );
     }
@@ -87,6 +93,7 @@ internal sealed class ListCommand
             ("deployment", words.GetValue(_deployment)),
             ("status", words.GetValue(_status)),
             ("waitingAt", words.GetValue(_waitingAt)),
+            ("failure", words.GetValue(_failure)),
             ("createdSince", words.GetValue(_createdSince)),
             ("createdBefore", words.GetValue(_createdBefore)),
             ("hasFailure", words.GetValue(_withFailures) ? "true" : null)

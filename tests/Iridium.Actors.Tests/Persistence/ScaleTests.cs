@@ -113,6 +113,7 @@ public sealed class ScaleTests : StoreTest
             new() { Status = ProgramStatus.Waiting },
             new() { WaitingAt = new SourceLocation("common.py", 1) },
             new() { WaitingAt = new SourceLocation("common.py", 1), Deployment = "common" },
+            new() { FailureGroup = "0123" },
             new() { HasFailure = true },
             new() { HasFailure = true, Deployment = "common" },
             new() { HasFailure = true, Status = StoredStatus.Passivated },

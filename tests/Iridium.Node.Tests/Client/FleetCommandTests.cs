@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json;
 
 namespace Iridium.Node.Tests.Client;
@@ -31,6 +32,39 @@ public sealed class FleetCommandTests(Daemon node) : IClassFixture<Daemon>
         Assert.Equal("Dismissed the failure of status/1.", await RunAsync("dismiss", "status/1"));
         Assert.Equal("""{"dismissed":0}""", await RunAsync("dismiss", "status/1", "--output=json"));
         Assert.Equal(["status/1"], await IdsAsync("ps", "status", "--status", "idle"));
+    }
+
+    [Fact]
+    public async Task Failures_are_listed_in_groups_that_lead_to_their_programs()
+    {
+        await PlaceAsync("group", -1, 5, -2);
+
+        string id = Assert.Single(await IdsAsync("failures", "--since", "2h", "--deployment", "group"));
+
+        Assert.Matches($@"{id} +group +ValueError +group.py:6 +2 .* -2 is negative", await RunAsync("failures"));
+        Assert.Empty(await IdsAsync("failures", "--since", "2999-01-01T10:00+01:00"));
+        Assert.Matches(@"(?s)Versions: +1\n.*in group/2\nPrograms: +2;", await RunAsync("failures", id));
+        Assert.Equal(["group/0", "group/2"], await IdsAsync("ps", "--failure", id));
+        Assert.Contains("`iridium failures`", (await node.RunAsync("failures", "nope")).Failed());
+        Assert.Contains("such as", (await node.RunAsync("failures", "--since", "lately")).Failed());
+    }
+
+    [Fact]
+    public async Task A_new_group_of_failures_is_followed()
+    {
+        using Process following = node.Start(["failures", "--follow", "--deployment", "followed"]);
+        try
+        {
+            Assert.Equal("Nothing has failed.", await following.StandardError.ReadLineAsync().WaitAsync(Daemon.Patience));
+
+            await PlaceAsync("followed", -1);
+
+            Assert.Contains("followed.py:6", await following.StandardOutput.ReadLineAsync().WaitAsync(Daemon.Patience));
+        }
+        finally
+        {
+            following.Kill();
+        }
     }
 
     /// <summary>Places an order for each amount, and waits until each has failed or waits.</summary>

@@ -46,6 +46,10 @@ internal sealed record BilledTable(string Name, string Size, string Owner = "t.i
         new("iridium_job", "500 + #deployment + #goal + #error + #after_name + #selected", "t.name = @owner"),
         // A revoked token outlives its tenant, and must not count toward another one of the same name.
         new("iridium_token", "(1 - @is_revoked) * (500 + #name)", "t.name = @tenant"),
+        new("iridium_occurrence", "100 + #type + #place + #message"),
+        new("iridium_failure", "200 + #deployment + #program + #type + #place + #message"),
+        new("iridium_failure_count", "100"),
+        new("iridium_label", "100 + 3 * #key + 3 * #value + 2 * #name"),
         new("iridium_secret", "100 + 2 * #name + #host + #header + #ciphertext"),
     ];
 
@@ -65,13 +69,12 @@ internal sealed record BilledTable(string Name, string Size, string Owner = "t.i
         List<(string Name, string Event, string When, string Statement)> triggers =
         [
             ("delete", "DELETE", "", AddUsage("OLD", $"-{SizeOf("OLD")}")),
-            (
-                "update",
-                $"UPDATE OF {columns}",
-                $"WHEN ({SizeOf("NEW")} <> {SizeOf("OLD")})",
-                AddUsage("NEW", $"{SizeOf("NEW")} - {SizeOf("OLD")}")
-            ),
         ];
+        if (columns.Length > 0)
+        {
+            string resize = AddUsage("NEW", $"{SizeOf("NEW")} - {SizeOf("OLD")}");
+            triggers.Add(("update", $"UPDATE OF {columns}", $"WHEN ({SizeOf("NEW")} <> {SizeOf("OLD")})", resize));
+        }
         if (BillsInserts)
             triggers.Add(("insert", "INSERT", "", AddUsage("NEW", SizeOf("NEW"))));
         foreach ((string name, string change, string when, string statement) in triggers)

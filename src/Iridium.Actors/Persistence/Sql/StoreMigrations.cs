@@ -183,6 +183,31 @@ internal static class StoreMigrations
         CREATE INDEX iridium_pending_open ON iridium_pending (tenant, created_at, id) WHERE status = 0;
         CREATE INDEX iridium_pending_purge ON iridium_pending (purge_at) WHERE purge_at IS NOT NULL;
 
+        -- The failures that commits have recorded, and that have not been added to their groups yet.
+        CREATE TABLE iridium_occurrence (
+            id {identity}, tenant BIGINT NOT NULL, origin BIGINT NOT NULL, instance BIGINT NOT NULL,
+            version BIGINT NOT NULL, failed_at BIGINT NOT NULL, times BIGINT NOT NULL, type {bytes} NOT NULL,
+            place {bytes} NOT NULL, message {bytes} NOT NULL);
+        CREATE INDEX iridium_occurrence_tenant ON iridium_occurrence (tenant, id);
+
+        -- A group of failures. program and message are those of the last one.
+        CREATE TABLE iridium_failure (
+            number {identity}, tenant BIGINT NOT NULL, id {name} NOT NULL, deployment {name} NOT NULL,
+            first_at BIGINT NOT NULL, last_at BIGINT NOT NULL, program {name} NOT NULL, type {bytes} NOT NULL,
+            place {bytes} NOT NULL, message {bytes} NOT NULL, UNIQUE (tenant, id));
+        CREATE INDEX iridium_failure_last ON iridium_failure (last_at);
+
+        CREATE TABLE iridium_failure_count (
+            failure BIGINT NOT NULL, ends_at BIGINT NOT NULL, minutes BIGINT NOT NULL, version BIGINT NOT NULL,
+            tenant BIGINT NOT NULL, times BIGINT NOT NULL, PRIMARY KEY (failure, ends_at, minutes, version));
+        CREATE INDEX iridium_failure_count_age ON iridium_failure_count (minutes, ends_at, tenant);
+
+        -- The name is the program's, so that the index is in the order of a list.
+        CREATE TABLE iridium_label (
+            instance BIGINT NOT NULL, key {bytes} NOT NULL, value {bytes} NOT NULL, tenant BIGINT NOT NULL,
+            name {name} NOT NULL, PRIMARY KEY (instance, key, value));
+        CREATE INDEX iridium_label_value ON iridium_label (tenant, key, value, name, instance);
+
         -- The tenant is a name, because a revoked token outlives its tenant.
         CREATE TABLE iridium_token (
             id {name} NOT NULL PRIMARY KEY, name TEXT NOT NULL, roles BIGINT NOT NULL, tenant {name},
