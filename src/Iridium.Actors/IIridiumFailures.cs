@@ -13,7 +13,10 @@ public interface IIridiumFailures
     /// <param name="query">The period and the deployment; <see langword="null"/> for all.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="StoreUnavailableException">The store cannot be reached.</exception>
-    Task<IReadOnlyList<FailureGroup>> ListAsync(FailureQuery? query = null, CancellationToken cancellationToken = default);
+    Task<IReadOnlyList<FailureGroup>> ListAsync(
+        FailureQuery? query = null,
+        CancellationToken cancellationToken = default
+    );
 
     /// <summary>Returns a group with its <see cref="FailureGroup.Counts"/>.</summary>
     /// <param name="id">The group's id.</param>
@@ -21,7 +24,11 @@ public interface IIridiumFailures
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns><see langword="null"/> if the tenant has no such group.</returns>
     /// <exception cref="StoreUnavailableException">The store cannot be reached.</exception>
-    Task<FailureGroup?> GetAsync(string id, DateTimeOffset? since = null, CancellationToken cancellationToken = default);
+    Task<FailureGroup?> GetAsync(
+        string id,
+        DateTimeOffset? since = null,
+        CancellationToken cancellationToken = default
+    );
 
     /// <summary>
     /// Returns each new group within a few seconds of its first failure on any node, until it is cancelled. It waits
@@ -76,7 +83,9 @@ public sealed record FailureGroup(string Id, string Deployment, string Exception
     /// <summary>When it last happened.</summary>
     public DateTimeOffset LastAt { get; init; }
 
-    /// <summary>The name of the program that failed last; empty if that had been deleted when it was recorded.</summary>
+    /// <summary>
+    /// The name of the program that failed last; empty if that had been deleted when it was recorded.
+    /// </summary>
     public string LastProgram { get; init; } = "";
 
     /// <summary>The first 300 characters of the last failure's message.</summary>

@@ -109,7 +109,15 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
                     is { Method: "GET", Name: not ("getResult" or "getCell" or "listTokens") }
                         or { Name: "query" or "querySingleton" };
             if (isAllowed)
-                Assert.DoesNotContain((await app.SendAsync(LineOf(route), null, token)).Status, new[] { 401, 403 });
+            {
+                // A stream need not end.
+                using HttpRequestMessage request = app.Request(LineOf(route), null, token);
+                using HttpResponseMessage response = await app.Http.SendAsync(
+                    request,
+                    HttpCompletionOption.ResponseHeadersRead
+                );
+                Assert.DoesNotContain((int)response.StatusCode, new[] { 401, 403 });
+            }
             else
                 await AssertRejectedAndAuditedAsync(app, 403, LineOf(route), token);
         }

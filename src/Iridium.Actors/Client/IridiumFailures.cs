@@ -42,8 +42,7 @@ internal sealed class IridiumFailures(string tenant, ClientContext context) : II
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
-        long last =
-            after
+        long last = after
             ?? (await ListAsync(null, cancellationToken).ConfigureAwait(false)).Max(group => (long?)group.Number)
             ?? 0;
         while (true)

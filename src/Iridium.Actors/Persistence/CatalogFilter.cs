@@ -91,7 +91,9 @@ internal sealed class CatalogFilter
             string label =
                 $"l.instance = p.instance AND l.key = {Parameter(ColumnCodec.Encode(key))} "
                 + $"AND l.value = {Parameter(ColumnCodec.Encode(value))}";
-            Where(index == LabelIndex && position == 0 ? label : $"EXISTS (SELECT 1 FROM iridium_label l WHERE {label})");
+            Where(
+                index == LabelIndex && position == 0 ? label : $"EXISTS (SELECT 1 FROM iridium_label l WHERE {label})"
+            );
         }
         string tables =
             index == LabelIndex

@@ -2,7 +2,13 @@ namespace Iridium.Actors.Persistence;
 
 /// <summary>Failures of one program that belong to the same group, and are stored by the same commit.</summary>
 /// <param name="At">When the last of them happened.</param>
-internal sealed record FailureOccurrence(string Type, SourceLocation Place, int Version, DateTimeOffset At, string Message)
+internal sealed record FailureOccurrence(
+    string Type,
+    SourceLocation Place,
+    int Version,
+    DateTimeOffset At,
+    string Message
+)
 {
     private const int MaxTypeLength = 100;
 

@@ -62,7 +62,12 @@ internal static class FailureTable
     public static Task<List<FailureGroup>> ListAfterAsync(SqlDatabase database, string tenant, long number) =>
         database.ReadAsync(transaction => ReadAsync(transaction, tenant, since: null, "f.number > $3", number));
 
-    public static Task<FailureGroup?> FindAsync(SqlDatabase database, string tenant, string id, DateTimeOffset? since) =>
+    public static Task<FailureGroup?> FindAsync(
+        SqlDatabase database,
+        string tenant,
+        string id,
+        DateTimeOffset? since
+    ) =>
         database.ReadAsync(async transaction =>
         {
             if (await ReadAsync(transaction, tenant, since, "f.id = $3", id).ConfigureAwait(false) is not [var group])

@@ -21,7 +21,12 @@ internal static class LabelTable
             ColumnCodec.Encode(group)
         );
 
-    public static SqlStatement RemoveFromFailureGroup(SqlTransaction transaction, long tenant, string group, int limit) =>
+    public static SqlStatement RemoveFromFailureGroup(
+        SqlTransaction transaction,
+        long tenant,
+        string group,
+        int limit
+    ) =>
         transaction.Add(
             """
             DELETE FROM iridium_label

@@ -80,9 +80,9 @@ internal static class FailureRoutes
     private static async Task FollowAsync(ApiRequest request)
     {
         IIridiumFailures failures = request.Client.Failures;
-        // The start is fixed before the response begins, so a client misses nothing that happens after it has connected.
-        long after =
-            request.Number(LastEventId, 0, long.MaxValue)
+        // The start is fixed before the response begins, so a client misses nothing that happens after it has
+        // connected.
+        long after = request.Number(LastEventId, 0, long.MaxValue)
             ?? request.Number(After, 0, long.MaxValue)
             ?? (await failures.ListAsync(null, request.Cancellation)).Max(group => (long?)group.Number)
             ?? 0;

@@ -63,7 +63,8 @@ internal static class FailureCommand
         long after = known.Select(one => one.Number("number")).DefaultIfEmpty().Max();
         await foreach (JsonElement added in session.Api.ReadEventsAsync($"/failures/events?after={after}"))
         {
-            string text = $"{added.Text("id")}  {added.Text("deployment")}  {added.Text("exception")}  {PlaceOf(added)}";
+            string text =
+                $"{added.Text("id")}  {added.Text("deployment")}  {added.Text("exception")}  {PlaceOf(added)}";
             if (deployment is null || added.Text("deployment") == deployment)
                 session.Print(added, $"{text}  {SummaryOf(added)}");
         }
@@ -93,7 +94,10 @@ internal static class FailureCommand
             .Items("counts")
             .TakeLast(MaxIntervals)
             .Select(count => $"  {ClientSession.Format(count.Time("start"))}  {count.Number("count"), 9:N0}");
-        session.Print(group, string.Join('\n', rows.Select(row => $"{row.Label + ":", -12}{row.Value}").Concat(counts)));
+        session.Print(
+            group,
+            string.Join('\n', rows.Select(row => $"{row.Label + ":", -12}{row.Value}").Concat(counts))
+        );
     }
 
     private static string PlaceOf(JsonElement group) =>

@@ -20,7 +20,10 @@ public sealed class FailureGroupTests : StoreTest
         await FailAsync(program, Failure("A", Now.AddHours(2)), Failure("B", Now.AddDays(20)));
 
         FailureGroup group = (await ListAsync())[0];
-        Assert.Equal((6, Now, Now.AddHours(2), "order/1"), (group.Count, group.FirstAt, group.LastAt, group.LastProgram));
+        Assert.Equal(
+            (6, Now, Now.AddHours(2), "order/1"),
+            (group.Count, group.FirstAt, group.LastAt, group.LastProgram)
+        );
         Assert.Equal([1, 2], group.Versions.ToArray());
         Assert.Equal([5, 1], (await ListAsync(Now.AddMinutes(1))).Select(one => one.Count));
         Assert.Equal(["B"], (await ListAsync(Now.AddHours(3))).Select(one => one.Exception));
@@ -91,7 +94,10 @@ public sealed class FailureGroupTests : StoreTest
     public async Task A_fenced_commit_records_no_failure_and_a_fault_records_one()
     {
         ProgramRecord program = await CreateAsync("order/1", of: await DeployAsync("order"));
-        var stale = new ProgramCommit(program with { Epoch = 99 }, CommitKind.Append) { Failures = [Failure("A", Now)] };
+        var stale = new ProgramCommit(program with { Epoch = 99 }, CommitKind.Append)
+        {
+            Failures = [Failure("A", Now)],
+        };
 
         Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(stale));
         await Store.OverwriteAsync(program, Actors.Node.Quarantine.Fault(program.State, "it diverged", Now));

@@ -55,7 +55,10 @@ public sealed class FleetCommandTests(Daemon node) : IClassFixture<Daemon>
         using Process following = node.Start(["failures", "--follow", "--deployment", "followed"]);
         try
         {
-            Assert.Equal("Nothing has failed.", await following.StandardError.ReadLineAsync().WaitAsync(Daemon.Patience));
+            Assert.Equal(
+                "Nothing has failed.",
+                await following.StandardError.ReadLineAsync().WaitAsync(Daemon.Patience)
+            );
 
             await PlaceAsync("followed", -1);
 
