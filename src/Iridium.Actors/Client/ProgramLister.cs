@@ -62,7 +62,14 @@ internal sealed class ProgramLister(string tenant, ClientContext context)
             )
             .ConfigureAwait(false);
         ILookup<ProgramId, ProgramDescription> active = responses
-            .SelectMany(one => (one.Response as Descriptions)?.Programs ?? [])
+            .SelectMany(one =>
+                ((one.Response as Descriptions)?.Programs ?? []).Select(program =>
+                    program with
+                    {
+                        Node = one.Node.Profile.Alias,
+                    }
+                )
+            )
             .ToLookup(one => one.Id);
         var descriptions = new ProgramDescription[records.Count];
         for (int index = 0; index < records.Count; index++)

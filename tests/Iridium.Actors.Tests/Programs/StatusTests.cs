@@ -86,14 +86,21 @@ public sealed class StatusTests : IDisposable
         IProgramHandle order = node.Client.GetProgram("order");
         await order.Call("ping");
         await TestNode.Until(order, described => described is { Node: null, Status: ProgramStatus.Waiting });
-        await AssertListAsync(node, new ProgramQuery { Status = ProgramStatus.Waiting }, "");
+        await UntilStoredAsync(ProgramStatus.Waiting);
 
         await order.SendAsync("place", [true]);
         await TestNode.Until(order, described => described is { Node: null, OpenFailures: 1 });
-        await AssertListAsync(node, new ProgramQuery { Status = ProgramStatus.Failed }, "");
+        await UntilStoredAsync(ProgramStatus.Failed);
         await order.DismissFailuresAsync();
-        await AssertListAsync(node, new ProgramQuery { Status = ProgramStatus.Waiting }, "");
+        await UntilStoredAsync(ProgramStatus.Waiting);
         await AssertListAsync(node, new ProgramQuery { Status = ProgramStatus.Failed });
+
+        // The scheduler can still activate the program once more, because of the crash.
+        Task UntilStoredAsync(ProgramStatus status) =>
+            TestNode.Until(async () =>
+                await node.Client.ListProgramsAsync(new ProgramQuery { Status = status }).ToListAsync()
+                    is [{ Node: null }]
+            );
     }
 
     private static IProgramHandle OrderOf(TestNode node, string key) => node.Client.GetProgram("order", key);
