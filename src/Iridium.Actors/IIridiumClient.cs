@@ -223,6 +223,25 @@ public interface IIridiumClient
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<long> CountProgramsAsync(ProgramQuery? query = null, CancellationToken cancellationToken = default);
 
+    /// <summary>Finds the programs for which a Python expression is true, ordered by name. It needs no index.</summary>
+    /// <remarks>
+    /// The expression sees a program's variables as a query does. It runs on copies in the tenant's worker, so it
+    /// activates and changes nothing. A program for which it raises an exception does not match. The search proceeds
+    /// only as it is enumerated, and its last update says whether it has run out of its budget.
+    /// </remarks>
+    /// <param name="filter">The expression, such as <c>status == "placed" and cents &gt; 10000</c>.</param>
+    /// <param name="query">Selects the programs to examine, by indexes.</param>
+    /// <param name="options">The budget.</param>
+    /// <param name="cancellationToken">Cancels the search.</param>
+    /// <exception cref="Palladium.InvalidScriptException">The filter is not one valid expression.</exception>
+    /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
+    IAsyncEnumerable<SearchUpdate> SearchProgramsAsync(
+        string filter,
+        ProgramQuery? query = null,
+        SearchOptions? options = null,
+        CancellationToken cancellationToken = default
+    );
+
     /// <summary>Writes the tenant, a deployment or a program to an archive, with its state and its history.</summary>
     /// <remarks>
     /// Programs keep running unless <see cref="ExportOptions.Move"/> is set. Each is exported as of one of its commits,

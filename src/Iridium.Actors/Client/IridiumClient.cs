@@ -6,6 +6,7 @@ using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
 using Iridium.Palladium;
+using Iridium.Palladium.Queries;
 
 namespace Iridium.Actors.Client;
 
@@ -293,7 +294,27 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     public IAsyncEnumerable<ProgramDescription> ListProgramsAsync(
         ProgramQuery? query = null,
         CancellationToken cancellationToken = default
-    ) => new ProgramLister(tenant, context).ListAsync(Validate(query), cancellationToken);
+    ) =>
+        new ProgramLister(tenant, context).ListAsync(Validate(query), cancellationToken).Select(one => one.Description);
+
+    public IAsyncEnumerable<SearchUpdate> SearchProgramsAsync(
+        string filter,
+        ProgramQuery? query = null,
+        SearchOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(filter);
+        if (filter.Length > QueryCompiler.MaxCharacters)
+            throw new PayloadTooLargeException(
+                $"The filter has {filter.Length:N0} characters; the limit is {QueryCompiler.MaxCharacters:N0}. "
+                    + "Move it into a function of the program."
+            );
+        options ??= new SearchOptions();
+        if (options.MaxFuel <= 0 || options.MaxBytes <= 0)
+            throw new ArgumentOutOfRangeException(nameof(options), "The fuel and the bytes must be above zero.");
+        return new ProgramSearch(tenant, context, filter, options).RunAsync(Validate(query), cancellationToken);
+    }
 
     public Task<long> CountProgramsAsync(ProgramQuery? query = null, CancellationToken cancellationToken = default) =>
         new ProgramLister(tenant, context).CountAsync(Validate(query), cancellationToken);

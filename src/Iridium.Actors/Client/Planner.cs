@@ -109,39 +109,24 @@ internal sealed class Planner(
         CancellationToken cancellationToken
     )
     {
-        Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
-        CallAdmission.Check(owner);
-        if (owner.FuelDelay is { Ticks: > 0 } delay)
-            await Task.Delay(delay, context.Time, cancellationToken).ConfigureAwait(false);
-        var granted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var memory = new MemoryBudget.Reservation(owner.Memory, isDurable: true, _ => granted.TrySetResult())
-        {
-            IsCopy = true,
-        };
-        long before = plan.Fuel;
-        bool isAdmitted = false;
-        try
-        {
-            if (bytes is { } wanted && !node.Memory.TryAdmit(memory, wanted))
-                await granted
-                    .Task.WaitAsync(context.Options.Limits.CallTimeout, context.Time, cancellationToken)
-                    .ConfigureAwait(false);
-            isAdmitted = true;
-            await trial().ConfigureAwait(false);
-            // A cancelled trial is answered too, but only its fuel is valid.
-            cancellationToken.ThrowIfCancellationRequested();
-        }
-        catch (TimeoutException) when (!isAdmitted)
+        using var allowance = new CopyAllowance(node.Memory, await node.Tenants.GetAsync(tenant).ConfigureAwait(false));
+        if (!await allowance.TryWaitAsync(bytes, context, cancellationToken).ConfigureAwait(false))
         {
             throw new DeploymentRejectedException(
                 $"The plan for '{Name}' got no memory for its copies, so nothing was deployed. "
                     + $"Raise the tenant's or the node's limit, or skip the plan."
             );
         }
+        long before = plan.Fuel;
+        try
+        {
+            await trial().ConfigureAwait(false);
+            // A cancelled trial is answered too, but only its fuel is valid.
+            cancellationToken.ThrowIfCancellationRequested();
+        }
         finally
         {
-            node.Memory.Release(memory);
-            owner.FuelRate?.Spend(plan.Fuel - before);
+            allowance.Spend(plan.Fuel - before);
         }
     }
 

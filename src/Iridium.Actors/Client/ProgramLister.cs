@@ -6,6 +6,8 @@ using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Client;
 
+internal sealed record ListedProgram(ProgramRecord Record, ProgramDescription Description);
+
 /// <summary>
 /// Describes programs from the catalog, and the active ones among them as their nodes see them. It activates nothing.
 /// </summary>
@@ -24,11 +26,11 @@ internal sealed class ProgramLister(string tenant, ClientContext context)
     /// </summary>
     private static readonly TimeSpan BystanderTimeout = TimeSpan.FromMilliseconds(250);
 
-    public IAsyncEnumerable<ProgramDescription> ListAsync(ProgramQuery query, CancellationToken cancellationToken)
+    public IAsyncEnumerable<ListedProgram> ListAsync(ProgramQuery query, CancellationToken cancellationToken)
     {
         if (!NeedsNodes(query))
             return ReadAsync(query, query, cancellationToken);
-        IAsyncEnumerable<ProgramDescription> active = ReadActiveAsync(query, cancellationToken);
+        IAsyncEnumerable<ListedProgram> active = ReadActiveAsync(query, cancellationToken);
         return query.Status == ProgramStatus.Running
             ? active
             : MergeAsync(active, ReadAsync(query, query, cancellationToken), cancellationToken);
@@ -104,13 +106,11 @@ internal sealed class ProgramLister(string tenant, ClientContext context)
         (query.Status is null || program.Status == query.Status)
         && (query.WaitingAt is null || program.WaitingAt == query.WaitingAt);
 
-    private IAsyncEnumerable<ProgramDescription> ReadActiveAsync(
-        ProgramQuery query,
-        CancellationToken cancellationToken
-    ) => ReadAsync(query, query with { Status = ProgramStatus.Running, WaitingAt = null }, cancellationToken);
+    private IAsyncEnumerable<ListedProgram> ReadActiveAsync(ProgramQuery query, CancellationToken cancellationToken) =>
+        ReadAsync(query, query with { Status = ProgramStatus.Running, WaitingAt = null }, cancellationToken);
 
     /// <param name="stored">Finds the rows that may match the query.</param>
-    private async IAsyncEnumerable<ProgramDescription> ReadAsync(
+    private async IAsyncEnumerable<ListedProgram> ReadAsync(
         ProgramQuery query,
         ProgramQuery stored,
         [EnumeratorCancellation] CancellationToken cancellationToken
@@ -126,12 +126,11 @@ internal sealed class ProgramLister(string tenant, ClientContext context)
                 .ConfigureAwait(false);
             if (page.Count == 0)
                 yield break;
-            foreach (
-                ProgramDescription description in await DescribeAsync(page, cancellationToken).ConfigureAwait(false)
-            )
+            ProgramDescription[] descriptions = await DescribeAsync(page, cancellationToken).ConfigureAwait(false);
+            foreach ((ProgramRecord record, ProgramDescription description) in page.Zip(descriptions))
             {
                 if (Matches(description, query))
-                    yield return description;
+                    yield return new ListedProgram(record, description);
             }
             if (page.Count < limit)
                 yield break;
@@ -140,20 +139,20 @@ internal sealed class ProgramLister(string tenant, ClientContext context)
     }
 
     /// <summary>Merges two lists by name. A program that has moved from one to the other is returned once.</summary>
-    private static async IAsyncEnumerable<ProgramDescription> MergeAsync(
-        IAsyncEnumerable<ProgramDescription> active,
-        IAsyncEnumerable<ProgramDescription> stored,
+    private static async IAsyncEnumerable<ListedProgram> MergeAsync(
+        IAsyncEnumerable<ListedProgram> active,
+        IAsyncEnumerable<ListedProgram> stored,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        IAsyncEnumerator<ProgramDescription> others = active.GetAsyncEnumerator(cancellationToken);
+        IAsyncEnumerator<ListedProgram> others = active.GetAsyncEnumerator(cancellationToken);
         await using ConfiguredAsyncDisposable disposal = others.ConfigureAwait(false);
         bool hasOther = await others.MoveNextAsync().ConfigureAwait(false);
-        await foreach (ProgramDescription next in stored.ConfigureAwait(false))
+        await foreach (ListedProgram next in stored.ConfigureAwait(false))
         {
-            while (hasOther && CatalogQueries.CompareNames(others.Current.Id.Name, next.Id.Name) <= 0)
+            while (hasOther && CatalogQueries.CompareNames(others.Current.Record.Id.Name, next.Record.Id.Name) <= 0)
             {
-                if (others.Current.Id != next.Id)
+                if (others.Current.Record.Id != next.Record.Id)
                     yield return others.Current;
                 hasOther = await others.MoveNextAsync().ConfigureAwait(false);
             }

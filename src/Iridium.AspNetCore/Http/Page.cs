@@ -17,10 +17,12 @@ internal static class Page
         $"The size of the page, up to {MaxSize}. The default is {DefaultSize}."
     );
 
+    public static int SizeOf(ApiRequest request) => (int)(request.Number(Limit, 1, MaxSize) ?? DefaultSize);
+
     /// <param name="items">The list from the page's first item on.</param>
     public static async Task<Page<T>> TakeAsync<T>(ApiRequest request, IAsyncEnumerable<T> items, Func<T, string> keyOf)
     {
-        int limit = (int)(request.Number(Limit, 1, MaxSize) ?? DefaultSize);
+        int limit = SizeOf(request);
         List<T> page = await items.Take(limit + 1).ToListAsync(request.Cancellation);
         return page.Count > limit ? new Page<T>(page[..limit], keyOf(page[limit - 1])) : new Page<T>(page, null);
     }

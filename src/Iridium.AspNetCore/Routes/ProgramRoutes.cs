@@ -13,26 +13,17 @@ internal sealed record NodeRequest(string Node);
 /// <param name="To">An event number, an ISO 8601 time, or <c>before-upgrade</c>.</param>
 internal sealed record RestoreRequest(string To);
 
-/// <param name="Next">The value of <c>after</c> for the next page; null on the last page.</param>
-/// <param name="Total">The number of programs on all pages; null if they were not counted.</param>
-internal sealed record ProgramPage(IReadOnlyList<ProgramDescription> Items, string? Next, long? Total);
-
 /// <param name="Dismissed">The number of failures that were open.</param>
 internal sealed record Dismissal(long Dismissed);
 
 /// <summary>
-/// Lists, inspects and manages programs. The segment <c>-</c> separates a program's name, whose key is optional, from
+/// Inspects and manages programs. The segment <c>-</c> separates a program's name, whose key is optional, from
 /// the action.
 /// </summary>
 internal sealed class ProgramRoutes(IServiceProvider services)
 {
     private const string Program = "/programs/{deployment}[/{key}]";
 
-    private static readonly ApiParameter Total = new(
-        "total",
-        "boolean",
-        "Whether to count all programs that match. The default is true."
-    );
     private static readonly ApiParameter Offset = new("offset", "integer", "The first UTF-16 code unit to read.");
     private static readonly ApiParameter Follow = new(
         "follow",
@@ -55,17 +46,6 @@ internal sealed class ProgramRoutes(IServiceProvider services)
 
     public ApiRoute[] All =>
         [
-            new(
-                "listPrograms",
-                "GET",
-                "/programs",
-                IridiumRoles.Read,
-                "Lists named programs, ordered by name.",
-                ApiHandler.Json(ListAsync)
-            )
-            {
-                Parameters = [.. ProgramFilters.All, Page.Limit, Total],
-            },
             new(
                 "listScripts",
                 "GET",
@@ -188,23 +168,6 @@ internal sealed class ProgramRoutes(IServiceProvider services)
                 ApiHandler.NoContent(DeleteAsync)
             ),
         ];
-
-    private static async Task<ProgramPage> ListAsync(ApiRequest request)
-    {
-        ProgramQuery query = ProgramFilters.Read(request);
-        bool wantsTotal = request.Text(Total) is null || request.Flag(Total);
-        Page<ProgramDescription> page = await Page.TakeAsync(
-            request,
-            request.Client.ListProgramsAsync(query, request.Cancellation),
-            program => program.Id.Name
-        );
-        bool isWhole = query.After is null && page.Next is null;
-        long? total =
-            !wantsTotal ? null
-            : isWhole ? page.Items.Count
-            : await request.Client.CountProgramsAsync(query with { After = null }, request.Cancellation);
-        return new ProgramPage(page.Items, page.Next, total);
-    }
 
     private async Task<Dismissal> DismissAsync(ApiRequest request)
     {

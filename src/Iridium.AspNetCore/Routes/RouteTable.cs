@@ -16,6 +16,7 @@ internal sealed class RouteTable
         ApiRoute[] rows =
         [
             .. new CallRoutes(services, interfaces).All,
+            .. ListRoutes.All,
             .. new ProgramRoutes(services).All,
             .. FailureRoutes.All,
             .. PendingRoutes.All,

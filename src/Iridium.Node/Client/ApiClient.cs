@@ -146,9 +146,8 @@ internal sealed class ApiClient : IDisposable
     }
 
     /// <summary>Reads a list page by page.</summary>
-    public async IAsyncEnumerable<JsonElement> ListAsync(string path)
+    public async IAsyncEnumerable<JsonElement> ListAsync(string path, string? after = null)
     {
-        string? after = null;
         do
         {
             JsonElement page = await GetAsync(WithQuery(path, ("limit", "1000"), ("after", after)));

@@ -7,10 +7,33 @@ namespace Iridium.Node.Client;
 /// <summary><c>ps</c>, and its filters.</summary>
 internal sealed class ListCommand
 {
+    private static readonly (string, Func<JsonElement, string>)[] Columns =
+    [
+        ("PROGRAM", row => row.Text("id")),
+        ("STATUS", StatusOf),
+        ("NODE", row => row.TextOrNull("node") ?? "-"),
+        ("VERSION", row => row.Number("version") > 0 ? row.Text("version") : "-"),
+        ("CALLS", row => row.Text("calls")),
+        ("FAILURES", row => row.Text("failures")),
+        ("CREATED", row => ClientSession.Format(row.Time("createdAt"))),
+    ];
+
     private readonly Argument<string?> _deployment = new("deployment")
     {
         Description = "Only the instances of this deployment",
         Arity = ArgumentArity.ZeroOrOne,
+    };
+
+    private readonly Option<string> _where = new("--where")
+    {
+        Description = "Only named programs for whose variables this Python expression is true",
+        HelpName = "expression",
+    };
+
+    private readonly Option<string> _after = new("--after")
+    {
+        Description = "Only named programs whose names come after this one",
+        HelpName = "program",
     };
 
     private readonly Option<string> _status = new("--status")
@@ -59,7 +82,18 @@ internal sealed class ListCommand
         return commands.Define(
             "ps",
             "List programs",
-            [_deployment, _status, _waitingAt, _failure, _createdSince, _createdBefore, _withFailures, _count],
+            [
+                _deployment,
+                _where,
+                _status,
+                _waitingAt,
+                _failure,
+                _createdSince,
+                _createdBefore,
+                _withFailures,
+                _after,
+                _count,
+            ],
             RunAsync
         );
     }
@@ -73,19 +107,6 @@ internal sealed class ListCommand
             : program.Text("status");
     }
 
-    private static Task PrintAsync(ClientSession session, IAsyncEnumerable<JsonElement> programs, string empty) =>
-        session.PrintTableAsync(
-            programs,
-            empty,
-            ("PROGRAM", row => row.Text("id")),
-            ("STATUS", StatusOf),
-            ("NODE", row => row.TextOrNull("node") ?? "-"),
-            ("VERSION", row => row.Number("version") > 0 ? row.Text("version") : "-"),
-            ("CALLS", row => row.Text("calls")),
-            ("FAILURES", row => row.Text("failures")),
-            ("CREATED", row => ClientSession.Format(row.Time("createdAt")))
-        );
-
     private async Task RunAsync(ParseResult words, ClientSession session)
     {
         string filters = ApiClient.WithQuery(
@@ -98,22 +119,28 @@ internal sealed class ListCommand
             ("createdBefore", words.GetValue(_createdBefore)),
             ("hasFailure", words.GetValue(_withFailures) ? "true" : null)
         );
+        string? after = words.GetValue(_after);
+        if (words.GetValue(_where) is { } where)
+        {
+            string search = ApiClient.WithQuery($"/search{filters}", ("where", where), ("after", after));
+            await new SearchPrinter(session, Columns).RunAsync(search, words.GetValue(_count));
+            return;
+        }
         if (words.GetValue(_count))
         {
             JsonElement page = await session.Api.GetAsync(ApiClient.WithQuery($"/programs{filters}", ("limit", "1")));
             session.PrintValue(page.Field("total"));
             return;
         }
-        JsonElement scripts = filters.Length == 0 ? await session.Api.GetAsync("/scripts") : default;
+        bool isWhole = filters.Length == 0 && after is null;
+        JsonElement scripts = isWhole ? await session.Api.GetAsync("/scripts") : default;
         foreach (string node in scripts.Texts("unresponsiveNodes"))
             session.Errors.WriteLine(ClientSession.Sanitize($"The node {node} did not list its scripts in time."));
         string path = ApiClient.WithQuery($"/programs{filters}", ("total", "false"));
-        await PrintAsync(
-            session,
-            scripts.Items("scripts").ToAsyncEnumerable().Concat(session.Api.ListAsync(path)),
-            filters.Length == 0
-                ? "There are no programs. The first call to a deployment creates one."
-                : "No program matches."
+        await session.PrintTableAsync(
+            scripts.Items("scripts").ToAsyncEnumerable().Concat(session.Api.ListAsync(path, after)),
+            isWhole ? "There are no programs. The first call to a deployment creates one." : "No program matches.",
+            Columns
         );
     }
 }

@@ -55,7 +55,10 @@ internal sealed class ProgressBar(TextWriter writer, int? columns, TimeProvider 
             writer.WriteLine($"{label}: {counts}");
     }
 
-    public void Dispose()
+    public void Dispose() => Erase();
+
+    /// <summary>Clears the line for other output. The next report draws it again.</summary>
+    public void Erase()
     {
         if (columns is not null && _shownAt is not null)
             writer.Write($"\r{EraseRest}");

@@ -102,7 +102,7 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramContext context
                 );
                 var host = new QueryHost(
                     runtime.ResultWithoutEffect,
-                    Reply,
+                    request => Reply(runtime, request, _now),
                     runtime.Limits.CallFuel,
                     runtime.Limits.PayloadBytes
                 );
@@ -135,11 +135,11 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramContext context
     }
 
     /// <remarks>The program's own random numbers are not used, because a query must not predict them.</remarks>
-    private HostReply Reply(HostRequest request) =>
+    public static HostReply Reply(ProgramRuntime program, HostRequest request, DateTimeOffset now) =>
         request.Kind switch
         {
             HostRequestKind.Clock => new HostReply.Milliseconds(
-                runtime.PeekClock(_now, isMonotonic: request.Index == 1)
+                program.PeekClock(now, isMonotonic: request.Index == 1)
             ),
             HostRequestKind.Random => new HostReply.Number((int)Random.Shared.NextInt64()),
             _ => new HostReply.End(),

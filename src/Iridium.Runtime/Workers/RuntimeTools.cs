@@ -7,7 +7,7 @@ using Iridium.Vm.Image;
 namespace Iridium.Runtime.Workers;
 
 /// <summary>
-/// Answers the requests that concern no active program: those of deploys, plans, restores and the debugger.
+/// Answers the requests that concern no active program: those of deploys, plans, searches, restores and the debugger.
 /// </summary>
 internal sealed class RuntimeTools(ImageCache images, IEngine engine)
 {
@@ -28,6 +28,7 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
             ReadSource read => ReadSource(images.Verify(read.Image)),
             TryUpgrade trial => TryUpgrade(trial, cancellationToken),
             TryStart trial => TryStart(trial, cancellationToken),
+            Search search => new FilterRunner(search, images, engine, cancellationToken).Run(),
             FindPast find => RestorerOf(find.History).FindPast(find.Point, cancellationToken),
             RestorePast restore => RestorerOf(restore.History).Restore(restore.Snapshot, restore.Change, restore.Now),
             OpenHistory open => _histories.Value.Open(open),

@@ -162,6 +162,35 @@ internal sealed record TryStart(
 /// <param name="Failure">Null if the code does not certainly fail.</param>
 internal sealed record StartTried(long Fuel, string? Failure) : WorkerResponse;
 
+/// <summary>Evaluates a filter on copies of programs, in order. The answer is <see cref="Searched"/>.</summary>
+/// <param name="MaxFuel">The fuel that the search has left.</param>
+internal sealed record Search(string Filter, ImmutableArray<RecordedHistory> Programs, long MaxFuel, DateTimeOffset Now)
+    : WorkerRequest
+{
+    /// <summary>A filter that needs more for one program probably loops, and ends its search.</summary>
+    public const long MaxFuelPerProgram = 50_000_000;
+}
+
+/// <param name="Outcomes">Those of the first programs, and at least one unless the filter has errors.</param>
+internal sealed record Searched(long Fuel, ImmutableArray<SearchOutcome> Outcomes) : WorkerResponse
+{
+    public ImmutableArray<SourceError> Errors { get; init; } = [];
+}
+
+/// <param name="Reason">What went wrong; empty unless it is an error.</param>
+internal sealed record SearchOutcome(SearchVerdict Verdict, string Reason)
+{
+    public const int MaxReasonLength = 300;
+}
+
+internal enum SearchVerdict
+{
+    NoMatch,
+    Match,
+    Error,
+    OutOfFuel,
+}
+
 /// <summary>Computes a program's state at a point in its history. The answer is <see cref="PastFound"/>.</summary>
 internal sealed record FindPast(RecordedHistory History, RestorePoint Point) : WorkerRequest;
 

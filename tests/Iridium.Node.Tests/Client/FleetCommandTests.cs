@@ -70,6 +70,27 @@ public sealed class FleetCommandTests(Daemon node) : IClassFixture<Daemon>
         }
     }
 
+    [Fact]
+    public async Task Programs_are_searched_by_their_variables()
+    {
+        await PlaceAsync("found", 5, 0, 20, -30);
+
+        Outcome found = await node.RunAsync("ps", "found", "--where", "100 // cents < 10");
+
+        Assert.Matches(@"^PROGRAM +STATUS.*\nfound/2 +waiting at found.py:7 .*\nfound/3 +failed .*\n$", found.Output);
+        Assert.Matches("(?s)The first is found/1: ZeroDivisionError.*2 of 4 programs match", found.Errors);
+        Assert.Equal(
+            ["found/2"],
+            await IdsAsync("ps", "found", "--where=cents", "--status=waiting", "--after=found/0")
+        );
+        Assert.Equal("3\n", (await node.RunAsync("ps", "found", "--where", "cents", "--count")).Output);
+        Assert.Contains(":1:9", (await node.RunAsync("ps", "found", "--where", "cents > > 3")).Failed());
+        Assert.Matches(
+            "(?s)ran out of fuel at found/0.*--after found/0",
+            (await node.RunAsync("ps", "found", "--where", "any(iter(int, 1))")).Failed()
+        );
+    }
+
     /// <summary>Places an order for each amount, and waits until each has failed or waits.</summary>
     private async Task PlaceAsync(string name, params int[] amounts)
     {

@@ -1,0 +1,209 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using Iridium.Actors.Node;
+using Iridium.Actors.Persistence;
+using Iridium.Palladium;
+
+namespace Iridium.Actors.Client;
+
+/// <summary>
+/// One search. It takes the programs that the indexed filters select, in batches, and has the tenant's worker for tools
+/// evaluate the filter on copies of them. It reads no further batch until the previous update has been taken.
+/// </summary>
+internal sealed class ProgramSearch(string tenant, ClientContext context, string filter, SearchOptions options)
+{
+    /// <summary>Batches begin small, so that the first results come soon.</summary>
+    private const int FirstBatch = 16;
+
+    private const int MaxBatch = 256;
+
+    /// <summary>A batch takes no further program once it has read this much.</summary>
+    private const long MaxBatchBytes = 4 << 20;
+
+    private const int ConcurrentReads = 8;
+
+    /// <summary>The heaps that the worker holds at once: the copy, and the query's copy of that.</summary>
+    private const int CopiesPerProgram = 2;
+
+    private SearchProgress _progress = new();
+
+    public async IAsyncEnumerable<SearchUpdate> RunAsync(
+        ProgramQuery query,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        var lister = new ProgramLister(tenant, context);
+        _progress = new SearchProgress
+        {
+            Candidates = await lister.CountAsync(query, cancellationToken).ConfigureAwait(false),
+        };
+        List<ListedProgram> waiting = [];
+        int batch = FirstBatch;
+        IAsyncEnumerator<ListedProgram> programs = lister
+            .ListAsync(query, cancellationToken)
+            .GetAsyncEnumerator(cancellationToken);
+        await using ConfiguredAsyncDisposable disposal = programs.ConfigureAwait(false);
+        while (_progress.Status == SearchStatus.Running)
+        {
+            while (waiting.Count < batch && await programs.MoveNextAsync().ConfigureAwait(false))
+                waiting.Add(programs.Current);
+            ImmutableArray<ProgramDescription> matches = [];
+            if (waiting.Count == 0)
+                _progress = _progress with { Status = SearchStatus.Completed };
+            else if (_progress.Bytes >= options.MaxBytes)
+                _progress = _progress with { Status = SearchStatus.OutOfBytes };
+            else
+                matches = await ExamineAsync(waiting, cancellationToken).ConfigureAwait(false);
+            batch = Math.Min(2 * batch, MaxBatch);
+            yield return new SearchUpdate(matches, _progress);
+        }
+    }
+
+    private static long BytesOf(RecordedHistory? copy) =>
+        copy?.Stored.Snapshots.Concat(copy.Stored.Entries).Sum(entry => (long)entry.Data.Length) ?? 0;
+
+    private static bool IsPossible(Searched answer, int programs) =>
+        answer.Fuel is >= 0 and <= StepCheck.MaxIncrease
+        && answer.Outcomes.Length <= programs
+        && answer.Outcomes.All(outcome => outcome.Reason.Length <= SearchOutcome.MaxReasonLength);
+
+    /// <summary>Examines at least the first of some programs, and removes those that it has examined.</summary>
+    private async Task<ImmutableArray<ProgramDescription>> ExamineAsync(
+        List<ListedProgram> waiting,
+        CancellationToken cancellationToken
+    )
+    {
+        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
+        using var allowance = new CopyAllowance(node.Memory, owner);
+        long memory = CopiesPerProgram * waiting.Max(program => program.Record.State.MemoryBytes);
+        if (!await allowance.TryWaitAsync(memory, context, cancellationToken).ConfigureAwait(false))
+            throw new NodeUnavailableException("The search got no memory for its copies. Try again later.");
+        List<Copy> copies = [];
+        long fuelBefore = _progress.Fuel;
+        try
+        {
+            Searched answer = await new TenantTools(node.Workers, owner)
+                .AskAsync<Searched>(PrepareAsync, cancellationToken)
+                .ConfigureAwait(false);
+            int sent = copies.Count(copy => copy.History is not null);
+            if (!IsPossible(answer, sent))
+                throw new ProgramRejectedException("The worker for this search has given an impossible answer.");
+            _progress = _progress with { Fuel = _progress.Fuel + answer.Fuel };
+            cancellationToken.ThrowIfCancellationRequested();
+            if (!answer.Errors.IsEmpty)
+                throw new InvalidScriptException(answer.Errors);
+            if (sent > 0 && answer.Outcomes.IsEmpty)
+                throw new ProgramRejectedException("The worker for this search has examined no program.");
+            return Record(waiting, copies, answer.Outcomes);
+        }
+        finally
+        {
+            allowance.Spend(_progress.Fuel - fuelBefore);
+            if (_progress.Fuel > fuelBefore)
+                await store.AddUsageAsync(tenant, 0, _progress.Fuel - fuelBefore).ConfigureAwait(false);
+        }
+
+        async Task<WorkerRequest> PrepareAsync()
+        {
+            long end = Math.Min(options.MaxBytes, _progress.Bytes + MaxBatchBytes);
+            // Large programs are read one at a time, because only so much memory has been reserved.
+            foreach (ListedProgram[] some in waiting.Chunk(memory > MaxBatchBytes ? 1 : ConcurrentReads))
+            {
+                Copy[] read = await Task.WhenAll(
+                        some.Select(program => CopyAsync(node, store, program.Record, cancellationToken))
+                    )
+                    .WaitAsync(cancellationToken)
+                    .ConfigureAwait(false);
+                copies.AddRange(read);
+                long bytes = read.Sum(copy => BytesOf(copy.History));
+                _progress = _progress with { Bytes = _progress.Bytes + bytes, Fuel = _progress.Fuel + bytes };
+                if (_progress.Bytes >= end)
+                    break;
+            }
+            return new Search(
+                filter,
+                [.. copies.Select(copy => copy.History).OfType<RecordedHistory>()],
+                options.MaxFuel - _progress.Fuel,
+                node.Clock.Now
+            );
+        }
+    }
+
+    /// <param name="outcomes">Those of the first copies that could be read, in order.</param>
+    private ImmutableArray<ProgramDescription> Record(
+        List<ListedProgram> waiting,
+        List<Copy> copies,
+        ImmutableArray<SearchOutcome> outcomes
+    )
+    {
+        ImmutableArray<ProgramDescription>.Builder matches = ImmutableArray.CreateBuilder<ProgramDescription>();
+        var answered = new Queue<SearchOutcome>(outcomes);
+        int examined = 0;
+        foreach (Copy copy in copies.TakeWhile(copy => copy.History is null || answered.Count > 0))
+        {
+            SearchOutcome outcome = copy.History is null ? new(SearchVerdict.Error, copy.Problem) : answered.Dequeue();
+            ProgramDescription program = waiting[examined].Description;
+            _progress = _progress with { Last = program.Id.Name };
+            if (outcome.Verdict == SearchVerdict.OutOfFuel)
+            {
+                _progress = _progress with { Status = SearchStatus.OutOfFuel };
+                break;
+            }
+            examined++;
+            if (outcome.Verdict == SearchVerdict.Match)
+                matches.Add(program);
+            if (outcome.Verdict == SearchVerdict.Error)
+            {
+                string error = _progress.FirstError ?? $"{program.Id.Name}: {outcome.Reason}";
+                _progress = _progress with { Errors = _progress.Errors + 1, FirstError = error };
+            }
+        }
+        waiting.RemoveRange(0, examined);
+        _progress = _progress with
+        {
+            Examined = _progress.Examined + examined,
+            Matched = _progress.Matched + matches.Count,
+        };
+        return matches.DrainToImmutable();
+    }
+
+    /// <summary>Reads what a recovery would read. Only an in-memory program is asked for its state.</summary>
+    private async Task<Copy> CopyAsync(
+        NodeServices node,
+        IProgramStore store,
+        ProgramRecord program,
+        CancellationToken cancellationToken
+    )
+    {
+        try
+        {
+            StoredHistory history;
+            if (program.Origin.IsDurable)
+            {
+                StoredProgram stored = await store.LoadAsync(program.Instance).ConfigureAwait(false);
+                history = new StoredHistory(stored.Snapshot is { } snapshot ? [snapshot] : [], stored.Entries);
+            }
+            else if (
+                program.State.Owner is not null
+                && await node
+                    .Outbox.SendAsync(program.Id, new CopyState(), context.Options.Node.ListTimeout, cancellationToken)
+                    .ConfigureAwait(false)
+                    is StateCopied copied
+            )
+                history = new StoredHistory([new StoredEntry(0, default, copied.Snapshot)], []);
+            else
+                return new Copy(null, "It was in memory only, and its state is gone.");
+            return new Copy(await HistoryLoader.AddCodeAsync(node, program, history).ConfigureAwait(false), "");
+        }
+        catch (Exception unreadable)
+            when (unreadable is InvalidDataException or StoreDamagedException or IridiumTimeoutException)
+        {
+            return new Copy(null, unreadable.Message);
+        }
+    }
+
+    /// <param name="History">Null if the program cannot be read.</param>
+    /// <param name="Problem">Why not.</param>
+    private sealed record Copy(RecordedHistory? History, string Problem);
+}

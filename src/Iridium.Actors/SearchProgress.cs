@@ -1,0 +1,76 @@
+using System.Collections.Immutable;
+
+namespace Iridium.Actors;
+
+/// <summary>The budget of one search. Its fuel is charged to the tenant.</summary>
+public sealed record SearchOptions
+{
+    /// <summary>
+    /// The fuel for loading all copies and evaluating the filter on them. Loading takes one unit for each byte, and the
+    /// fuel of the replay. The default is 20,000,000,000.
+    /// </summary>
+    public long MaxFuel { get; init; } = 20_000_000_000;
+
+    /// <summary>
+    /// The bytes of programs' state to read. The search ends once it has read more. The default is 4 GiB.
+    /// </summary>
+    public long MaxBytes { get; init; } = 4L << 30;
+}
+
+/// <summary>What a search has found since its previous update.</summary>
+/// <param name="Matches">The further programs that match, ordered by name.</param>
+/// <param name="Progress">The counts of the whole search so far.</param>
+public sealed record SearchUpdate(ImmutableArray<ProgramDescription> Matches, SearchProgress Progress);
+
+/// <summary>Whether a search has ended, and why.</summary>
+public enum SearchStatus
+{
+    /// <summary>There are more programs to examine.</summary>
+    Running = 0,
+
+    /// <summary>Every program has been examined.</summary>
+    Completed = 1,
+
+    /// <summary>
+    /// It has used <see cref="SearchOptions.MaxFuel"/>, or the filter has used more than one program may take:
+    /// 50,000,000, or the tenant's fuel per call if that is less.
+    /// </summary>
+    OutOfFuel = 2,
+
+    /// <summary>It has read <see cref="SearchOptions.MaxBytes"/>.</summary>
+    OutOfBytes = 3,
+}
+
+/// <summary>How far a search has come.</summary>
+public sealed record SearchProgress
+{
+    /// <summary>Whether it has ended, and why.</summary>
+    public SearchStatus Status { get; init; }
+
+    /// <summary>The number of programs that the other filters selected when it began.</summary>
+    public long Candidates { get; init; }
+
+    /// <summary>How many of them have been examined.</summary>
+    public long Examined { get; init; }
+
+    /// <summary>How many have matched.</summary>
+    public long Matched { get; init; }
+
+    /// <summary>For how many the filter raised an exception, or could not be evaluated. They do not match.</summary>
+    public long Errors { get; init; }
+
+    /// <summary>The name of the first such program and the reason; <see langword="null"/> if there is none.</summary>
+    public string? FirstError { get; init; }
+
+    /// <summary>
+    /// The name of the last program that was examined, or that used up the fuel. Pass it as
+    /// <see cref="ProgramQuery.After"/> to continue.
+    /// </summary>
+    public string? Last { get; init; }
+
+    /// <summary>The fuel that it has used.</summary>
+    public long Fuel { get; init; }
+
+    /// <summary>The bytes that it has read.</summary>
+    public long Bytes { get; init; }
+}

@@ -1,0 +1,147 @@
+using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using Iridium.AspNetCore.Http;
+using Iridium.Palladium;
+
+namespace Iridium.AspNetCore.Routes;
+
+/// <param name="Next">The value of <c>after</c> for the next page; null on the last page.</param>
+/// <param name="Total">The number of programs on all pages; null if they were not counted.</param>
+/// <param name="Search">How far the search has come; null without <c>where</c>.</param>
+internal sealed record ProgramPage(
+    IReadOnlyList<ProgramDescription> Items,
+    string? Next,
+    long? Total,
+    SearchProgress? Search
+);
+
+/// <summary>Lists, counts and searches named programs.</summary>
+internal static class ListRoutes
+{
+    private static readonly ApiParameter Where = new(
+        "where",
+        "string",
+        "Only programs for whose variables this Python expression is true."
+    );
+    private static readonly ApiParameter Total = new(
+        "total",
+        "boolean",
+        "Whether to count all programs that match. The default is true."
+    );
+
+    public static ApiRoute[] All =>
+        [
+            new(
+                "listPrograms",
+                "GET",
+                "/programs",
+                IridiumRoles.Read,
+                "Lists named programs, ordered by name.",
+                ApiHandler.Json(ListAsync)
+            )
+            {
+                Parameters = [.. ProgramFilters.All, Where, Page.Limit, Total],
+            },
+            new(
+                "searchPrograms",
+                "GET",
+                "/search",
+                IridiumRoles.Read,
+                "Streams the programs that match 'where', and the search's progress, as 'update' events.",
+                ApiHandler.Stream<SearchUpdate>(StreamAsync)
+            )
+            {
+                Parameters = [.. ProgramFilters.All, Where],
+            },
+        ];
+
+    private static async Task<ProgramPage> ListAsync(ApiRequest request)
+    {
+        ProgramQuery query = ProgramFilters.Read(request);
+        bool wantsTotal = request.Text(Total) is null || request.Flag(Total);
+        if (request.Text(Where) is { } filter)
+            return await SearchAsync(request, filter, query, counts: wantsTotal && query.After is null);
+        Page<ProgramDescription> page = await Page.TakeAsync(
+            request,
+            request.Client.ListProgramsAsync(query, request.Cancellation),
+            program => program.Id.Name
+        );
+        bool isWhole = query.After is null && page.Next is null;
+        long? total =
+            !wantsTotal ? null
+            : isWhole ? page.Items.Count
+            : await request.Client.CountProgramsAsync(query with { After = null }, request.Cancellation);
+        return new ProgramPage(page.Items, page.Next, total, Search: null);
+    }
+
+    /// <summary>A search that would outlast the request returns what it has, and where to continue.</summary>
+    /// <param name="counts">Whether to continue after the page is full.</param>
+    private static async Task<ProgramPage> SearchAsync(
+        ApiRequest request,
+        string filter,
+        ProgramQuery query,
+        bool counts
+    )
+    {
+        int limit = Page.SizeOf(request);
+        long began = Stopwatch.GetTimestamp();
+        List<ProgramDescription> matches = [];
+        var progress = new SearchProgress();
+        await foreach (SearchUpdate update in Run(request, filter, query, request.Cancellation))
+        {
+            matches.AddRange(update.Matches.Take(limit + 1 - matches.Count));
+            progress = update.Progress;
+            bool isLate = Stopwatch.GetElapsedTime(began) > request.Options.RequestTimeout / 2;
+            if (isLate || (matches.Count > limit && !counts))
+                break;
+        }
+        bool isComplete = progress.Status == SearchStatus.Completed;
+        string? next =
+            matches.Count > limit ? matches[limit - 1].Id.Name
+            : isComplete ? null
+            : progress.Last;
+        return new ProgramPage(
+            [.. matches.Take(limit)],
+            next,
+            counts && isComplete ? progress.Matched : null,
+            progress
+        );
+    }
+
+    private static Task StreamAsync(ApiRequest request)
+    {
+        ProgramQuery query = ProgramFilters.Read(request);
+        string filter = request.Text(Where)
+            ?? throw ApiProblem.BadRequest("'where' must be a Python expression, such as cents > 100.");
+        return EventStream.WriteAsync(request, "update", cancellation => Run(request, filter, query, cancellation));
+    }
+
+    private static async IAsyncEnumerable<SearchUpdate> Run(
+        ApiRequest request,
+        string filter,
+        ProgramQuery query,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        await using IAsyncEnumerator<SearchUpdate> updates = request
+            .Client.SearchProgramsAsync(filter, query, null, cancellation)
+            .GetAsyncEnumerator(cancellation);
+        while (await MoveAsync(updates))
+            yield return updates.Current;
+    }
+
+    private static async Task<bool> MoveAsync(IAsyncEnumerator<SearchUpdate> updates)
+    {
+        try
+        {
+            return await updates.MoveNextAsync();
+        }
+        catch (InvalidScriptException invalid)
+        {
+            throw new ApiProblem(400, "invalid-source", "The filter is not a valid Python expression.")
+            {
+                Errors = [.. invalid.Errors.Select(SourceProblem.From)],
+            };
+        }
+    }
+}

@@ -1,0 +1,87 @@
+using System.Text.Json;
+using Iridium.Node.Options;
+using Iridium.Node.Shell;
+using Iridium.Node.Terminal;
+
+namespace Iridium.Node.Client;
+
+/// <summary>
+/// Prints the matches of a search as they arrive, with its progress and its summary on standard error.
+/// </summary>
+internal sealed class SearchPrinter(ClientSession session, (string Heading, Func<JsonElement, string> Cell)[] columns)
+{
+    /// <summary>Rows are printed before all are known, so a column can only become wider.</summary>
+    private readonly int[] _widths = [.. columns.Select(column => column.Heading.Length)];
+
+    private bool _hasHeadings;
+
+    /// <param name="countsOnly">Whether to print the number of matches instead of the matches.</param>
+    /// <exception cref="UserErrorException">The search has run out of its budget.</exception>
+    public async Task RunAsync(string path, bool countsOnly)
+    {
+        JsonElement progress = default;
+        using (ProgressBar bar = session.ShowProgress("Searching", "programs"))
+        {
+            await foreach (JsonElement update in session.Api.ReadEventsAsync(path))
+            {
+                progress = update.Field("progress");
+                if (!countsOnly && update.Items("matches") is [_, ..] matches)
+                {
+                    bar.Erase();
+                    Print(matches);
+                }
+                long examined = progress.Number("examined");
+                bar.Report(examined, Math.Max(examined, progress.Number("candidates")));
+            }
+        }
+        Summarize(progress);
+        if (countsOnly)
+            session.PrintValue(progress.Field("matched"));
+    }
+
+    private void Print(JsonElement[] matches)
+    {
+        string[][] rows = [.. matches.Select(row => columns.Select(one => TextSanitizer.Of(one.Cell(row))).ToArray())];
+        for (int column = 0; column < _widths.Length; column++)
+            _widths[column] = Math.Max(_widths[column], rows.Max(row => row[column].Length));
+        if (!_hasHeadings)
+            session.Confirm(LineOf(columns.Select(column => column.Heading)));
+        _hasHeadings = true;
+        foreach ((JsonElement match, string[] row) in matches.Zip(rows))
+            session.Print(match, LineOf(row));
+    }
+
+    private string LineOf(IEnumerable<string> cells) =>
+        string.Join("  ", cells.Select((cell, column) => cell.PadRight(_widths[column]))).TrimEnd();
+
+    private void Summarize(JsonElement progress)
+    {
+        if (progress.Number("errors") is > 0 and var errors)
+        {
+            session.Errors.WriteLine(
+                ClientSession.Sanitize(
+                    $"The filter failed for {errors:N0} program(s), which do not match. "
+                        + $"The first is {progress.Text("firstError")}"
+                )
+            );
+        }
+        long examined = progress.Number("examined");
+        if (progress.Text("status") == "completed")
+        {
+            if (!session.Json)
+                session.Errors.WriteLine($"{progress.Number("matched"):N0} of {examined:N0} programs match.");
+            return;
+        }
+        string last = progress.Text("last");
+        string resource = progress.Text("status") == "outOfBytes" ? "bytes" : "fuel";
+        throw new UserErrorException(
+            new(
+                $"the search ran out of {resource} at {last}, after {examined:N0} of "
+                    + $"{progress.Number("candidates"):N0} programs",
+                session.Api.Address,
+                $"check that the filter does not loop, add other filters, or continue with --after {last}",
+                ExitCode.Stopped
+            )
+        );
+    }
+}

@@ -1,0 +1,143 @@
+using Iridium.Palladium;
+using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Queries;
+using Iridium.Runtime.Programs;
+using Iridium.Vm.Execution;
+
+namespace Iridium.Runtime.Workers;
+
+/// <summary>Evaluates the filter of a search on copies of programs. Nothing that the copies do leaves them.</summary>
+internal sealed class FilterRunner(
+    Search request,
+    ImageCache images,
+    IEngine engine,
+    CancellationToken cancellationToken
+)
+{
+    private const int SliceFuel = 1_000_000;
+
+    /// <summary>
+    /// A request begins no further program after this, so that the tenant's other tools get their turn.
+    /// </summary>
+    private const long FuelPerRequest = 50_000_000;
+
+    /// <summary>Compiling uses no fuel, and takes about as long as this much.</summary>
+    private const int CompileFuel = 500_000;
+
+    private long _fuel;
+
+    public Searched Run()
+    {
+        List<SearchOutcome> outcomes = [];
+        try
+        {
+            foreach (RecordedHistory program in request.Programs.TakeWhile(_ => _fuel < FuelPerRequest))
+            {
+                outcomes.Add(Try(program));
+                if (outcomes[^1].Verdict == SearchVerdict.OutOfFuel)
+                    break;
+            }
+        }
+        catch (InvalidScriptException invalid)
+        {
+            return new Searched(_fuel, []) { Errors = invalid.Errors };
+        }
+        catch (OperationCanceledException)
+        {
+            // The node discards the outcomes, and bills the fuel.
+        }
+        return new Searched(_fuel, [.. outcomes]);
+    }
+
+    private static SearchOutcome Outcome(SearchVerdict verdict, string reason) =>
+        new(verdict, reason[..Math.Min(reason.Length, SearchOutcome.MaxReasonLength)]);
+
+    private SearchOutcome Try(RecordedHistory program)
+    {
+        try
+        {
+            if (new HistorySpans(program.Stored).Latest is not { } latest)
+                return Outcome(SearchVerdict.Error, "Its state is not in the store.");
+            ProgramContext context = images.ContextOf(program);
+            var copy = ProgramRuntime.Recover(context, latest.Snapshot, 0, latest.Entries, long.MaxValue / 2);
+            return TryCatchUp(copy) ? Evaluate(copy) : Outcome(SearchVerdict.OutOfFuel, "");
+        }
+        catch (LimitException exceeded) when (exceeded.Fault is Fault.None or Fault.FuelLimit)
+        {
+            return Outcome(SearchVerdict.OutOfFuel, "");
+        }
+        catch (Exception failure)
+            when (failure
+                    is UncaughtException
+                        or LimitException
+                        or HostFailureException
+                        or InvalidDataException
+                        or ReplayDivergenceException
+            )
+        {
+            return Outcome(SearchVerdict.Error, failure.Message);
+        }
+    }
+
+    /// <summary>
+    /// Replays a copy, and lets it finish what it has accepted. One that then still computes is searched as it is.
+    /// </summary>
+    /// <returns>False if the search has no fuel left.</returns>
+    private bool TryCatchUp(ProgramRuntime copy)
+    {
+        while (copy.IsRecovering && _fuel < request.MaxFuel)
+            RunSlice(copy);
+        long limit = Math.Min(request.MaxFuel, _fuel + Search.MaxFuelPerProgram);
+        bool hasProgressed = true;
+        while (hasProgressed && _fuel < limit)
+            hasProgressed = RunSlice(copy);
+        return _fuel < request.MaxFuel;
+    }
+
+    private bool RunSlice(ProgramRuntime copy)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        long before = copy.Execution.Fuel;
+        bool hasProgressed = copy.RunCopy(engine, SliceFuel);
+        _fuel += Math.Max(1, copy.Execution.Fuel - before);
+        return hasProgressed;
+    }
+
+    private SearchOutcome Evaluate(ProgramRuntime copy)
+    {
+        if (copy.Execution.Current is not { Calls: not null } current)
+            return Outcome(SearchVerdict.Error, "It is not a Python program, so it has no variables.");
+        // The filter is compiled as it was written first, so that its errors have its own positions.
+        Compile(current, request.Filter);
+        CompiledQuery query = Compile(current, $"not not ({request.Filter}\n)");
+        long limit = Math.Min(request.MaxFuel - _fuel, Math.Min(copy.Limits.CallFuel, Search.MaxFuelPerProgram));
+        var host = new QueryHost(
+            copy.ResultWithoutEffect,
+            asked => QueryRunner.Reply(copy, asked, request.Now),
+            limit,
+            copy.Limits.PayloadBytes
+        );
+        var evaluation = new QueryEvaluation(query, current.Machine, host);
+        try
+        {
+            byte[]? result = null;
+            while (result is null)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                result = evaluation.Run(engine, SliceFuel);
+            }
+            return Outcome(DataReader.ToHostValue(result).Bits != 0 ? SearchVerdict.Match : SearchVerdict.NoMatch, "");
+        }
+        finally
+        {
+            _fuel += evaluation.Fuel;
+        }
+    }
+
+    private CompiledQuery Compile(ProgramMachine program, string expression)
+    {
+        CompiledQuery query = images.Compile(program.Machine.Image, program.Module, expression, out bool isNew);
+        _fuel += isNew ? CompileFuel : 0;
+        return query;
+    }
+}

@@ -1,0 +1,34 @@
+namespace Iridium.AspNetCore.Tests;
+
+public sealed class ListRouteTests(TestApplication app) : IClassFixture<TestApplication>
+{
+    [Fact]
+    public async Task Lists_and_searches_are_paged_and_have_a_total()
+    {
+        const string Source = """{"source": "def put(n):\n  global cents\n  cents = n"}""";
+        (await app.SendAsync("PUT /deployments/sums", Source)).Is(201);
+        for (int key = 0; key < 5; key++)
+            (await app.SendAsync($"POST /call/sums/{key}/put", $"[{key}]")).Is(200);
+        const string Search = "GET /programs?deployment=sums&limit=2&where=cents%3E1";
+
+        Assert.Equal(("sums/0 sums/1", "5", "sums/1"), await PageAsync("GET /programs?deployment=sums&limit=2"));
+        Assert.Equal(("sums/4", "5", ""), await PageAsync("GET /programs?deployment=sums&after=sums/3"));
+        Assert.Equal(("sums/0", "", "sums/0"), await PageAsync("GET /programs?deployment=sums&limit=1&total=false"));
+        Assert.Equal(("sums/2 sums/3", "3", "sums/3"), await PageAsync(Search));
+        Assert.Equal(("sums/4", "", ""), await PageAsync($"{Search}&after=sums/3"));
+
+        JsonElement error = (await app.SendAsync($"{Search}%20%2B%20/")).Is(400).Json.GetProperty("errors")[0];
+        Assert.Equal((1, 11), (error.GetProperty("line").GetInt32(), error.GetProperty("column").GetInt32()));
+        (await app.SendAsync("GET /search")).Is(400);
+    }
+
+    private async Task<(string Ids, string Total, string Next)> PageAsync(string line)
+    {
+        Reply page = (await app.SendAsync(line)).Is(200);
+        IEnumerable<JsonElement> ids = page
+            .Json.GetProperty("items")
+            .EnumerateArray()
+            .Select(one => one.GetProperty("id"));
+        return (string.Join(' ', ids), page["total"], page["next"]);
+    }
+}
