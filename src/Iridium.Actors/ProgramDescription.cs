@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Vm.Execution;
 
 namespace Iridium.Actors;
@@ -85,6 +86,12 @@ public sealed record ProgramDescription
     /// </summary>
     public long OpenFailures { get; init; }
 
+    /// <summary>The labels that it has set with <c>label()</c>, as of its latest commit, ordered by key.</summary>
+    public IReadOnlyDictionary<string, string> Labels => ProgramLabels.Parse(LabelText) ?? [];
+
+    /// <summary>A description travels between nodes, whose messages contain no dictionaries.</summary>
+    internal string LabelText { get; init; } = "";
+
     /// <summary>
     /// The asyncio tasks of a service that wait for something, oldest first; at most 100. They are also known while it
     /// is passivated.
@@ -112,6 +119,9 @@ public sealed record ProgramQuery
 
     /// <summary>Only programs whose <see cref="ProgramDescription.WaitingAt"/> is this line.</summary>
     public SourceLocation? WaitingAt { get; init; }
+
+    /// <summary>Only programs that have all these labels. The first one should be the rarest.</summary>
+    public IReadOnlyDictionary<string, string>? Labels { get; init; }
 
     /// <summary>Only programs that have failed in the <see cref="Actors.FailureGroup"/> with this id.</summary>
     public string? FailureGroup { get; init; }

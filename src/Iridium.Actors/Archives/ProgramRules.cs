@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Iridium.Actors.Persistence;
+using Iridium.Palladium.Library.Modules.Programs;
 
 namespace Iridium.Actors.Archives;
 
@@ -32,6 +33,7 @@ internal sealed class ProgramRules
         Require(status is >= StoredStatus.Passivated and <= ProgramStatus.Terminated, "has an invalid status");
         bool hasEnded = status >= ProgramStatus.Completed;
         Require(hasEnded || !program.HasDetail, "has a reason for an end that it has not reached");
+        Require(ProgramLabels.Parse(program.Labels) is not null, "has invalid labels");
         long[] counters =
         [
             program.Calls,

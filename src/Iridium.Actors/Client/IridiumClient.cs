@@ -6,6 +6,7 @@ using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
 using Iridium.Palladium;
+using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Palladium.Queries;
 
 namespace Iridium.Actors.Client;
@@ -330,6 +331,10 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
             Names.ValidateDeployment(query.Deployment, nameof(query));
         if ($"{query.NamePrefix}{query.After}".Any(char.IsControl))
             throw new ArgumentException("Names do not contain control characters.", nameof(query));
+        if (query.Labels?.Count > ProgramLabels.MaxCount)
+            throw new ArgumentException($"A program has at most {ProgramLabels.MaxCount} labels.", nameof(query));
+        if (query.Labels?.Any(label => !ProgramLabels.IsKey(label.Key) || label.Value is null) == true)
+            throw new ArgumentException("A label has a value, and a name of 1 to 64 of A-Z a-z 0-9 . _ -", nameof(query));
         return query;
     }
 

@@ -92,7 +92,7 @@ internal sealed class ProgramLister(string tenant, ClientContext context)
                     : owner is { IsReachable: true } ? stored with { Node = owner.Profile.Alias }
                     : stored with { Status = ProgramStatus.Stalled, Node = owner?.Profile.Alias, Detail = NodeFailed }
                 );
-            descriptions[index] = StoredStatus.WithFailures(current, record);
+            descriptions[index] = StoredStatus.WithFailures(current, record) with { LabelText = record.State.Labels };
         }
         return descriptions;
     }

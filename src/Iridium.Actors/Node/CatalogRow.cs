@@ -97,7 +97,8 @@ internal sealed class CatalogRow(
     }
 
     /// <summary>
-    /// Adds new work to the tenant's usage. A replay repeats work that has been counted, and adds nothing.
+    /// Adds new work to the tenant's usage, and notices new labels. A replay repeats work that has been counted, and
+    /// adds nothing.
     /// </summary>
     /// <returns>The fuel that was added.</returns>
     public long Meter(ProgramState program, DateTimeOffset now)
@@ -110,6 +111,8 @@ internal sealed class CatalogRow(
         if (calls > 0)
             activation.Tenant.Activity.AddCalls(calls, now);
         Telemetry.RecordFuel(activation.Id.Tenant, fuel);
+        // A workflow can set a label and then only wait, which needs no commit otherwise.
+        IsChanged |= IsNamed && program.IsLive && program.Labels != _state.Labels;
         return fuel;
     }
 
@@ -262,6 +265,8 @@ internal sealed class CatalogRow(
         long usedCalls = _meteredCalls - _state.Calls;
         long usedFuel = _meteredFuel - _state.Fuel;
         activation.Tenant.AddUnrecorded(-usedCalls, -usedFuel);
+        if (program.Labels != _state.Labels)
+            commit = commit with { PreviousLabels = _state.Labels };
         _state = isPassivated ? Passivated(ActiveState(program), program, now) : ActiveState(program);
         commit = commit with
         {
@@ -344,6 +349,7 @@ internal sealed class CatalogRow(
             Restarts = program.Restarts,
             Tasks = null,
             WaitsAt = null,
+            Labels = program.Labels,
             MemoryBytes = MemoryBytes < MemoryBudget.BaseBytes ? 0 : MemoryBytes,
             ExitCode = program.End?.Code ?? _state.ExitCode,
             EndedAt = program.End?.At,

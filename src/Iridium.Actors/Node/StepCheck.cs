@@ -1,5 +1,6 @@
 using Iridium.Actors.Protocol;
 using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Library.Modules.Programs;
 
 namespace Iridium.Actors.Node;
 
@@ -33,6 +34,7 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
     private long _tasksLength;
     private long _failureLength;
     private long _detailLength;
+    private string _labels = "";
     private bool _hasCommitted;
 
     /// <summary>The sequence number of the latest entry that the worker has committed.</summary>
@@ -191,6 +193,9 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
             return "it reports impossible counts";
         if (state.WaitsAt is { Line: < 0 } or { File.Length: > SourceLocation.MaxFileLength })
             return "it waits at an impossible line";
+        if (state.Labels != _labels && ProgramLabels.Parse(state.Labels) is null)
+            return "it has invalid labels";
+        _labels = state.Labels;
         bool isStatusPossible = state.End is null
             ? state.Status
                 is ProgramStatus.Running

@@ -19,7 +19,9 @@ internal sealed class CatalogFilter
     public CatalogFilter(ProgramQuery query)
     {
         _query = query;
-        _labels = query.FailureGroup is { } group ? [(LabelTable.FailureKey, group)] : [];
+        _labels = [.. query.Labels?.Select(label => (label.Key, label.Value)) ?? []];
+        if (query.FailureGroup is { } group)
+            _labels = [(LabelTable.FailureKey, group), .. _labels];
         if (query.HasFailure)
             Where("p.last_failure IS NOT NULL");
         if (query.HasRejectedUpgrade)

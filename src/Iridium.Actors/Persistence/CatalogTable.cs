@@ -14,7 +14,7 @@ internal static class CatalogTable
         p.status, p.owner,
         p.wake_at, p.ended_at, p.exit_code, p.restarts, p.calls, p.fuel, p.memory_bytes, p.failures, p.crashes,
         p.detail, p.last_failure,
-        p.held_version, p.rejection, p.reserved_until, p.unobserved_failures, p.waits_at, p.preferred_node,
+        p.held_version, p.rejection, p.reserved_until, p.unobserved_failures, p.waits_at, p.labels, p.preferred_node,
         p.dismissed_failures, p.sender, p.suspension,
         CASE WHEN p.suspension IS NOT NULL THEN (SELECT i.id FROM iridium_import i WHERE i.id = p.suspension) END
         """;
@@ -43,9 +43,9 @@ internal static class CatalogTable
             $"""
             INSERT INTO iridium_program (tenant, origin, instance, epoch, status, owner, wake_at, ended_at, exit_code,
                 restarts, calls, fuel, memory_bytes, failures, crashes, detail, last_failure, held_version, rejection,
-                unobserved_failures, waits_at, name, created_at, preferred_node, billed_bytes, billed_sequence)
+                unobserved_failures, waits_at, labels, name, created_at, preferred_node, billed_bytes, billed_sequence)
             SELECT o.tenant, o.id, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22, $23, $24,
-                $25, $26, $27, $28, $29, $30, $31
+                $25, $26, $27, $28, $29, $30, $31, $32
             {OriginTable.ByKey} AND NOT EXISTS (SELECT 1 FROM iridium_tombstone WHERE instance = $8)
             ON CONFLICT DO NOTHING
             """,
@@ -70,7 +70,8 @@ internal static class CatalogTable
             UPDATE iridium_program SET epoch = $2, owner = $4, wake_at = $5, ended_at = $6, exit_code = $7,
                 restarts = $8, calls = $9,
                 fuel = $10, memory_bytes = $11, failures = $12, crashes = $13, detail = $14, last_failure = $15,
-                held_version = $16, rejection = $17, unobserved_failures = $18, waits_at = $19, reserved_until = $20,
+                held_version = $16, rejection = $17, unobserved_failures = $18, waits_at = $19, labels = $20,
+                reserved_until = $21,
                 status = CASE WHEN $3 IN {StoredStatus.PassivatedCodes} AND $18 > dismissed_failures
                     THEN {StoredStatus.FailedService} ELSE $3 END,
                 {StoredBytes.MarkBilled}
@@ -152,6 +153,7 @@ internal static class CatalogTable
                 ReservedUntil = row.TimeOrNull(),
                 UnobservedFailures = row.Long(),
                 WaitsAt = StoredStatus.ReadPlace(row.BytesOrNull()),
+                Labels = ColumnCodec.DecodeText(row.BytesOrNull() ?? []),
             },
             row.TextOrNull()
         )
@@ -186,6 +188,7 @@ internal static class CatalogTable
             state.Rejection is null ? null : ColumnCodec.Encode(state.Rejection),
             state.UnobservedFailures,
             StoredStatus.PlaceOf(state),
+            ColumnCodec.Encode(state.Labels),
         ];
     }
 }

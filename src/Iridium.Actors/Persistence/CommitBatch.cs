@@ -190,6 +190,8 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             OutputTable.Append(transaction, pending.Instance, commit.Output, options.MaxOutputCharacters);
         foreach (StoredResult result in commit.Results)
             ResultTable.Put(transaction, pending.Instance, result);
+        if (commit.PreviousLabels is { } previous)
+            LabelTable.Replace(transaction, pending.Instance, previous, commit.State!.Labels);
         foreach (FailureOccurrence failure in commit.Failures)
             FailureInbox.Append(transaction, pending.Instance, failure);
         if (commit.SettledHostCalls.Count > 0)

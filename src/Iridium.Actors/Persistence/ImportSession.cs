@@ -211,14 +211,14 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     {
         ProgramRecord program = part.Program.Record;
         CatalogState state = program.State;
-        return transaction.Add(
+        SqlStatement insert = transaction.Add(
             """
             INSERT INTO iridium_program (instance, tenant, sender, name, origin, created_at, epoch, suspension, status,
                 wake_at, ended_at, exit_code, restarts, calls, fuel, memory_bytes, failures, held_version, detail,
                 last_failure, rejection, billed_bytes, billed_sequence, output_end, oldest_at, unobserved_failures,
-                waits_at)
+                waits_at, labels)
             SELECT $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22,
-                $23, $24, $25, $26, $27
+                $23, $24, $25, $26, $27, $28
             WHERE NOT EXISTS (SELECT 1 FROM iridium_program WHERE instance = $3 AND tenant = $2)
             ON CONFLICT DO NOTHING
             """,
@@ -248,8 +248,11 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             part.Program.OutputEnd,
             OldestOf(part),
             state.UnobservedFailures,
-            StoredStatus.PlaceOf(state)
+            StoredStatus.PlaceOf(state),
+            ColumnCodec.Encode(state.Labels)
         );
+        LabelTable.Replace(transaction, program.Instance, "", state.Labels);
+        return insert;
     }
 
     private static SqlStatement Extend(SqlTransaction transaction, ImportBatch.Part part) =>

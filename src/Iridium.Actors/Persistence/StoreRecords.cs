@@ -114,6 +114,9 @@ internal sealed record CatalogState
     /// <summary>How many failures of a service no caller has seen.</summary>
     public long UnobservedFailures { get; init; }
 
+    /// <summary>Its labels, in the form of <c>ProgramLabels</c>.</summary>
+    public string Labels { get; init; } = "";
+
     /// <summary>Where a passivated program waits; null if it is idle.</summary>
     public SourceLocation? WaitsAt { get; init; }
 
@@ -207,6 +210,9 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
 
     /// <summary>Whether all of the program's rows in that table are deleted, because its state is replaced.</summary>
     public bool DeletesPendingCalls { get; init; }
+
+    /// <summary>The labels that the row has, if <see cref="State"/> changes them; otherwise null.</summary>
+    public string? PreviousLabels { get; init; }
 
     /// <summary>The failures since the previous commit, for their groups.</summary>
     public IReadOnlyList<FailureOccurrence> Failures { get; init; } = [];

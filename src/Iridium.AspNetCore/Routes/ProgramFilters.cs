@@ -32,6 +32,11 @@ internal static class ProgramFilters
         "string",
         "Only programs that wait at this line, such as order.py:12."
     );
+    private static readonly ApiParameter Label = new(
+        "label",
+        "string",
+        "Only programs that have this label, such as customer=ada. It can be repeated."
+    );
     private static readonly ApiParameter Failure = new(
         "failure",
         "string",
@@ -55,7 +60,7 @@ internal static class ProgramFilters
             Prefix,
             Status,
             WaitingAt,
-            Failure,
+            Label, Failure,
             CreatedSince,
             CreatedBefore,
             HasFailure,
@@ -71,6 +76,7 @@ internal static class ProgramFilters
             NamePrefix = request.Text(Prefix),
             Status = request.Text(Status) is { } status ? ParseStatus(status) : null,
             WaitingAt = request.Text(WaitingAt) is { } place ? ParseLocation(place) : null,
+            Labels = ReadLabels(request),
             FailureGroup = request.Text(Failure),
             CreatedSince = request.PastTime(CreatedSince),
             CreatedBefore = request.PastTime(CreatedBefore),
@@ -78,6 +84,21 @@ internal static class ProgramFilters
             HasRejectedUpgrade = request.Flag(HasRejected),
             After = request.Text(Page.After),
         };
+
+    private static Dictionary<string, string> ReadLabels(ApiRequest request)
+    {
+        Dictionary<string, string> labels = [];
+        foreach (string? text in request.Context.Request.Query[Label.Name])
+        {
+            if (text?.Split('=', 2) is not [var key, var value])
+                throw ApiProblem.BadRequest(
+                    $"'label' must be a name and a value, such as customer=ada, not '{ApiRequest.Shorten(text ?? "")}'."
+                );
+            if (!labels.TryAdd(key, value))
+                throw ApiProblem.BadRequest($"The label '{ApiRequest.Shorten(key)}' is given twice, and has only one value.");
+        }
+        return labels;
+    }
 
     private static SourceLocation ParseLocation(string text) =>
         SourceLocation.TryParse(text, out SourceLocation? place) && place.Line > 0

@@ -68,6 +68,7 @@ internal static class ProgramPage
                 : H($"""<a href="{visit.Link("deployment", ("name", program.Deployment))}">{program.Deployment}</a> <span class="muted">v{program.Version}</span>"""))}
               {Fact("Kind", $"{program.Kind}, {(program.IsDurable ? "durable" : "in memory")}")}{(visit.SeesCluster ? Fact("Node", program.Node) : None)}
               {Fact("Calls", H($"{program.Calls:N0}"))}{Fact("Fuel", H($"{program.Fuel:N0}"))}{Fact("Created", Time(program.CreatedAt))}
+              {(program.Labels.Count == 0 ? None : Fact("Labels", string.Join(", ", program.Labels.Select(label => $"{label.Key}={label.Value}"))))}
               {(program.WaitingAt is null ? None : Fact("Waits at", program.WaitingAt.ToString()))}
               {(program.Detail is null ? None : Fact("Now", program.Detail))}
             </dl>

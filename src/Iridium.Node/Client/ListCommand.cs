@@ -48,6 +48,12 @@ internal sealed class ListCommand
         HelpName = "file:line",
     };
 
+    private readonly Option<string[]> _labels = new("--label")
+    {
+        Description = "Only programs that have this label; can be repeated",
+        HelpName = "name=value",
+    };
+
     private readonly Option<string> _failure = new("--failure")
     {
         Description = "Only programs that have failed in this group of `iridium failures`",
@@ -87,7 +93,7 @@ internal sealed class ListCommand
                 _where,
                 _status,
                 _waitingAt,
-                _failure,
+                _labels, _failure,
                 _createdSince,
                 _createdBefore,
                 _withFailures,
@@ -119,6 +125,8 @@ internal sealed class ListCommand
             ("createdBefore", words.GetValue(_createdBefore)),
             ("hasFailure", words.GetValue(_withFailures) ? "true" : null)
         );
+        foreach (string label in words.GetValue(_labels) ?? [])
+            filters = ApiClient.WithQuery(filters, ("label", label));
         string? after = words.GetValue(_after);
         if (words.GetValue(_where) is { } where)
         {

@@ -116,6 +116,12 @@ internal static class ProgramCommands
                     ? $"version {rejection.Number("version")}: {reason}"
                     : null
             ),
+            (
+                "Labels",
+                program.Field("labels") is { ValueKind: JsonValueKind.Object } labels && labels.GetPropertyCount() > 0
+                    ? string.Join(", ", labels.EnumerateObject().Select(label => $"{label.Name}={label.Value}"))
+                    : null
+            ),
             ("Node", program.TextOrNull("node")),
             ("Calls", $"{program.Number("calls"):N0} completed, {program.Number("pending"):N0} pending"),
             ("Fuel", $"{program.Number("fuel"):N0}"),

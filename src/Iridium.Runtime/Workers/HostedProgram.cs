@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Runtime.Programs;
 using Iridium.Runtime.Prompt;
 using Iridium.Runtime.Protocol;
@@ -376,6 +377,7 @@ internal sealed class HostedProgram
             HasQueries = _queries is { IsEmpty: false },
             Status = WaitingPlace.StatusOf(execution.Status, place),
             WaitsAt = place,
+            Labels = ProgramLabels.Of(execution.Current?.Machine.Values),
             Detail = execution.Detail,
             End = execution is { HasEnded: true, RunExit: { } exit }
                 ? new ProgramEnd(

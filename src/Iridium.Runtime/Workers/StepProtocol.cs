@@ -165,6 +165,9 @@ internal sealed record ProgramState
     /// <summary>Where it waits, if its status is <see cref="ProgramStatus.Waiting"/>; otherwise null.</summary>
     public SourceLocation? WaitsAt { get; init; }
 
+    /// <summary>Its labels, in the form of <c>ProgramLabels</c>.</summary>
+    public string Labels { get; init; } = "";
+
     public string? Detail { get; init; }
 
     /// <summary>How it has ended; null if it has not.</summary>

@@ -91,6 +91,20 @@ public sealed class FleetCommandTests(Daemon node) : IClassFixture<Daemon>
         );
     }
 
+    [Fact]
+    public async Task Programs_are_listed_by_their_labels()
+    {
+        const string Source = "from iridium import label\ndef tag(**labels): label(**labels)";
+        await RunAsync("deploy", node.Folder.File("tagged.py", Source));
+        await RunAsync("call", "tagged/1", "tag", "customer=ada", "town=Ely");
+        await RunAsync("call", "tagged/2", "tag", "customer=ada");
+
+        Assert.Equal("2", await RunAsync("ps", "--label", "customer=ada", "--count"));
+        Assert.Equal(["tagged/1"], await IdsAsync("ps", "--label", "customer=ada", "--label", "town=Ely", "--where=1"));
+        Assert.Contains("customer=ada, town=Ely", await RunAsync("describe", "tagged/1"));
+        Assert.Contains("such as customer=ada", (await node.RunAsync("ps", "--label", "ada")).Failed());
+    }
+
     /// <summary>Places an order for each amount, and waits until each has failed or waits.</summary>
     private async Task PlaceAsync(string name, params int[] amounts)
     {

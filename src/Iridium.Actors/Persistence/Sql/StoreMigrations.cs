@@ -100,7 +100,7 @@ internal static class StoreMigrations
             output_end BIGINT NOT NULL DEFAULT 0, oldest_at BIGINT, held_version BIGINT NOT NULL,
             proven_sequence BIGINT NOT NULL DEFAULT 0, sender BIGINT, suspension BIGINT, reserved_until BIGINT,
             unobserved_failures BIGINT NOT NULL DEFAULT 0, dismissed_failures BIGINT NOT NULL DEFAULT 0,
-            waits_at {bytes}, crashes {bytes}, detail {bytes}, last_failure {bytes}, rejection {bytes});
+            waits_at {bytes}, labels {bytes}, crashes {bytes}, detail {bytes}, last_failure {bytes}, rejection {bytes});
         CREATE UNIQUE INDEX iridium_program_name ON iridium_program (tenant, name);
         CREATE INDEX iridium_program_origin ON iridium_program (origin, status, name);
         CREATE INDEX iridium_program_status ON iridium_program (tenant, status, name) WHERE status <> 6;

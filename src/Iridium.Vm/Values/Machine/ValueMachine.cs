@@ -109,7 +109,7 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     internal const string CacheName = "<cache>";
 
-    internal Value AddSingleton(string name, HeapObject item)
+    internal Value AddSingleton(string name, Value item)
     {
         (Singletons ??= new DictObject(Meter)).Set(Meter, name, item);
         return item;

@@ -108,6 +108,11 @@ internal static class ProgramsModule
             `end(me())` returns at once, and the calls that the service has accepted finish first. For another program,
             `end` waits until it has ended. With `delete`, the next call to an instance starts it again without its state.
             """
+        def label(**labels: str | None) -> None:
+            """Sets labels by which this program can be listed, such as `label(customer="ada")`. `None` removes one.
+
+            They are stored in the same commit as the call. A program can have 16, each of up to 200 characters.
+            """
         def secret(name: str, /) -> str:
             """Returns a placeholder for one of the tenant's secrets, to use in a header of an `http` request.
 
@@ -201,6 +206,7 @@ internal static class ProgramsModule
                 { "start", "module, name='', on='', durable=True", Start },
                 { "find", "name, /", static (ref call) => Ask(ref call, "find", call.String(0)) },
                 { "instance", "deployment, key=''", Instance },
+                { "label", "**labels", ProgramLabels.Set },
                 { "secret", "name, /", Secret },
                 { "migration", "function, /", MarkMigration },
                 { "upgrading", "", static (ref call) => call.Machine.IsUpgrading },
