@@ -334,7 +334,10 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         if (query.Labels?.Count > ProgramLabels.MaxCount)
             throw new ArgumentException($"A program has at most {ProgramLabels.MaxCount} labels.", nameof(query));
         if (query.Labels?.Any(label => !ProgramLabels.IsKey(label.Key) || label.Value is null) == true)
-            throw new ArgumentException("A label has a value, and a name of 1 to 64 of A-Z a-z 0-9 . _ -", nameof(query));
+            throw new ArgumentException(
+                "A label has a value, and a name of 1 to 64 of A-Z a-z 0-9 . _ -",
+                nameof(query)
+            );
         return query;
     }
 

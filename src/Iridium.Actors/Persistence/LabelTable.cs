@@ -6,7 +6,9 @@ namespace Iridium.Actors.Persistence;
 /// <summary>Indexes programs by their labels, and by the groups in which they have failed.</summary>
 internal static class LabelTable
 {
-    /// <summary>The key whose values are the ids of the groups in which a program has failed. No label has it.</summary>
+    /// <summary>
+    /// The key whose values are the ids of the groups in which a program has failed. No label has it.
+    /// </summary>
     public const string FailureKey = "#failure";
 
     /// <summary>Indexes a change of a program's labels. The transaction must hold the program's row.</summary>
@@ -15,7 +17,11 @@ internal static class LabelTable
         SortedDictionary<string, string> old = ProgramLabels.Parse(before) ?? [];
         SortedDictionary<string, string> current = ProgramLabels.Parse(after) ?? [];
         foreach (string key in old.Keys.Except(current.Keys))
-            transaction.Add("DELETE FROM iridium_label WHERE instance = $1 AND key = $2", instance, ColumnCodec.Encode(key));
+            transaction.Add(
+                "DELETE FROM iridium_label WHERE instance = $1 AND key = $2",
+                instance,
+                ColumnCodec.Encode(key)
+            );
         foreach ((string key, string value) in current.Except(old))
         {
             transaction.Add(

@@ -87,6 +87,12 @@ internal sealed class ApiProblem(int status, string code, string detail) : Excep
     public static ApiProblem InvalidArguments(ArgumentException cause) =>
         new(400, "invalid-arguments", cause.Message) { Error = new("TypeError", cause.Message, null) };
 
+    public static ApiProblem InvalidFilter(InvalidScriptException invalid) =>
+        new(400, "invalid-source", "The filter is not a valid Python expression.")
+        {
+            Errors = [.. invalid.Errors.Select(SourceProblem.From)],
+        };
+
     /// <returns>Null for an exception that is a bug.</returns>
     public static ApiProblem? From(Exception failure, bool showsState = false) =>
         failure switch

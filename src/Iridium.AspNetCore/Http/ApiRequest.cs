@@ -129,7 +129,6 @@ internal sealed class ApiRequest : IDisposable
     public TimeSpan? Time(ApiParameter parameter, TimeSpan max) =>
         Text(parameter) is { } text ? Duration.Parse(text, parameter.Name, max) : null;
 
-    /// <param name="whenEmpty">What an empty body stands for; null if a body is required.</param>
     /// <summary>Reads an ISO 8601 time, or a duration that is counted back from now.</summary>
     public DateTimeOffset? PastTime(ApiParameter parameter)
     {
@@ -154,6 +153,7 @@ internal sealed class ApiRequest : IDisposable
             );
     }
 
+    /// <param name="whenEmpty">What an empty body stands for; null if a body is required.</param>
     public async Task<T> ReadAsync<T>(int? maxBytes = null, T? whenEmpty = default)
     {
         using JsonDocument? body = await JsonBody.ReadAsync(this, maxBytes ?? Options.MaxBodyBytes);

@@ -138,10 +138,7 @@ internal static class ListRoutes
         }
         catch (InvalidScriptException invalid)
         {
-            throw new ApiProblem(400, "invalid-source", "The filter is not a valid Python expression.")
-            {
-                Errors = [.. invalid.Errors.Select(SourceProblem.From)],
-            };
+            throw ApiProblem.InvalidFilter(invalid);
         }
     }
 }

@@ -60,7 +60,8 @@ internal static class ProgramFilters
             Prefix,
             Status,
             WaitingAt,
-            Label, Failure,
+            Label,
+            Failure,
             CreatedSince,
             CreatedBefore,
             HasFailure,
@@ -95,7 +96,9 @@ internal static class ProgramFilters
                     $"'label' must be a name and a value, such as customer=ada, not '{ApiRequest.Shorten(text ?? "")}'."
                 );
             if (!labels.TryAdd(key, value))
-                throw ApiProblem.BadRequest($"The label '{ApiRequest.Shorten(key)}' is given twice, and has only one value.");
+                throw ApiProblem.BadRequest(
+                    $"The label '{ApiRequest.Shorten(key)}' is given twice, and has only one value."
+                );
         }
         return labels;
     }

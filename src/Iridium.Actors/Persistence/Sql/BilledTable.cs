@@ -25,7 +25,10 @@ internal sealed record BilledTable(string Name, string Size, string Owner = "t.i
     /// The catalog. A batch of creations is billed with one statement, which a trigger would repeat for each row.
     /// </summary>
     public static BilledTable Programs { get; } =
-        new("iridium_program", "200 + 4 * #name + 2 * #waits_at + #labels + #crashes + #detail + #last_failure + #rejection")
+        new(
+            "iridium_program",
+            "200 + 4 * #name + 2 * #waits_at + #labels + #crashes + #detail + #last_failure + #rejection"
+        )
         {
             BillsInserts = false,
         };
