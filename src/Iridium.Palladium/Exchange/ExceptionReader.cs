@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using Iridium.Palladium.Code;
 using Iridium.Palladium.Library;
@@ -17,6 +18,14 @@ namespace Iridium.Palladium.Exchange;
 internal sealed class ExceptionReader(ValueMachine values, Func<string, ClassObject?> findClass, string origin)
 {
     private const int MaxNameLength = 1000;
+
+    /// <summary>
+    /// A small attribute can expand to the most that one conversion allows, and the host converts them without fuel. So
+    /// these limit their number, the attempts that fail, and their total size as data and as JSON.
+    /// </summary>
+    private const int MaxAttributes = 100,
+        MaxRejectedAttributes = 8,
+        MaxAttributeBytes = 8 << 20;
 
     /// <summary>A group's members are in a tuple within a tuple.</summary>
     private const int MaxDepth = 2;
@@ -47,16 +56,23 @@ internal sealed class ExceptionReader(ValueMachine values, Func<string, ClassObj
         if (entry is null)
             return attributes;
         var writer = new ValueWriter(Naming.Default);
+        long bytesLeft = MaxAttributeBytes;
+        int rejected = 0;
         foreach (
             (string name, Value written) in MembersOf(entry, ExceptionPart.Details)
                 .Concat(MembersOf(entry, ExceptionPart.Attributes))
+                .Where(member => PublicForm.IsPublic(member.Name) && member.Value.Ref is BytesObject)
+                .Take(MaxAttributes)
         )
         {
-            if (!PublicForm.IsPublic(name) || written.Ref is not BytesObject data)
-                continue;
+            var data = (BytesObject)written.Ref!;
             JsonElement? json = TryConvert<JsonElement?>(() =>
                 writer.Write<JsonElement>(DataReader.ToHostValue(data.Bytes.ToArray(), isPublic: true))
             );
+            rejected += json is null ? 1 : 0;
+            bytesLeft -= data.Count + (json is null ? 0 : JsonMarshal.GetRawUtf8Value(json.Value).Length);
+            if (bytesLeft < 0 || rejected == MaxRejectedAttributes)
+                break;
             if (json is not null)
                 attributes[name] = json.Value;
         }

@@ -14,8 +14,11 @@ namespace Iridium.Runtime.Programs;
 /// </remarks>
 internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
 {
-    /// <summary>How many requests of other programs are remembered, in case they are repeated.</summary>
-    private const int MaxCauses = 8;
+    /// <summary>
+    /// How many requests of other programs are remembered. Each is repeated while it waits, and one that was forgotten
+    /// would end the program's successor.
+    /// </summary>
+    private const int MaxCauses = 1000;
 
     private readonly List<ByteString> _causes = [.. snapshot.EndedBy];
     private EndingState? _state = snapshot.Ending;

@@ -101,7 +101,7 @@ internal sealed class HostCallBroker(
             HostCallRequest.Send send => Send(machine, send, limits),
             HostCallRequest.CancelTimer cancel => Timers.Cancel(
                 cancel,
-                CallOf(machine),
+                machine.IsInPlainCall ? inbox.First : null,
                 IsService && cancel.Number <= machine.HostCallsBefore ? _cancelledTimers : null
             ),
             HostCallRequest.Call call => Call(machine, call, limits),

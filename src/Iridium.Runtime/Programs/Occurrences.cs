@@ -9,7 +9,7 @@ namespace Iridium.Runtime.Programs;
 internal sealed class Occurrences
 {
     /// <summary>The most occurrences of one schedule that wait. Further ones are skipped.</summary>
-    private const int MaxWaiting = 100;
+    public const int MaxWaiting = 100;
 
     private readonly Dictionary<(long Sender, long Schedule), (int Waiting, int Tasks)> _counts = [];
     private readonly List<Call> _parked = [];

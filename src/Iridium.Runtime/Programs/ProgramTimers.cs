@@ -102,9 +102,9 @@ internal sealed class ProgramTimers(ProgramId id, ProgramClock clock, Schedule s
             )
         );
 
-    /// <summary>Returns the event for a timer that is due. Another program decides about overlaps itself.</summary>
+    /// <summary>Returns the event for a timer that is due.</summary>
     public ProgramEvent EventFor(ScheduledCall timer) =>
-        timer.Program.Length == 0 && inbox.Occurrences.MustSkip(timer.Call)
+        timer.Recurrence is not null && MustSkip(timer)
             ? new ProgramEvent { OccurrenceSkipped = timer.Number }
             : new ProgramEvent { TimerFired = timer.Number };
 
@@ -128,7 +128,9 @@ internal sealed class ProgramTimers(ProgramId id, ProgramClock clock, Schedule s
     }
 
     /// <summary>Removes a timer, and its calls that have not started.</summary>
-    /// <param name="running">The call that is running, which is left alone.</param>
+    /// <param name="running">
+    /// The plain call that is running, which is left alone, also if it runs the loop and another call's task asks.
+    /// </param>
     /// <param name="removed">Receives what <see cref="Reinstate"/> needs to undo this.</param>
     /// <returns>Whether a call was prevented, or the error.</returns>
     public HostResultData Cancel(HostCallRequest.CancelTimer cancel, Call? running, List<ScheduledCall>? removed = null)
@@ -144,6 +146,20 @@ internal sealed class ProgramTimers(ProgramId id, ProgramClock clock, Schedule s
         Call[] waiting = inbox.RemoveCallsOfTimer(cancel.Number, running);
         removed?.AddRange(waiting.Select(call => new ScheduledCall { Call = call }));
         return HostResultData.OfObject(pending is not null || waiting.Length > 0);
+    }
+
+    /// <summary>
+    /// Another program decides about the occurrences that it gets. Those that have not reached it count as waiting
+    /// here. In a program that is full, at most one occurrence of each schedule waits.
+    /// </summary>
+    private bool MustSkip(ScheduledCall timer)
+    {
+        bool isFull = schedule.Bytes + inbox.OwnBytes >= Schedule.MaxBytes;
+        if (timer.Program.Length == 0)
+            return inbox.Occurrences.MustSkip(timer.Call) || (isFull && inbox.Occurrences.HasWaiting(timer.Number));
+        int undelivered = schedule.CountUndelivered(timer.Number);
+        bool allowsOne = isFull || (Overlap)timer.Call.Overlap == Overlap.Skip;
+        return undelivered >= (allowsOne ? 1 : Occurrences.MaxWaiting);
     }
 
     /// <summary>

@@ -1,4 +1,5 @@
 using Google.Protobuf.Collections;
+using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Protocol;
 
 namespace Iridium.Runtime.Programs;
@@ -97,6 +98,17 @@ internal static class Restoration
         foreach (long task in loop.Tasks.Keys.ToArray())
             loop.Tasks[task] = new Call { Function = loop.Tasks[task].Function, Mode = (int)CallMode.OneWay };
         loop.Cancellations.Clear();
+        // The other calls are made again, but one that had been cancelled must not run.
+        foreach (Operation cancelled in loop.Operations.Where(operation => operation.Cancellation != 0))
+            loop.Results.Add(
+                new HostResult
+                {
+                    Number = cancelled.Number,
+                    Type = HostResultData.Cancelled.Type,
+                    Cause = cancelled.Cause,
+                }
+            );
+        Replace(loop.Operations, loop.Operations.Where(operation => operation.Cancellation == 0));
         foreach (Operation call in loop.Operations.Where(operation => operation.Message > 0))
             call.Message = ++past.Messages;
     }

@@ -10,6 +10,7 @@ internal sealed class Schedule
     private readonly Dictionary<string, ScheduledCall> _byIdentity = [];
     private readonly SortedSet<(long Due, long Order, long Number)> _byDue = [];
     private readonly SortedDictionary<long, ScheduledCall> _outgoing = [];
+    private readonly Dictionary<long, int> _undeliveredBySchedule = [];
     private readonly ProgramClock _clock;
     private long _delayedCalls;
 
@@ -49,6 +50,9 @@ internal sealed class Schedule
     }
 
     public bool IsUndelivered(long number) => _outgoing.ContainsKey(number);
+
+    /// <summary>Counts the occurrences of a schedule that another program has not accepted yet.</summary>
+    public int CountUndelivered(long schedule) => _undeliveredBySchedule.GetValueOrDefault(schedule);
 
     /// <summary>Returns the schedule that another one would replace.</summary>
     public ScheduledCall? FindSchedule(Recurrence? rule) =>
@@ -139,7 +143,7 @@ internal sealed class Schedule
     public void Delivered(long number)
     {
         if (_outgoing.Remove(number, out ScheduledCall? message))
-            Bytes -= message.Call.Size;
+            Account(message.Call, -1);
     }
 
     public void Save(ProgramSnapshot snapshot)
@@ -154,6 +158,18 @@ internal sealed class Schedule
     private void AddOutgoing(ScheduledCall message)
     {
         _outgoing.Add(message.Number, message);
-        Bytes += message.Call.Size;
+        Account(message.Call, 1);
+    }
+
+    private void Account(Call outgoing, int sign)
+    {
+        Bytes += sign * outgoing.Size;
+        if (outgoing.Schedule == 0)
+            return;
+        int count = CountUndelivered(outgoing.Schedule) + sign;
+        if (count == 0)
+            _undeliveredBySchedule.Remove(outgoing.Schedule);
+        else
+            _undeliveredBySchedule[outgoing.Schedule] = count;
     }
 }

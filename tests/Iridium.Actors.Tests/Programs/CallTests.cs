@@ -54,6 +54,25 @@ public sealed class CallTests : IDisposable
     }
 
     [Fact]
+    public async Task Attributes_that_expand_are_limited_together()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        IProgramHandle app = await node.DeployAsync(
+            "app",
+            """
+            def fail():
+                error, large = ValueError(), [[["x" * 100] * 10] * 30] * 30
+                for number in range(30): setattr(error, f"a{number}", large)
+                raise error
+            """
+        );
+
+        var raised = await Assert.ThrowsAsync<UncaughtException>(() => app.CallAsync<object>("fail", []));
+
+        Assert.InRange(raised.Attributes.Count, 1, 9);
+    }
+
+    [Fact]
     public async Task A_cancellation_reaches_a_child_after_a_crash()
     {
         CallId call;
