@@ -6,18 +6,19 @@ using Microsoft.Data.Sqlite;
 namespace Iridium.Actors.Tests.Programs;
 
 /// <summary>
-/// This build resumes and upgrades the programs in the stores that <c>scripts/freeze-store</c> wrote with each release.
+/// This build resumes and upgrades the programs in the stores and archives that <c>scripts/freeze-store</c> wrote with
+/// each release.
 /// </summary>
 public sealed class FrozenStoreTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("iridium-frozen-");
 
-    public static TheoryData<string> Releases =>
-        new(Directory.GetFiles(Sources(), "*.tar.gz").Select(file => Path.GetFileName(file)));
+    public static TheoryData<string> FrozenFiles(string pattern) =>
+        new(Directory.GetFiles(Sources(), pattern).Select(file => Path.GetFileName(file)));
 
     public void Dispose() => _folder.Delete(recursive: true);
 
-    [Theory, MemberData(nameof(Releases))]
+    [Theory, MemberData(nameof(FrozenFiles), "*.tar.gz")]
     public async Task Waiting_workflows_resume_and_are_upgraded(string release)
     {
         await using (
@@ -33,6 +34,21 @@ public sealed class FrozenStoreTests : IDisposable
             await expire.ExecuteNonQueryAsync();
         }
         await using TestNode node = await TestNode.StartAsync(location);
+        await UpgradeAndFinishAsync(node);
+    }
+
+    [Theory, MemberData(nameof(FrozenFiles), "*.archive")]
+    public async Task Archived_workflows_are_imported_and_upgraded(string release)
+    {
+        await using TestNode node = await TestNode.StartAsync(Path.Combine(_folder.FullName, "programs.db"));
+        await using FileStream archive = File.OpenRead(Path.Combine(Sources(), release));
+        await node.Client.ImportAsync(archive);
+        await node.Client.ResumeAsync();
+        await UpgradeAndFinishAsync(node);
+    }
+
+    private static async Task UpgradeAndFinishAsync(TestNode node)
+    {
         Assert.Equal("8.50", await node.Client.GetProgram("orders", "retained").Call<string>("total"));
 
         DeploymentPlan plan = (

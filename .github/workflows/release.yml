@@ -1,0 +1,63 @@
+# Publishes the commit of a tag such as v1.2.0. docs/CONTRIBUTING.md has the checklist that comes first.
+name: Release
+
+on:
+  push:
+    tags: ["v[0-9]*"]
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    uses: ./.github/workflows/ci.yml
+
+  audit:
+    uses: ./.github/workflows/audit.yml
+
+  pack:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - name: Check that the checklist was followed
+        run: scripts/release-notes "${GITHUB_REF_NAME#v}" >"$RUNNER_TEMP/notes.md"
+      - name: Pack
+        run: |
+          dotnet pack -o "$RUNNER_TEMP/packages" -p:ContinuousIntegrationBuild=true \
+            "-p:RepositoryFilesUrl=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME"
+      - uses: actions/upload-artifact@v4
+        with:
+          name: release
+          path: |
+            ${{ runner.temp }}/notes.md
+            ${{ runner.temp }}/packages
+          if-no-files-found: error
+
+  publish:
+    needs: [test, audit, pack]
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    environment: release
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: release
+      - uses: actions/setup-dotnet@v5
+        with:
+          dotnet-version: 10.0.x
+      - name: Push the packages and their symbols
+        env:
+          NUGET_API_KEY: ${{ secrets.NUGET_API_KEY }}
+        run: dotnet nuget push 'packages/*.nupkg' --source nuget.org --api-key "$NUGET_API_KEY" --skip-duplicate
+      - name: Create the release
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+          IS_PRERELEASE: ${{ contains(github.ref_name, '-') }}
+        run: gh release create "$GITHUB_REF_NAME" packages/* --notes-file notes.md --verify-tag "--prerelease=$IS_PRERELEASE"
