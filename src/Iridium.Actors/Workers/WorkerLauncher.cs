@@ -8,7 +8,7 @@ namespace Iridium.Actors.Workers;
 /// <summary>Starts the processes of a node's workers. It is thread-safe.</summary>
 /// <remarks>
 /// Linux kills a worker when the thread that started it ends, so all are started by one thread that lives as long as
-/// the node.
+/// the node. On Windows, that thread holds a job object for the same purpose.
 /// </remarks>
 internal sealed class WorkerLauncher(string configuredPath) : IDisposable
 {
@@ -28,6 +28,7 @@ internal sealed class WorkerLauncher(string configuredPath) : IDisposable
 
     private readonly BlockingCollection<Action> _starts = [];
     private Thread? _thread;
+    private WindowsJob? _job;
 
     /// <summary>Lets a test change how a worker is started.</summary>
     public Action<ProcessStartInfo>? Starting { get; set; }
@@ -47,7 +48,7 @@ internal sealed class WorkerLauncher(string configuredPath) : IDisposable
             {
                 try
                 {
-                    started.SetResult(Process.Start(Describe(settings))!);
+                    started.SetResult(Start(settings));
                 }
                 catch (Exception failure)
                 {
@@ -87,6 +88,19 @@ internal sealed class WorkerLauncher(string configuredPath) : IDisposable
     {
         foreach (Action start in _starts.GetConsumingEnumerable())
             start();
+        if (OperatingSystem.IsWindows())
+            _job?.Dispose();
+    }
+
+    private Process Start(WorkerSettings settings)
+    {
+        if (!OperatingSystem.IsWindows())
+            return Process.Start(Describe(settings))!;
+        _job ??= WindowsJob.Create();
+        // Until it is in the job, the worker has had no request, and so still ends when its input closes.
+        Process process = Process.Start(Describe(settings))!;
+        _job.Add(process);
+        return process;
     }
 
     private ProcessStartInfo Describe(WorkerSettings settings)

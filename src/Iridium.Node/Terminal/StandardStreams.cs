@@ -33,7 +33,10 @@ internal static class StandardStreams
     public static void Open()
     {
         if (OperatingSystem.IsWindows())
+        {
+            UseUtf8OnWindows();
             return;
+        }
         Console.SetOut(new StreamWriter(new DescriptorStream(1, IsClosed(1)), _encoding, 16 * 1024));
         Console.SetError(
             new StreamWriter(new DescriptorStream(2, IsClosed(2)) { IgnoresErrors = true }, _encoding)
@@ -47,6 +50,41 @@ internal static class StandardStreams
     /// Marks the process as exiting: from now on, output is dropped if its reader blocks for a second.
     /// </summary>
     public static void StopWaiting() => _isEnding = true;
+
+    /// <summary>
+    /// Makes the streams UTF-8, as on other systems. By default they have a legacy code page, which lacks most
+    /// characters.
+    /// </summary>
+    private static void UseUtf8OnWindows()
+    {
+        // The console's code pages outlive this process, so they are restored.
+        if (!Console.IsInputRedirected)
+        {
+            Encoding input = Console.InputEncoding;
+            Console.InputEncoding = _encoding;
+            AppDomain.CurrentDomain.ProcessExit += (_, _) => Restore(() => Console.InputEncoding = input);
+        }
+        if (!Console.IsOutputRedirected || !Console.IsErrorRedirected)
+        {
+            Encoding output = Console.OutputEncoding;
+            Console.OutputEncoding = _encoding;
+            AppDomain.CurrentDomain.ProcessExit += (_, _) => Restore(() => Console.OutputEncoding = output);
+        }
+        Console.SetOut(new StreamWriter(Console.OpenStandardOutput(), _encoding) { AutoFlush = true });
+        Console.SetError(new StreamWriter(Console.OpenStandardError(), _encoding) { AutoFlush = true });
+
+        static void Restore(Action setEncoding)
+        {
+            try
+            {
+                setEncoding();
+            }
+            catch (IOException)
+            {
+                // The console has been closed.
+            }
+        }
+    }
 
     /// <summary>
     /// Returns whether a descriptor was closed at startup. The runtime then reuses its number for a pipe with both ends
