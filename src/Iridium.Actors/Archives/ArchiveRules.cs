@@ -18,6 +18,10 @@ internal sealed class ArchiveRules
 
     private readonly HashSet<string> _images = [];
     private readonly Dictionary<string, ProgramOrigin> _templates = [];
+
+    /// <summary>For each template, the hash of everything in it but its image.</summary>
+    private readonly Dictionary<string, BlobHash> _settings = [];
+
     private readonly Dictionary<(string Deployment, int Version), string> _versions = [];
     private readonly HashSet<string> _startedModules = [];
     private readonly HashSet<string> _deployments = [];
@@ -148,6 +152,7 @@ internal sealed class ArchiveRules
             CreatedAt: default
         );
         Require(_templates.TryAdd(hash.Hex, origin), "a template is repeated");
+        _settings[hash.Hex] = BlobHash.Of(new Template(template) { Image = "" }.ToByteArray());
         if (template.Module.Length == 0)
             return;
         Require(origin.Kind == ProgramKind.Service, "a started module is not a service");
@@ -193,13 +198,18 @@ internal sealed class ArchiveRules
         );
         // A program that a script has started outlives the script's deployment.
         bool needsVersion = origin.Deployment.Length > 0 && !_startedModules.Contains(program.Template);
-        Require(
-            !needsVersion || _versions.GetValueOrDefault((origin.Deployment, origin.Version)) == program.Template,
-            $"the version of '{id}' is missing"
-        );
+        Require(!needsVersion || IsOfVersion(origin), $"the version of '{id}' is missing");
         _program = new ProgramRules(program, origin, this);
         Programs++;
     }
+
+    /// <summary>
+    /// Returns whether a template is that of a version in the archive. Its image can differ, because a program that was
+    /// upgraded while a task waited has an image of its own, with that task's old code.
+    /// </summary>
+    private bool IsOfVersion(ProgramOrigin origin) =>
+        _versions.TryGetValue((origin.Deployment, origin.Version), out string? version)
+        && _settings[version] == _settings[origin.Template.Hex];
 
     private void CheckEnd(ArchiveEnd end)
     {
