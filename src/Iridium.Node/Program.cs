@@ -134,7 +134,21 @@ public static class Program
         }
         finally
         {
-            scratch?.Delete(recursive: true);
+            if (scratch is not null)
+                DeleteScratch(scratch);
+        }
+    }
+
+    private static void DeleteScratch(DirectoryInfo scratch)
+    {
+        try
+        {
+            scratch.Delete(recursive: true);
+        }
+        catch (IOException inUse)
+        {
+            // Windows does not delete a file that any process has open, such as a virus scanner.
+            Console.Error.WriteLine($"iridium: the demo's folder {scratch.FullName} was not deleted: {inUse.Message}");
         }
     }
 

@@ -73,15 +73,15 @@ internal static class NodeApplication
             throw new UserErrorException(open);
         NodeCertificate? certificate = options.Tls is null ? null : NodeCertificate.Load(options.Tls);
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
-        Serilog.ILogger log = NodeLog.Open(
+        resources.Log ??= NodeLog.Open(
             resources.LogFile,
             options.LogLevel,
             Path.Combine(resources.Folder, $"audit-{resources.Alias}.log")
         );
         if (Telemetry.IsExported("LOGS"))
-            Telemetry.AddLogsTo(builder, log, resources.Alias);
+            Telemetry.AddLogsTo(builder, resources.Log, resources.Alias);
         else
-            builder.Services.AddSerilog(log);
+            builder.Services.AddSerilog(resources.Log);
         IIridiumBuilder runtime = builder.Services.AddIridium(iridium =>
         {
             iridium.ReadHocon(config);

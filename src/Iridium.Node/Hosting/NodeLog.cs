@@ -19,7 +19,7 @@ internal static class NodeLog
 
     private const int MaxAuditFiles = 100;
 
-    /// <summary>Creates the logger. It writes each line at once, so it does not need to be disposed.</summary>
+    /// <summary>Creates the logger. It writes each line at once, so none is lost if the node is killed.</summary>
     /// <param name="file">The log file; <see langword="null"/> for standard error.</param>
     /// <param name="level">An Akka.NET log level, such as WARNING.</param>
     /// <param name="auditFile">
@@ -67,6 +67,13 @@ internal static class NodeLog
                 sink => _ = file is null ? sink.Sink(new StandardError()) : WriteToFile(sink, file, 2)
             )
             .CreateLogger();
+    }
+
+    /// <summary>Closes the log's files. What a thread logs after that is dropped without a complaint.</summary>
+    public static void Close(Logger log)
+    {
+        SelfLog.Disable();
+        log.Dispose();
     }
 
     private static LoggerConfiguration WriteToFile(LoggerSinkConfiguration sink, string file, int count) =>

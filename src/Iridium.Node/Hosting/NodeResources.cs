@@ -41,6 +41,9 @@ internal sealed class NodeResources : IDisposable
     /// <summary>The log file; <see langword="null"/> for standard error.</summary>
     public string? LogFile { get; }
 
+    /// <summary>The log, once it has been opened. It is closed with these resources.</summary>
+    public Serilog.Core.Logger? Log { get; set; }
+
     /// <summary>Whether the shell runs on an interactive terminal.</summary>
     public bool HasTerminal { get; }
 
@@ -62,5 +65,7 @@ internal sealed class NodeResources : IDisposable
     {
         Startup?.Dispose();
         _identity?.Dispose();
+        if (Log is not null)
+            NodeLog.Close(Log);
     }
 }
