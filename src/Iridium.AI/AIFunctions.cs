@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Iridium.Palladium;
 using Iridium.Palladium.Host;
+using Iridium.Palladium.Syntax;
 using Microsoft.Extensions.AI;
 
 namespace Iridium.AI;
@@ -32,9 +33,16 @@ public static class AIFunctions
                 nameof(function)
             );
         }
-        HostParameter[] parameters = [.. ParametersOf(function.JsonSchema)];
+        (string Key, HostParameter Parameter)[] declared = [.. ParametersOf(function.JsonSchema)];
+        HostParameter[] parameters = Array.ConvertAll(declared, one => one.Parameter);
         return host.Add(
-            new HostFunction(HostFunctions.MainModule, NameOf(function), parameters, typeof(object), Call)
+            new HostFunction(
+                HostFunctions.MainModule,
+                ToIdentifier(function.Name, []),
+                parameters,
+                typeof(object),
+                Call
+            )
             {
                 Description = function.Description,
                 IsAwaitedInCoroutines = true,
@@ -46,8 +54,10 @@ public static class AIFunctions
             AIFunctionArguments arguments = ArgumentsFor(context);
             for (int index = 0; index < given.Length; index++)
                 if (given[index] != NotGiven)
-                    arguments[parameters[index].Name] = given[index];
-            return await function.InvokeAsync(arguments, cancellationToken).ConfigureAwait(false);
+                    arguments[declared[index].Key] = given[index];
+            object? result = await function.InvokeAsync(arguments, cancellationToken).ConfigureAwait(false);
+            JsonElement json = ToolResults.ToJson(result, function.JsonSerializerOptions);
+            return json.ValueKind == JsonValueKind.Undefined ? null : json;
         }
     }
 
@@ -62,11 +72,19 @@ public static class AIFunctions
             },
         };
 
-    /// <summary>The tool's name as a Python identifier. Tool names can contain dashes and dots.</summary>
-    private static string NameOf(AIFunction function) =>
-        string.Concat(function.Name.Select(letter => char.IsAsciiLetterOrDigit(letter) ? letter : '_'));
+    /// <summary>Returns a Python identifier for any name, and adds it to those that are taken.</summary>
+    private static string ToIdentifier(string name, HashSet<string> taken)
+    {
+        string identifier = string.Concat(name.Select(letter => char.IsAsciiLetterOrDigit(letter) ? letter : '_'));
+        if (identifier.Length == 0 || char.IsAsciiDigit(identifier[0]))
+            identifier = $"_{identifier}";
+        while (Words.Keyword(identifier) is not null || taken.Contains(identifier))
+            identifier += '_';
+        taken.Add(identifier);
+        return identifier;
+    }
 
-    private static IEnumerable<HostParameter> ParametersOf(JsonElement schema)
+    private static IEnumerable<(string Key, HostParameter Parameter)> ParametersOf(JsonElement schema)
     {
         if (
             schema.ValueKind != JsonValueKind.Object
@@ -76,14 +94,18 @@ public static class AIFunctions
         string[] required = schema.TryGetProperty("required", out JsonElement names)
             ? [.. names.EnumerateArray().Select(name => name.GetString()!)]
             : [];
+        HashSet<string> taken = [];
         // Python needs required parameters before optional ones.
         return from property in properties.EnumerateObject()
             let isRequired = required.Contains(property.Name)
             orderby isRequired descending
-            select new HostParameter(property.Name, ClrTypeOf(property.Value), isRequired, NotGiven)
-            {
-                StubType = TypeOf(property.Value),
-            };
+            select (
+                property.Name,
+                new HostParameter(ToIdentifier(property.Name, taken), ClrTypeOf(property.Value), isRequired, NotGiven)
+                {
+                    StubType = TypeOf(property.Value),
+                }
+            );
     }
 
     private static string? KindOf(JsonElement schema) =>

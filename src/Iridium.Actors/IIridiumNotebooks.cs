@@ -36,7 +36,7 @@ public interface IIridiumNotebooks
 /// <summary>A reference to one notebook, wherever it runs. Handles are cheap and thread-safe.</summary>
 /// <remarks>
 /// A notebook runs one cell at a time, and keeps its variables and files. It can reach its tools and nothing else. It
-/// is deleted when it has run no cell for <see cref="NotebookOptions.IdleTimeout"/>.
+/// expires when it has run no cell for <see cref="NotebookOptions.IdleTimeout"/>.
 /// </remarks>
 public interface INotebook
 {

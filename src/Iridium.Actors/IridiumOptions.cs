@@ -224,9 +224,16 @@ public sealed class LimitOptions
     [Range(1, int.MaxValue)]
     public int MaxUnclaimedResultBytes { get; set; } = RuntimeOptions.Default.MaxUnclaimedResultBytes;
 
-    /// <summary>How long a program waits for a host function before it gets an error.</summary>
+    /// <summary>
+    /// How long a program waits for a host function before it gets an error, up to 24 days. A pending call, such as an
+    /// approval, has its own timeout.
+    /// </summary>
     [PositiveDuration]
     public TimeSpan HostCallTimeout { get; set; } = TimeSpan.FromSeconds(30);
+
+    /// <remarks>The system's timers reject a longer time.</remarks>
+    internal TimeSpan EffectiveHostCallTimeout =>
+        HostCallTimeout.TotalDays > 24 ? TimeSpan.FromDays(24) : HostCallTimeout;
 }
 
 /// <summary>Where named programs are kept, and for how long. All nodes of a cluster must use the same store.</summary>

@@ -5,7 +5,10 @@ namespace Iridium.Actors;
 /// <summary>The settings of notebooks. A notebook keeps the first three as they were when it was created.</summary>
 public sealed class NotebookOptions
 {
-    /// <summary>How long after its latest cell has ended a notebook is deleted.</summary>
+    /// <summary>
+    /// How long after its latest cell a notebook expires. Its name is then free, and its data is deleted after
+    /// <see cref="StoreOptions.EndedRetention"/>.
+    /// </summary>
     [PositiveDuration]
     public TimeSpan IdleTimeout { get; set; } = TimeSpan.FromDays(30);
 

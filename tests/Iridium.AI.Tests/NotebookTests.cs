@@ -60,6 +60,7 @@ public sealed class NotebookTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("while True: pass", "LimitExceeded")]
     [InlineData("await asyncio.sleep(0)\nwhile True: pass", "LimitExceeded")]
     [InlineData("data = []\nwhile True: data.append('x' * 100_000 + str(len(data)))", "LimitExceeded")]
     [InlineData("while True: print('x' * 1000)", "OutputLimitExceeded")]
@@ -337,8 +338,8 @@ public sealed class NotebookTests : IAsyncLifetime
         Assert.Equal("NameError", (await notebook.RunAsync("address")).Error?.Type);
     }
 
-    [Fact(Skip = "It needs end(delete=True).")]
-    public async Task An_idle_notebook_is_deleted()
+    [Fact]
+    public async Task An_idle_notebook_ends_and_its_name_starts_a_new_one()
     {
         var clock = new FakeTimeProvider(DateTimeOffset.UtcNow);
         _host = await Shop.StartAsync(iridium => iridium.Services.AddSingleton<TimeProvider>(clock));
@@ -366,6 +367,117 @@ public sealed class NotebookTests : IAsyncLifetime
         );
 
         Assert.Contains("Delete the notebook", result.ToText());
+    }
+
+    [Fact]
+    public async Task Notebooks_that_wait_for_approval_leave_memory_and_hold_no_host_call()
+    {
+        var large = new NotebookToolOptions
+        {
+            RequiresApproval = (tool, arguments) =>
+                tool.Name == "refund" && arguments.GetProperty("amount").GetInt32() > 10,
+        };
+        _host = await Shop.StartAsync(
+            iridium => iridium.AddNotebookTools(_shop.Tools(), large),
+            options =>
+            {
+                options.Limits.MaxConcurrentHostCalls = 2;
+                options.Limits.HostCallTimeout = TimeSpan.FromDays(60);
+                options.Node.PassivateAfter = TimeSpan.FromSeconds(1);
+            }
+        );
+
+        CellResult[] waiting = await Task.WhenAll(
+            Enumerable
+                .Range(0, 10)
+                .Select(n => Client.Notebooks.Get($"n{n}").RunAsync("refund('A-1001', 50, 'late').amount"))
+        );
+
+        Assert.All(waiting, cell => Assert.Equal(CellStatus.WaitingForApproval, cell.Status));
+        Assert.Equal("5", (await Client.Notebooks.Get("small").RunAsync("refund('A-1001', 5, 'late').amount")).Value);
+        using var patience = new CancellationTokenSource(Shop.Patience);
+        while (await Client.Notebooks.ListAsync().AnyAsync(notebook => notebook.Node is not null, patience.Token))
+            await Task.Yield();
+        await Client.PendingCalls.CompleteAsync(waiting[3].Pending[0].Id);
+        Assert.Equal("50", (await Client.Notebooks.WaitAsync(waiting[3].CallId)).Value);
+        Assert.Equal(["refund A-1001 5", "refund A-1001 50"], _shop.Effects);
+    }
+
+    [Theory, InlineData(false, "HostOutcomeUnknown", 1), InlineData(true, null, 2)]
+    public async Task An_interrupted_tool_is_called_again_only_if_it_is_idempotent(
+        bool isIdempotent,
+        string? error,
+        int calls
+    )
+    {
+        DirectoryInfo folder = Directory.CreateTempSubdirectory();
+        var entered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        int count = 0;
+        _host = await StartNodeAsync();
+        CellResult started = await Client.Notebooks.Get("n").RunAsync("pay()", new() { Timeout = TimeSpan.Zero });
+        await entered.Task.WaitAsync(Shop.Patience);
+
+        await _host.DisposeAsync();
+        _host = await StartNodeAsync();
+
+        Assert.Equal(error, (await Client.Notebooks.WaitAsync(started.CallId)).Error?.Type);
+        Assert.Equal(calls, count);
+        await _host.DisposeAsync();
+        folder.Delete(recursive: true);
+
+        Task<CodeModeHost> StartNodeAsync() =>
+            Shop.StartAsync(iridium =>
+                iridium
+                    .UseSqlite(Path.Combine(folder.FullName, "n.db"))
+                    .AddNotebookTools(
+                        [AIFunctionFactory.Create(PayAsync, "pay")],
+                        new() { IsIdempotent = _ => isIdempotent }
+                    )
+            );
+
+        Task PayAsync(CancellationToken stop)
+        {
+            bool isFirst = Interlocked.Increment(ref count) == 1;
+            entered.TrySetResult();
+            return isFirst ? Task.Delay(Timeout.Infinite, stop) : Task.CompletedTask;
+        }
+    }
+
+    [Fact]
+    public async Task A_failed_cell_withdraws_the_approvals_that_it_has_left_behind()
+    {
+        _host = await Shop.StartAsync(iridium => iridium.AddNotebookTools(_shop.Tools(refundNeedsApproval: true)));
+        INotebook notebook = Client.Notebooks.Get("n");
+        var patient = new CellOptions { WaitsForApprovals = true };
+
+        CellResult failed = await notebook.RunAsync(
+            "await asyncio.gather(refund('A-1001', 5, 'x'), lookup_order('A-9'))",
+            patient
+        );
+        await notebook.RunAsync("await asyncio.sleep(0.01)", patient);
+
+        Assert.Equal("HostFailure", failed.Error?.Type);
+        Assert.Empty(await Client.PendingCalls.ListAsync().ToListAsync());
+        Assert.Empty(_shop.Effects);
+    }
+
+    [Fact]
+    public async Task Host_functions_take_tools_with_odd_names()
+    {
+        var tool = new Raw("import", """{"properties": {"a-b": {"type": "integer"}}}""", given => new TextContent(
+            $"{given["a-b"]}"
+        ));
+        var output = new StringBuilder();
+
+        await PythonScript
+            .Compile("import host\nprint(host.import_(a_b=7))", "script.py", host: new HostFunctions().Add(tool))
+            .StartAsync(
+                Limits.Default,
+                new PythonHost { Output = text => output.Append(text) },
+                CancellationToken.None
+            );
+
+        Assert.Equal("7\n", output.ToString());
     }
 
     [Fact]

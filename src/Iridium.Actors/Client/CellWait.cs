@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using Iridium.Actors.Protocol;
 using Iridium.Palladium;
@@ -87,7 +86,8 @@ internal sealed class CellWait(CallId cell, CellOptions options, IIridiumClient 
         Task paused = options.WaitsForApprovals ? ended : WaitForApprovalsAsync(waiting.Token);
         try
         {
-            Task first = await Task.WhenAny(ended, paused, Task.Delay(_timeout, context.Time, waiting.Token)).ConfigureAwait(false);
+            Task first = await Task.WhenAny(ended, paused, Task.Delay(_timeout, context.Time, waiting.Token))
+                .ConfigureAwait(false);
             await first.ConfigureAwait(false);
             if (first == ended)
                 return await ended.ConfigureAwait(false);
@@ -138,13 +138,14 @@ internal sealed class CellWait(CallId cell, CellOptions options, IIridiumClient 
     /// </summary>
     private async Task<CellReply> GetProgressAsync(CancellationToken cancellationToken)
     {
-        string key = Convert.ToHexString(Encoding.UTF8.GetBytes(CallKey.Parse(cell.Key).IdempotencyKey ?? ""));
         try
         {
-            string query = $"_cells.progress(b''.fromhex('{key}').decode())";
-            return CellReply.Read<CellReply>(
-                await _program.QueryAsync<JsonElement>(query, cancellationToken).ConfigureAwait(false)
-            );
+            // Each new expression would be compiled into another copy of the large image, so it does not have the key.
+            JsonElement replies = await _program
+                .QueryAsync<JsonElement>("_cells.progress()", cancellationToken)
+                .ConfigureAwait(false);
+            string key = CallKey.Parse(cell.Key).IdempotencyKey ?? "";
+            return CellReply.Read<Dictionary<string, CellReply?>>(replies).GetValueOrDefault(key) ?? CellReply.Empty;
         }
         catch (Exception unknown) when (unknown is PythonException or IridiumException)
         {

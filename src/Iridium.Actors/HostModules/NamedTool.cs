@@ -19,6 +19,7 @@ internal sealed record NamedTool(string Id, string Name, NotebookTool Tool)
     [
         "_",
         "asyncio",
+        "display",
         "json",
         "math",
         "re",

@@ -237,7 +237,7 @@ public static class IridiumHostingExtensions
         // of the others.
         var host = new HostFunctions
         {
-            Timeout = options.Limits.HostCallTimeout,
+            Timeout = options.Limits.EffectiveHostCallTimeout,
             MaxConcurrentCalls = int.MaxValue,
             Failed = (function, failure) => logger.HostFunctionFailed(failure, function),
         };

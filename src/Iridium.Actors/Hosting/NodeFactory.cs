@@ -100,12 +100,12 @@ internal sealed class NodeFactory(
             host,
             [.. services.GetServices<ITenantHostFunctions>()],
             services.GetRequiredService<HttpModule>().AddTo,
-            options.Limits.HostCallTimeout,
+            options.Limits.EffectiveHostCallTimeout,
             logger
         );
         var notifier = new PendingCallNotifier(
             new Lazy<IPendingCallSubscriber[]>(() => [.. services.GetServices<IPendingCallSubscriber>()]),
-            options.Limits.HostCallTimeout,
+            options.Limits.EffectiveHostCallTimeout,
             clock.Provider,
             logger
         );

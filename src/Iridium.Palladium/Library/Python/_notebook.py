@@ -31,8 +31,9 @@ _ADVICE = {
     "ModuleNotFoundError": "Packages cannot be installed, and there is no network. Use the tools, and standard modules such as "
                            "csv, statistics, collections and datetime.",
     "OutputLimitExceeded": "Keep large data in variables, and print only a summary.",
-    "SyntaxError": "Correct the code, and run it again.",
+    "SyntaxError": "Correct the code, and run it again. A cell is plain Python, without `!` or `%` commands.",
 }
+_ABORTED = {"type": "LimitExceeded", "message": "The cell was aborted at a limit.", "traceback": ""}
 _DEFAULT_ADVICE = "Variables keep the values that the cell gave them. Correct the code, and run only what is left to do."
 _NOT_RUN = "Nothing has run. Correct the cell, and run it again."
 
@@ -217,6 +218,8 @@ class _Attempt:
         if (message := str(error)).startswith("call()"):
             error.args = (self._name + message.removeprefix("call"),)
         status = {"HostRejected": "rejected", "HostOutcomeUnknown": "started", "HostTimeout": "started"}.get(kind.__name__, "failed")
+        if status == "started" and "() was not approved" in message:
+            status = "rejected"
         self._entry.update(status=status, result=_preview(str(error)))
 
 
@@ -347,6 +350,32 @@ class _ToolModules:
         return self._notebook._tools[name]
 
 
+class _MainModule:
+    """Lets pickle and `import __main__` find what the cells have defined."""
+
+    __slots__ = "_variables",
+
+    def __init__(self, variables):
+        self._variables = variables
+
+    @property
+    def __dict__(self):
+        return self._variables
+
+    def __getattr__(self, name):
+        if name not in self._variables:
+            raise AttributeError(f"module '__main__' has no attribute {name!r}")
+        return self._variables[name]
+
+
+def _display(*values):
+    for value in values:
+        print(repr(value))
+
+
+_FUNCTIONS = {"display": _display, "help": _help, "search_tools": _search_tools}
+
+
 def _is_built_in(name):
     return name.startswith("__") or name.endswith("ExceptionGroup") or hasattr(builtins, name)
 
@@ -382,23 +411,24 @@ class Notebook:
         self._unstarted = {}
         self._tasks_before = None              # the tasks that do not belong to the running cell
         sys.meta_path.append(_ToolModules(self))
+        sys.modules["__main__"] = _MainModule(self.variables)
 
     def idle_seconds_left(self):
         return self._used_at + self._idle_seconds - time()
 
     def history(self):
-        return [cell | {"reply": self.progress(cell["key"]), "hasEnded": "reply" in cell} for cell in self._cells]
+        return [cell | {"reply": self._reply_of(cell), "hasEnded": "reply" in cell} for cell in self._cells]
 
-    def progress(self, key):
-        """What a cell has done so far. It serves a cell that waits, or that a limit has aborted."""
-        cell = next((cell for cell in reversed(self._cells) if cell["key"] == key), None)
-        if cell is None:
-            return {"output": "", "value": None, "error": None, "toolCalls": [], "omittedToolCalls": 0}
+    def progress(self):
+        """What the cells that have returned no reply have done, by their keys: one that waits, and those that were aborted."""
+        return {cell["key"]: self._reply_of(cell) for cell in self._cells if "reply" not in cell or cell["reply"]["error"] is _ABORTED}
+
+    def _reply_of(self, cell):
         return cell.get("reply") or self._reply(None, None)
 
     def run(self, code, key):
         if self._cells and "reply" not in self._cells[-1]:
-            self._finish(None, {"type": "LimitExceeded", "message": "The cell was aborted at a limit.", "traceback": ""})
+            self._finish(None, _ABORTED)
         number = self._cells[-1]["number"] + 1 if self._cells else 1
         self._used_at = time()
         self._cells.append({"number": number, "key": key, "code": _cut(code, 4 * _MAX_STORED), "startedAt": self._used_at})
@@ -449,8 +479,8 @@ class Notebook:
             elif name in _ERRORS:
                 import iridium
                 variables[name] = getattr(iridium, name)
-            elif name in ("help", "search_tools"):
-                variables[name] = _help if name == "help" else _search_tools
+            elif name in _FUNCTIONS:
+                variables[name] = _FUNCTIONS[name]
         missing = [name for name in dict.fromkeys([*names, *self._unresolved]) if name not in variables and not _is_built_in(name)]
         if not (missing or wants_all or any([name in self._tools for name in names])):
             return []
