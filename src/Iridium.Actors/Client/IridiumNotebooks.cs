@@ -14,14 +14,16 @@ internal sealed class IridiumNotebooks(IIridiumClient client, ClientContext cont
         string? after = null,
         CancellationToken cancellationToken = default
     ) =>
-        client.ListProgramsAsync(
-            new ProgramQuery
-            {
-                NamePrefix = Names.NotebookPrefix,
-                After = after is null ? null : Names.NotebookPrefix + after,
-            },
-            cancellationToken
-        );
+        client
+            .ListProgramsAsync(
+                new ProgramQuery
+                {
+                    NamePrefix = Names.NotebookPrefix,
+                    After = after is null ? null : Names.NotebookPrefix + after,
+                },
+                cancellationToken
+            )
+            .Where(notebook => !notebook.HasEnded);
 
     public async Task<CellResult> WaitAsync(
         CallId cell,

@@ -114,20 +114,35 @@ internal sealed class Notebook(ProgramId id, IIridiumClient client, ClientContex
     private async Task CreateAndUseAsync(Func<IProgramHandle, Task> call, CancellationToken cancellationToken)
     {
         (NodeServices node, _) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        Creation? creation = context.NotebookCode.Find(node, id.Tenant);
-        if (creation is null)
+        try
         {
-            try
-            {
-                await call(Existing).ConfigureAwait(false);
-                return;
-            }
-            catch (Exception absent) when (absent is ProgramNotFoundException or ProgramEndedException)
-            {
-                Task<Creation> storing = context.NotebookCode.StoreAsync(node, id.Tenant).AsTask();
-                creation = await storing.WaitAsync(cancellationToken).ConfigureAwait(false);
-            }
+            await call(HandleOf(context.NotebookCode.Find(node, id.Tenant) ?? Creation.FromDeployment))
+                .ConfigureAwait(false);
+            return;
         }
-        await call(HandleOf(creation)).ConfigureAwait(false);
+        catch (ProgramNotFoundException)
+        {
+            // The notebook is new, and its code has not been stored.
+        }
+        catch (ProgramEndedException)
+        {
+            await RemoveIfEndedAsync(cancellationToken).ConfigureAwait(false);
+        }
+        Task<Creation> storing = context.NotebookCode.StoreAsync(node, id.Tenant).AsTask();
+        await call(HandleOf(await storing.WaitAsync(cancellationToken).ConfigureAwait(false))).ConfigureAwait(false);
+    }
+
+    /// <summary>Frees the name of a notebook that has expired or was terminated, unless another caller has.</summary>
+    private async Task RemoveIfEndedAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            if ((await Existing.DescribeAsync(cancellationToken).ConfigureAwait(false)).HasEnded)
+                await Existing.DeleteAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (ProgramNotFoundException)
+        {
+            // The name is free.
+        }
     }
 }
