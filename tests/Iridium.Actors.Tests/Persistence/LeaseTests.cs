@@ -50,6 +50,31 @@ public sealed class LeaseTests : StoreTest
     }
 
     [Fact]
+    public async Task An_owner_without_a_row_counts_as_a_node_whose_lease_has_ended()
+    {
+        await Store.RenewLeaseAsync(Node(1), _ => true);
+        await CreateAsync("registered", new CatalogState { Status = ProgramStatus.Running, Owner = 1 });
+        await CreateAsync("orphan", new CatalogState { Status = ProgramStatus.Running, Owner = 2 });
+
+        LeaseRenewal leases = await Store.ReadLeasesAsync();
+
+        Assert.Equal([(1, false), (2, true)], leases.Nodes.Select(node => (node.Id, node.IsRevoked)));
+        Assert.Equal(1, await Store.ReleaseRevokedAsync(2, Now, 10));
+        Assert.Single((await Store.ReadLeasesAsync()).Nodes);
+    }
+
+    [Fact]
+    public async Task A_row_is_not_taken_over_with_usage_that_its_owner_has_changed_since_it_was_read()
+    {
+        ProgramRecord read = await CreateAsync("p", new CatalogState { Status = ProgramStatus.Running, Owner = 1 });
+        await CommitAsync(Checkpoint(read, read.State with { Fuel = 10 }));
+
+        Assert.False(await Store.OverwriteAsync(read, read.State with { Owner = null }));
+        Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Activation(read, 2) with { PreviousFuel = 0 }));
+        await CommitAsync(Activation(read, 2) with { PreviousFuel = 10 });
+    }
+
+    [Fact]
     public async Task Releasing_a_node_fences_its_programs_and_then_removes_its_lease()
     {
         var running = new CatalogState { Status = ProgramStatus.Running, Owner = 1 };
