@@ -24,16 +24,17 @@ internal sealed class MutexWorkload(Simulation world, Clients clients) : Workloa
         """;
 
     private const string User = """
-        import asyncio, host
+        import asyncio, host, time
         from iridium import call, instance
         async def work(item, patience):
-            mutex = instance("mutex")
+            mutex, began = instance("mutex"), time.monotonic()
             try:
                 await asyncio.wait_for(call(mutex.acquire, item), patience)
                 await asyncio.sleep(patience / 2)
                 await call(mutex.release, item)
             except TimeoutError:
-                pass
+                if time.monotonic() - began >= patience + 29:
+                    await call(host.report, "unanswered", item)
             finally:
                 await call(host.report, "worked", item)
         """;
@@ -60,6 +61,9 @@ internal sealed class MutexWorkload(Simulation world, Clients clients) : Workloa
     {
         // A rewind can take back a release, and the quarantine of the mutex makes one fail.
         if (World.HasQuarantined || !_started.TrueForAll(one => World.Items.IsSafe(one.Item)))
+            return;
+        // A cancelled task waits for its callee for at most call-timeout.
+        if (_started.Exists(one => World.Host.Has("unanswered", one.Item)))
             return;
         string[] log = await Clients.CallOnceAsync<string[]>(MutexId, "state");
         Check(
