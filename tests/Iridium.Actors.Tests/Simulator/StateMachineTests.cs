@@ -26,7 +26,7 @@ public sealed class StateMachineTests
             .Single(parameter => parameter.Name == "host")
             .ParameterType;
 
-        Assert.Empty(TypesUsedBy(machine).Concat(TypesUsedBy(host)).Where(IsImpure));
+        Assert.DoesNotContain(TypesUsedBy(machine).Concat(TypesUsedBy(host)), IsImpure);
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class StateMachineTests
     {
         IEnumerable<Type> node = typeof(VmActor).Assembly.GetTypes().Where(IsPartOfActors);
 
-        Assert.Empty(node.Where(type => TypesUsedBy(type).Contains(typeof(NodeServices))));
+        Assert.DoesNotContain(node, type => TypesUsedBy(type).Contains(typeof(NodeServices)));
     }
 
     private static bool IsPartOfActors(Type type) =>
