@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Iridium.Simulator;
+using Iridium.Simulator.Scenarios;
 
 var seed = new Option<int?>("--seed") { Description = "The first seed. The default is a random one." };
 var count = new Option<int?>("--count") { Description = "Stops after this many seeds. With --seed alone, it is 1." };
@@ -16,8 +17,11 @@ var command = new RootCommand("Runs Iridium's cluster protocol under simulated f
     digests,
     keepGoing,
 };
+var scenarios = new ScenarioOptions(command);
 command.SetAction(parsed =>
 {
+    if (scenarios.CreateRunner(parsed, parsed.GetValue(seed), parsed.GetValue(trace)) is { } runner)
+        return Task.Run(runner.RunAsync).GetAwaiter().GetResult() ? 0 : 1;
     bool isOneSeed = parsed.GetValue(seed) is not null && parsed.GetValue(seconds) is null;
     int? seeds = parsed.GetValue(count) ?? (isOneSeed ? 1 : null);
     var campaign = new Campaign

@@ -15,7 +15,7 @@ internal sealed class Settings(Random random)
     private readonly int _sliceFuel = random.Pick(500, 5000, 100_000);
     private readonly bool _mayLeaveNodeCutOff = random.Chance(0.2);
 
-    public int Nodes { get; } = random.Pick(1, 2, 2, 3, 3, 3, 3, 4, 5, 7);
+    public int Nodes { get; init; } = random.Pick(1, 2, 2, 3, 3, 3, 3, 4, 5, 7);
 
     /// <summary>How long clients start new work, and faults happen.</summary>
     public TimeSpan Duration { get; } = random.Between(10, 60);
@@ -23,7 +23,7 @@ internal sealed class Settings(Random random)
     /// <summary>The mean time between two faults, in seconds.</summary>
     public double FaultInterval { get; } = random.Between(0.7, 8).TotalSeconds;
 
-    public double MaxStoreLatency { get; } = random.Pick(0.001, 0.01, 0.1);
+    public double MaxStoreLatency { get; init; } = random.Pick(0.001, 0.01, 0.1);
 
     public int CommitLanes { get; } = random.Pick(1, 4);
 
@@ -32,6 +32,9 @@ internal sealed class Settings(Random random)
 
     /// <summary>Whether one node stays without the store until the others have finished all work.</summary>
     public bool LeavesNodeCutOff => _mayLeaveNodeCutOff && Nodes > 1;
+
+    /// <summary>Overrides the options that the seed has chosen.</summary>
+    public Action<IridiumOptions>? Adjust { get; init; }
 
     public IridiumOptions OptionsFor(string alias)
     {
@@ -47,6 +50,7 @@ internal sealed class Settings(Random random)
         options.Vm.SliceFuel = _sliceFuel;
         options.Vm.MaxCallFuel = 200_000;
         options.Isolation.KeepsSpare = false;
+        Adjust?.Invoke(options);
         return options;
     }
 

@@ -20,10 +20,11 @@ internal sealed class Simulation : IDisposable
     private TimeSpan _busyUntil;
     private bool _isShuttingDown;
 
-    public Simulation(int seed)
+    /// <param name="settings">Null to let the seed choose them.</param>
+    public Simulation(int seed, Settings? settings = null)
     {
         Random = new Random(seed);
-        Settings = new Settings(Random);
+        Settings = settings ?? new Settings(Random);
         Log = new RunLog(Timeline);
         Store = new SimulatedStore(Timeline, Random, Log) { MaxLatency = Settings.MaxStoreLatency };
         Network = new SimulatedNetwork(Timeline, Random);
@@ -118,13 +119,18 @@ internal sealed class Simulation : IDisposable
         HasQuarantined = true;
     }
 
+    public void StartNodes()
+    {
+        for (int index = 0; index < Settings.Nodes; index++)
+            _ = SuperviseAsync(index);
+    }
+
     public async Task RunAsync()
     {
         Log.Write("settings", $"{Settings}");
         var client = new Clients(this);
         Workload[] workloads = Workload.Choose(this, client);
-        for (int index = 0; index < Settings.Nodes; index++)
-            _ = SuperviseAsync(index);
+        StartNodes();
         await RunPhaseAsync("the set-up", () => ForEachAsync(workloads, "set-up", one => one.SetUpAsync()));
         if (Log.Failure is not null)
             return;
@@ -162,7 +168,7 @@ internal sealed class Simulation : IDisposable
     }
 
     /// <summary>Runs work without new faults, and fails the run if that takes too long or too many events.</summary>
-    private async Task RunPhaseAsync(string name, Func<Task> work)
+    public async Task RunPhaseAsync(string name, Func<Task> work)
     {
         if (Log.Failure is not null)
             return;

@@ -13,7 +13,9 @@ internal sealed class SimulatedHost(Simulation world)
     private readonly Dictionary<IdempotencyKey, string> _meanings = [];
     private string? _poison;
 
-    public static ImmutableArray<string> FunctionNames { get; } = ["host.refund", "host.report"];
+    public static ImmutableArray<string> FunctionNames { get; } = ["host.charge", "host.flaky", "host.refund", "host.report"];
+
+    public Payments Payments { get; } = new(world);
 
     /// <summary>The time at which each report was last made.</summary>
     public Dictionary<string, TimeSpan> Reports { get; } = [];
@@ -35,6 +37,7 @@ internal sealed class SimulatedHost(Simulation world)
     /// </summary>
     public void AddTo(HostFunctions functions, SimulatedNode node)
     {
+        Payments.AddTo(functions, node);
         functions.Add("report", async (HostCallContext context, IdempotencyKey key, string what, string item) =>
         {
             Record(node, context.Program, key, what, item);

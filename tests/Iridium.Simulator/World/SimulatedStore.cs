@@ -48,6 +48,9 @@ internal sealed class SimulatedStore : IDisposable
         Silent,
     }
 
+    /// <summary>Occurs inside the transaction in which a node appends an entry to a journal.</summary>
+    public event Action<SimulatedNode>? Appended;
+
     /// <summary>The longest round trip of a healthy connection, in seconds.</summary>
     public double MaxLatency { get; init; }
 
@@ -147,6 +150,7 @@ internal sealed class SimulatedStore : IDisposable
         _changes.Add((program, $"commits entry {sequence}"));
         if (owner != _writer!.Id && sequence > 1)
             _foreignEntries.Add((program, instance, epoch, sequence));
+        Appended?.Invoke(_writer);
         return true;
     }
 
