@@ -49,7 +49,7 @@ public sealed class KeyedRetryTests : IAsyncLifetime
     [Fact]
     public async Task The_call_after_a_retry_is_in_order()
     {
-        Invoke add = SimulatedSender.Invocation("add", 1);
+        Invoke add = RuntimeDriver.Invocation("add", 1);
         var retry = new Request(_counter.Id, add with { IdempotencyKey = "first" }) { Sender = 7, Number = 1 };
         var next = new Request(_counter.Id, add)
         {

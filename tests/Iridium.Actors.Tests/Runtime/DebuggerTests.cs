@@ -27,7 +27,7 @@ public sealed class DebuggerTests
         def touch(): marker = object()
         """;
 
-    private readonly CrashingWorld _world = new(0, CrashingWorld.Faults.None);
+    private readonly RuntimeDriver _driver = new();
 
     public static TheoryData<bool> WithSnapshots => [false, true];
 
@@ -116,7 +116,7 @@ public sealed class DebuggerTests
     [MemberData(nameof(WithSnapshots))]
     public void A_step_over_an_await_stays_in_its_task(bool snapshots)
     {
-        SimulatedProgram program = _world.Add(
+        DrivenProgram program = _driver.Add(
             "program",
             """
             import asyncio, host
@@ -130,11 +130,10 @@ public sealed class DebuggerTests
                 approved.set()
             """
         );
-        program.WantsSnapshot = () => snapshots && program.Runtime!.NeedsCommit;
-        SimulatedSender client = _world.AddClient();
-        client.Call("program", "place", "tea");
-        client.Call("program", "approve");
-        _world.Run();
+        program.WantsSnapshot = () => snapshots && program.Runtime.NeedsCommit;
+        _driver.Call("program", "place", "tea");
+        _driver.Call("program", "approve");
+        _driver.Run();
         ProgramHistory history = ProgramHistoryTests.Open(program);
         List<TimelineEntry> timeline = [.. history.GetTimeline()];
 
@@ -153,7 +152,7 @@ public sealed class DebuggerTests
     [Fact]
     public void The_last_change_names_its_part_and_is_not_a_query_of_a_shared_time_zone()
     {
-        SimulatedProgram program = _world.Add(
+        DrivenProgram program = _driver.Add(
             "program",
             """
             from datetime import datetime, timedelta, tzinfo
@@ -168,8 +167,8 @@ public sealed class DebuggerTests
                 datetime(2026, 2, 1, tzinfo=zone)
             """
         );
-        _world.AddClient().Call("program", "pay");
-        _world.Run();
+        _driver.Call("program", "pay");
+        _driver.Run();
         ProgramHistory history = ProgramHistoryTests.Open(program);
 
         Assert.Equal(
@@ -182,11 +181,11 @@ public sealed class DebuggerTests
     [Fact]
     public void An_object_shows_its_fields_after_vars_was_used_on_it()
     {
-        SimulatedProgram program = _world.Add(
+        DrivenProgram program = _driver.Add(
             "program",
             "class Invoice: pass\ninvoice = Invoice()\ninvoice.paid = 1\ninvoice.settled = vars(invoice).pop('paid')"
         );
-        _world.Run();
+        _driver.Run();
 
         Assert.Equal(
             "Invoice(settled=1)",
@@ -197,16 +196,13 @@ public sealed class DebuggerTests
     [Fact]
     public void A_long_call_is_replayed_for_one_timeline_only()
     {
-        SimulatedProgram program = _world.Add(
+        DrivenProgram program = _driver.Add(
             "program",
             "def spin(count):\n    for number in range(count): pass\n    return count"
         );
-        (SimulatedSender client, var cache, var engine) = (
-            _world.AddClient(),
-            new TimelineCache(),
-            new CountingEngine()
-        );
-        program.WantsSnapshot = () => program.Runtime!.NeedsCommit;
+        var cache = new TimelineCache();
+        var engine = new CountingEngine();
+        program.WantsSnapshot = () => program.Runtime.NeedsCommit;
         Spin(100_000);
         Spin(2);
         TimelineEntry[] first = [.. ProgramHistoryTests.Open(program, engine, cache).GetTimeline()];
@@ -221,8 +217,8 @@ public sealed class DebuggerTests
 
         void Spin(int count)
         {
-            client.Call("program", "spin", count);
-            _world.Run();
+            _driver.Call("program", "spin", count);
+            _driver.Run();
         }
     }
 
@@ -241,7 +237,7 @@ public sealed class DebuggerTests
     [Fact]
     public void Every_path_in_the_tree_leads_to_its_value_and_looking_changes_nothing()
     {
-        SimulatedProgram program = _world.Add(
+        DrivenProgram program = _driver.Add(
             "program",
             """
             class Box:
@@ -249,7 +245,7 @@ public sealed class DebuggerTests
             data = {"it's \\": [Box({7: [1]})], (1, 2): {(3,)}, 'long': 'x' * 2500, 'plain': [object()]}
             """
         );
-        _world.Run();
+        _driver.Run();
         ProgramHistory history = ProgramHistoryTests.Open(program);
         byte[] before = Snapshot.Take(history.Machine);
 
@@ -274,7 +270,7 @@ public sealed class DebuggerTests
     [Fact]
     public void A_library_object_shows_its_state_and_a_users_object_all_its_fields()
     {
-        SimulatedProgram program = _world.Add(
+        DrivenProgram program = _driver.Add(
             "program",
             """
             import asyncio, contextvars, dataclasses, fractions, io, ipaddress, pathlib, threading, types
@@ -294,9 +290,9 @@ public sealed class DebuggerTests
                 await asyncio.sleep(0)
             """
         );
-        _world.AddClient().Call("program", "wait");
-        _world.Run();
-        Machine machine = program.Runtime!.Execution.Current!.Machine;
+        _driver.Call("program", "wait");
+        _driver.Run();
+        Machine machine = program.Runtime.Execution.Current!.Machine;
 
         Assert.Equal(
             [
@@ -337,9 +333,8 @@ public sealed class DebuggerTests
 
     private ProgramHistory Run(bool snapshots)
     {
-        SimulatedProgram program = _world.Add("program", Shop);
-        program.WantsSnapshot = () => snapshots && program.Runtime!.NeedsCommit;
-        SimulatedSender client = _world.AddClient();
+        DrivenProgram program = _driver.Add("program", Shop);
+        program.WantsSnapshot = () => snapshots && program.Runtime.NeedsCommit;
         foreach (
             object[] call in (object[][])
                 [
@@ -351,10 +346,10 @@ public sealed class DebuggerTests
                 ]
         )
         {
-            client.Call("program", (string)call[0], call[1..]);
-            _world.Run();
+            _driver.Call("program", (string)call[0], call[1..]);
+            _driver.Run();
         }
-        Assert.Equal(snapshots, program.Store.Snapshots.Count > 4);
+        Assert.Equal(snapshots, program.Journal.Snapshots.Count > 4);
         return ProgramHistoryTests.Open(program);
     }
 

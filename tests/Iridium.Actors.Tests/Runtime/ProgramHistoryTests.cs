@@ -10,6 +10,28 @@ namespace Iridium.Actors.Tests.Runtime;
 /// <summary>Each position of a program's history shows the machine as it was live.</summary>
 public sealed class ProgramHistoryTests
 {
+    /// <summary>Reads numbers of one digit and prints their sum so far, until an empty line.</summary>
+    private const string AssemblyTill = """
+        .data
+        .code
+            load $10 #10
+            load $11 #'0'
+        line:
+            load $1 #0
+            load $2 #16
+            readln $1 $2
+            gt $2 $12
+            gotone @end
+            ldb $1 $4 #0
+            sub $4 $11 $4
+            add $3 $4 $3
+            prti $3
+            prtc $10
+            goto @line
+        end:
+            exit $3
+        """;
+
     /// <summary>Two runs of 600,000 instructions, with a line between them.</summary>
     private const string Long = """
         .data
@@ -47,7 +69,7 @@ public sealed class ProgramHistoryTests
             while True: total = total * 1 + 2 - 1
         """;
 
-    private readonly CrashingWorld _world = new(0, CrashingWorld.Faults.None)
+    private readonly RuntimeDriver _driver = new()
     {
         Engine = new Debugger(),
         SliceFuel = 1,
@@ -62,7 +84,7 @@ public sealed class ProgramHistoryTests
     private readonly HashSet<long> _waits = [];
 
     [Theory]
-    [InlineData(ScriptCrashTests.AssemblyTill)]
+    [InlineData(AssemblyTill)]
     [InlineData(Sources.Till)]
     public void Every_instruction_of_a_script_is_found_in_both_directions(string source) =>
         WalkBothWays(RunScript(source));
@@ -70,15 +92,14 @@ public sealed class ProgramHistoryTests
     [Fact]
     public void Every_instruction_of_a_service_is_found_in_both_directions()
     {
-        SimulatedProgram program = Observe(Service, ProgramKind.Service);
-        SimulatedSender client = _world.AddClient();
-        client.Call("program", "add", 1);
-        client.Call("program", "charge", "a");
-        client.Call("program", "missing");
+        DrivenProgram program = Observe(Service, ProgramKind.Service);
+        _driver.Call("program", "add", 1);
+        _driver.Call("program", "charge", "a");
+        _driver.Call("program", "missing");
         // A slice that fails a call also starts the next, and so would hide the state between the two from the
         // observer.
-        _world.Run();
-        client.Call("program", "add", "text");
+        _driver.Run();
+        _driver.Call("program", "add", "text");
 
         WalkBothWays(Finish(program));
     }
@@ -86,33 +107,34 @@ public sealed class ProgramHistoryTests
     [Fact]
     public void Stepping_forward_passes_what_only_a_snapshot_records()
     {
-        (_world.Engine, _world.SliceFuel) = (Interpreter.Instance, 5000);
-        SimulatedProgram program = _world.Add("program", Service);
-        SimulatedSender client = _world.AddClient();
+        (_driver.Engine, _driver.SliceFuel) = (Interpreter.Instance, 5000);
+        DrivenProgram program = _driver.Add("program", Service);
         foreach (int fuel in new[] { 2001, 3002 })
         {
-            program.ChangeLimits(limits => limits.CallFuel = fuel);
-            _world.Run();
-            client.Call("program", "spin");
-            client.Call("program", "charge", fuel == 2001 ? SimulatedHost.Poison : "b");
-            client.Call("program", "add", 1);
-            _world.Run();
+            program.LimitCallFuel(fuel);
+            _driver.Run();
+            _driver.Call("program", "spin");
+            _driver.Call("program", "charge", "a");
+            _driver.Run(until: () => program.Runtime is { IsCallingHost: true, IsSettled: true });
+            program.Restart(skipsCall: fuel == 2001);
+            _driver.Call("program", "add", 1);
+            _driver.Run();
         }
-        client.Submit("program", new Terminate());
+        _driver.Submit("program", new Terminate());
         ProgramHistory history = Finish(program);
 
         history.GoTo(0);
         while (history.Step(StepKind.Instruction))
             continue;
 
-        Assert.Equal(program.Runtime!.Execution.Fuel, history.Position);
+        Assert.Equal(program.Runtime.Execution.Fuel, history.Position);
         Assert.Equal(StateOf(program.Runtime.Execution.Current!.Machine), StateOf(history.Machine));
     }
 
     [Fact]
     public void Long_distances_lead_to_the_same_states()
     {
-        (_world.Engine, _world.SliceFuel) = (Interpreter.Instance, 150_000);
+        (_driver.Engine, _driver.SliceFuel) = (Interpreter.Instance, 150_000);
         ProgramHistory history = RunScript(Long);
         Assert.InRange(history.End, 1_200_000, 1_300_000);
         foreach (
@@ -148,24 +170,21 @@ public sealed class ProgramHistoryTests
     }
 
     internal static ProgramHistory Open(
-        SimulatedProgram program,
+        DrivenProgram program,
         IEngine? engine = null,
         TimelineCache? cache = null
     ) =>
         new(
             HistorySegment.Split(
                 program.Context,
-                [.. program.Store.Snapshots.Select(ItemOf)],
-                [.. program.Store.Entries.Select(ItemOf)]
+                [.. program.Journal.Snapshots],
+                [.. program.Journal.Entries]
             ),
             engine ?? new JitEngine(hotFuel: 1),
             reached: 0,
             cache ?? new TimelineCache(),
             instance: 1
         );
-
-    private static StoredEntry ItemOf((long SequenceNr, ReadOnlyMemory<byte> Data) stored) =>
-        new(stored.SequenceNr, DateTimeOffset.UnixEpoch, stored.Data);
 
     /// <summary>
     /// Compares strings by value: a restored machine holds copies of the library's strings, such as "TypeError".
@@ -179,10 +198,10 @@ public sealed class ProgramHistoryTests
         return $"{machine.FuelUsed} {Convert.ToHexString(to.Written)}";
     }
 
-    private SimulatedProgram Observe(string source, ProgramKind kind)
+    private DrivenProgram Observe(string source, ProgramKind kind)
     {
-        SimulatedProgram program = _world.Add("program", source, kind);
-        program.WantsSnapshot = () => _world.Steps % 7 == 0 && program.Runtime!.CanRun;
+        DrivenProgram program = _driver.Add("program", source, kind);
+        program.WantsSnapshot = () => _driver.Steps % 7 == 0 && program.Runtime.CanRun;
         program.Observer = runtime =>
         {
             if (runtime.Execution.Current!.Machine.PendingRequest is not null)
@@ -195,16 +214,15 @@ public sealed class ProgramHistoryTests
 
     private ProgramHistory RunScript(string source)
     {
-        SimulatedProgram program = Observe(source, ProgramKind.Script);
-        SimulatedSender client = _world.AddClient();
+        DrivenProgram program = Observe(source, ProgramKind.Script);
         foreach (string line in new[] { "3", "4", "5", "" })
-            client.Submit("program", new WriteLine(line));
+            _driver.Submit("program", new WriteLine(line));
         return Finish(program);
     }
 
-    private ProgramHistory Finish(SimulatedProgram program)
+    private ProgramHistory Finish(DrivenProgram program)
     {
-        _world.Run();
+        _driver.Run();
         return Open(program);
     }
 

@@ -20,17 +20,16 @@ public sealed class ReplayTests
         def close(): end(me())
         """;
 
-    private readonly CrashingWorld _world = new(0, CrashingWorld.Faults.None);
-    private readonly SimulatedProgram _program;
+    private readonly RuntimeDriver _driver = new();
+    private readonly DrivenProgram _program;
 
     public ReplayTests()
     {
-        _program = _world.Add("program", Source);
-        SimulatedSender client = _world.AddClient();
-        client.Call("program", "run", "a");
-        _world.Run();
-        client.Call("program", "close");
-        _world.Run();
+        _program = _driver.Add("program", Source);
+        _driver.Call("program", "run", "a");
+        _driver.Run();
+        _driver.Call("program", "close");
+        _driver.Run();
     }
 
     /// <summary>Other source stands for an engine that computes something else.</summary>
@@ -63,7 +62,7 @@ public sealed class ReplayTests
         ChangeEvents(happened => happened.Created?.Engine.Version = "0.0.1");
         ProgramRuntime runtime = Recover(dearer);
         Replay(runtime);
-        runtime.Activate(_world.Now);
+        runtime.Activate(_driver.Now);
 
         Assert.Equal(ProgramStatus.Completed, runtime.Execution.Status);
         Assert.Equal(
@@ -75,7 +74,7 @@ public sealed class ReplayTests
     [Fact]
     public void A_journal_that_lacks_an_input_diverges()
     {
-        (long, ReadOnlyMemory<byte>)[] original = [.. _program.Store.Entries];
+        StoredEntry[] original = [.. _program.Journal.Entries];
         foreach (
             ProgramEvent.KindOneofCase lost in new[]
             {
@@ -93,18 +92,18 @@ public sealed class ReplayTests
                     happened.ClearKind();
             });
             Diverges(Source);
-            _program.Store.Entries.Clear();
-            _program.Store.Entries.AddRange(original);
+            _program.Journal.Entries.Clear();
+            _program.Journal.Entries.AddRange(original);
         }
     }
 
     [Fact]
     public void A_journal_without_its_beginning_or_with_invalid_bytes_is_corrupt()
     {
-        _program.Store.Entries.RemoveAt(0);
+        _program.Journal.Entries.RemoveAt(0);
         Assert.Throws<InvalidDataException>(() => Recover(Source));
 
-        _program.Store.Entries[0] = (1, new byte[] { 0x0A, 0xFF });
+        _program.Journal.Entries[0] = new StoredEntry(1, default, new byte[] { 0x0A, 0xFF });
         Assert.Throws<InvalidDataException>(() => Recover(Source));
     }
 
@@ -132,7 +131,7 @@ public sealed class ReplayTests
     }
 
     private ProgramRuntime Recover(string source) =>
-        _program.Store.Recover(_program.Context with { Image = _program.Host.Compile(source) });
+        _program.Journal.Recover(_program.Context with { Image = DrivenHost.Compile(source) });
 
     private string Diverges(string source)
     {
@@ -145,13 +144,13 @@ public sealed class ReplayTests
 
     private void ChangeEvents(Action<ProgramEvent> change)
     {
-        List<(long SequenceNr, ReadOnlyMemory<byte> Data)> entries = _program.Store.Entries;
+        List<StoredEntry> entries = _program.Journal.Entries;
         for (int index = 0; index < entries.Count; index++)
         {
             JournalEntry entry = JournalEntry.Parser.ParseFrom(entries[index].Data.Span);
             foreach (ProgramEvent happened in entry.Events)
                 change(happened);
-            entries[index] = (entries[index].SequenceNr, entry.ToByteArray());
+            entries[index] = entries[index] with { Data = entry.ToByteArray() };
         }
     }
 }

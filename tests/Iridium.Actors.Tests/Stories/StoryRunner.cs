@@ -17,7 +17,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Actors.Tests.Stories;
 
 /// <summary>
-/// Takes the steps of a <see cref="Story"/> in a <see cref="CrashingWorld"/>, and so in virtual time.
+/// Takes the steps of a <see cref="Story"/> in a <see cref="RuntimeDriver"/>, and so in virtual time.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -36,15 +36,14 @@ internal sealed partial class StoryRunner
     private const int MaxSettlingSteps = 300;
 
     private readonly Story _story;
-    private readonly CrashingWorld _world = new(0, CrashingWorld.Faults.None)
+    private readonly RuntimeDriver _driver = new()
     {
         SliceFuel = 100_000,
         IsTimeFrozen = true,
         PausesBetweenSteps = true,
     };
-    private readonly SimulatedSender _client;
     private readonly List<string> _versions = [];
-    private readonly Dictionary<string, SimulatedSender.Exchange> _sent = [];
+    private readonly Dictionary<string, DrivenRequest> _sent = [];
     private readonly List<(string Watcher, HostCallRequest.Watch Watch)> _watches = [];
     private readonly Dictionary<(string, string, string), PythonScript> _compiled = [];
     private readonly StringBuilder _transcript = new();
@@ -55,8 +54,9 @@ internal sealed partial class StoryRunner
 
     public StoryRunner(Story story)
     {
-        (_story, _client, _world.Node) = (story, _world.AddClient(), Perform);
-        _world.Factory = name => name.Split('/')[0] == Name ? Create(name, _current!) : null;
+        _story = story;
+        _driver.Node = Perform;
+        _driver.Factory = name => name.Split('/')[0] == Name ? Create(name, _current!) : null;
     }
 
     /// <summary>
@@ -65,13 +65,13 @@ internal sealed partial class StoryRunner
     public bool Checks { get; init; } = true;
 
     /// <summary>Is called for each new program.</summary>
-    public Action<SimulatedProgram>? Created { get; set; }
+    public Action<DrivenProgram>? Created { get; set; }
 
     /// <summary>Returns the code of a deployed version, with text around its main module.</summary>
     public ProgramVersion Compile(int number, ProgramKind kind, string before = "", string after = "")
     {
         string version = _versions[number - 1];
-        HostFunctions? host = _story.Read(version, "host") is null ? new SimulatedHost().Functions : null;
+        HostFunctions? host = _story.Read(version, "host") is null ? new DrivenHost().Functions : null;
         if (!_compiled.TryGetValue((version, before, after), out PythonScript? script))
         {
             _compiled[(version, before, after)] = script = PythonScript.Compile(
@@ -111,8 +111,8 @@ internal sealed partial class StoryRunner
                 : succeeds && JsonNode.DeepEquals(JsonNode.Parse(expected), JsonNode.Parse(outcome));
             Assert.True(isExpected || !Checks, $"{step}\n    {outcome}");
         }
-        foreach ((string name, SimulatedProgram program) in _world.Programs)
-            _transcript.Append($"{name}: {LineNumber().Replace(program.Output, "")}\n");
+        foreach ((string name, DrivenProgram program) in _driver.Programs)
+            _transcript.Append($"{name}: {LineNumber().Replace(program.Journal.Output, "")}\n");
         return $"{_transcript}";
     }
 
@@ -136,7 +136,7 @@ internal sealed partial class StoryRunner
 
         )
             values.Add(JsonElement.ParseValue(ref reader));
-        return SimulatedSender.Invocation(function, [.. values]);
+        return RuntimeDriver.Invocation(function, [.. values]);
     }
 
     [GeneratedRegex(@" *\d+ \||(?<=\.py):\d+| +\|")]
@@ -168,10 +168,10 @@ internal sealed partial class StoryRunner
                         _plan
                     );
             case "call":
-                return Await(_client.Submit($"{Name}/{words[1]}", InvocationOf(words[2], words[3])));
+                return Await(_driver.Submit($"{Name}/{words[1]}", InvocationOf(words[2], words[3])));
             case "send":
                 string[] named = $" {words[3]}".Split(" as ");
-                _sent[named[1]] = _client.Submit(
+                _sent[named[1]] = _driver.Submit(
                     $"{Name}/{words[1]}",
                     InvocationOf(words[2], named[0].Trim()) with
                     {
@@ -179,24 +179,26 @@ internal sealed partial class StoryRunner
                     }
                 );
                 break;
-            case "result":
+            case "result" when _sent[rest].Response is Failed:
                 return Await(_sent[rest]);
+            case "result":
+                return Await(AskAbout(rest, key => new GetResult(key, Waits: true)));
             case "cancel":
-                _client.Submit(_sent[rest].Program, new CancelCall(CallKey.Of(1, _sent[rest].Number, null).ToString()));
+                AskAbout(rest, key => new CancelCall(key));
                 break;
             case "query" or "version":
                 return Query($"{Name}/{words[1]}", words[0] == "query" ? $"{words[2]} {words[3]}" : "info().version");
             case "line":
-                _client.Submit(Name, new WriteLine(rest));
+                _driver.Submit(Name, new WriteLine(rest));
                 break;
             case "output":
-                return (true, JsonSerializer.Serialize(_world.Programs[Name].Output));
+                return (true, JsonSerializer.Serialize(_driver.Programs[Name].Journal.Output));
             case "kill":
-                foreach (SimulatedProgram program in _world.Programs.Values)
-                    program.Crash();
+                foreach (DrivenProgram program in _driver.Programs.Values)
+                    program.Restart();
                 break;
             case "sleep":
-                Sleep(_world.Now.AddSeconds(double.Parse(rest, CultureInfo.InvariantCulture)));
+                Sleep(_driver.Now.AddSeconds(double.Parse(rest, CultureInfo.InvariantCulture)));
                 break;
             default:
                 throw new ArgumentException($"Unknown step: {step}");
@@ -206,34 +208,29 @@ internal sealed partial class StoryRunner
 
     private void Settle()
     {
-        int end = _world.Steps + MaxSettlingSteps;
-        _world.Run(until: () => _world.Steps > end);
+        int end = _driver.Steps + MaxSettlingSteps;
+        _driver.Run(until: () => _driver.Steps > end);
     }
 
     private void Sleep(DateTimeOffset end)
     {
-        for (; _world.Now < end; Settle())
-            _world.Wait(
-                TimeSpan.FromTicks(
-                    Math.Max(
-                        10,
-                        (
-                            _world
-                                .Programs.Values.Select(program => program.Runtime!.NextWakeUp)
-                                .Append(end)
-                                .Min()!
-                                .Value - _world.Now
-                        ).Ticks
-                    )
-                )
-            );
+        while (_driver.Now < end)
+        {
+            DateTimeOffset next = _driver.NextWakeUp < end ? _driver.NextWakeUp.Value : end;
+            _driver.Wait(TimeSpan.FromTicks(Math.Max(10, (next - _driver.Now).Ticks)));
+            Settle();
+        }
     }
 
-    private (bool, string) Await(SimulatedSender.Exchange call)
+    /// <summary>Makes a request about the call that was sent under a name.</summary>
+    private DrivenRequest AskAbout(string name, Func<string, IRequest> requestForKey) =>
+        _driver.Submit(_sent[name].Request.Program.Name, requestForKey(_sent[name].Key));
+
+    private (bool, string) Await(DrivenRequest call)
     {
-        _world.IsTimeFrozen = false;
-        _world.Run(until: () => call.Response is not null);
-        _world.IsTimeFrozen = true;
+        _driver.IsTimeFrozen = false;
+        _driver.Run(until: () => call.Response is not null);
+        _driver.IsTimeFrozen = true;
         return call.Response is Returned returned
             ? OutcomeOf(returned.Value)
             : (false, call.Response is Failed failed ? $"{failed.Message}\n{failed.Traceback}" : $"{call}");
@@ -241,9 +238,9 @@ internal sealed partial class StoryRunner
 
     private (bool, string) Query(string name, string expression)
     {
-        if (_world.Programs.GetValueOrDefault(name)?.Runtime is not { Execution.Current: { } current } runtime)
+        if (_driver.Programs.GetValueOrDefault(name)?.Runtime is not { Execution.Current: { } current } runtime)
             return (false, $"There is no program '{name}'.");
-        _world.Run(until: () => runtime.IsBlocked || runtime.IsBetweenSteps);
+        _driver.Run(until: () => runtime.IsBlocked || runtime.IsBetweenSteps);
         try
         {
             var host = new QueryHost(
@@ -274,22 +271,22 @@ internal sealed partial class StoryRunner
             return (true, "");
         _versions.Add(version);
         ProgramVersion target = Compile(_versions.Count, kind);
-        SimulatedProgram[] programs =
+        DrivenProgram[] programs =
         [
-            .. _world.Programs.Values.Where(program => !program.Runtime!.Execution.HasEnded),
+            .. _driver.Programs.Values.Where(program => !program.Runtime.Execution.HasEnded),
         ];
         var builder = new PlanBuilder(
             new Candidate(AsStored(target), null, _current is null ? null : AsStored(_current)),
             programs.Length
         );
-        foreach (SimulatedProgram program in Checks ? programs : [])
+        foreach (DrivenProgram program in Checks ? programs : [])
         {
             ProgramContext context = program.Context;
             ProgramVersion[] versions = [new(context.Template, context.Image!), .. context.OtherVersions!.Values];
             var history = new RecordedHistory(
                 context.Id,
                 [.. versions.DistinctBy(one => one.Template.Hash).Select(AsStored)],
-                new StoredHistory(Stored(program.Store.Snapshots), Stored(program.Store.Entries)),
+                new StoredHistory([.. program.Journal.Snapshots], [.. program.Journal.Entries]),
                 context.Options
             );
             Call[] watches =
@@ -306,7 +303,7 @@ internal sealed partial class StoryRunner
                 history,
                 new OfferedVersion(AsStored(target), watches, MissingFunction: null),
                 Calls: 20,
-                _world.Now
+                _driver.Now
             );
             builder.Add(
                 context.Id,
@@ -321,14 +318,11 @@ internal sealed partial class StoryRunner
             return (false, _plan);
         }
         _current = target;
-        foreach (SimulatedProgram program in programs)
+        foreach (DrivenProgram program in programs)
             program.Deploy(target);
         if (kind == ProgramKind.Script && programs.Length == 0)
             Create(Name, target);
         return (true, "");
-
-        static StoredEntry[] Stored(List<(long SequenceNr, ReadOnlyMemory<byte> Data)> rows) =>
-            [.. rows.Select(row => new StoredEntry(row.SequenceNr, default, row.Data))];
     }
 
     private StoredVersion AsStored(ProgramVersion version)
@@ -338,21 +332,21 @@ internal sealed partial class StoryRunner
         return new StoredVersion(version.Template, _blobs[version.Image]);
     }
 
-    private SimulatedProgram Create(string name, ProgramVersion code)
+    private DrivenProgram Create(string name, ProgramVersion code)
     {
-        SimulatedProgram program = _world.Add(name, code);
+        DrivenProgram program = _driver.Add(name, code);
         Created?.Invoke(program);
         return program;
     }
 
     /// <summary>Stands in for the node. Only a program that another one ends notifies its watchers.</summary>
-    private HostResultData Perform(SimulatedProgram caller, HostCallRequest request)
+    private HostResultData Perform(DrivenProgram caller, HostCallRequest request)
     {
         switch (request)
         {
             case HostCallRequest.Start start:
-                string name = start.Name.Length > 0 ? start.Name : $"{start.Module}-{_world.Programs.Count}";
-                if (!_world.Programs.ContainsKey(name))
+                string name = start.Name.Length > 0 ? start.Name : $"{start.Module}-{_driver.Programs.Count}";
+                if (!_driver.Programs.ContainsKey(name))
                     Create(
                         name,
                         _current! with
@@ -366,20 +360,20 @@ internal sealed partial class StoryRunner
                     );
                 return HostResultData.OfProgram(name);
             case HostCallRequest.Find find:
-                return _world.Programs.ContainsKey(find.Program)
+                return _driver.Programs.ContainsKey(find.Program)
                     ? HostResultData.OfProgram(find.Program)
                     : HostResultData.None;
             case HostCallRequest.Watch watch:
                 _watches.Add((watch.Program ?? caller.Context.Id.Name, watch));
                 break;
             case HostCallRequest.End end:
-                _client.Submit(end.Program, new Terminate { Graceful = new(Guid.NewGuid(), end.FreesName, end.Waits) });
+                _driver.Submit(end.Program, new Terminate { Graceful = new(Guid.NewGuid(), end.FreesName, end.Waits) });
                 foreach (
                     (string watcher, HostCallRequest.Watch watch) in _watches.Where(one =>
                         one.Watch.Watched == end.Program
                     )
                 )
-                    _client.Submit(watcher, new Invoke(watch.Function, watch.Arguments, CallMode.OneWay));
+                    _driver.Submit(watcher, new Invoke(watch.Function, watch.Arguments, CallMode.OneWay));
                 _watches.RemoveAll(one => one.Watch.Watched == end.Program);
                 break;
         }

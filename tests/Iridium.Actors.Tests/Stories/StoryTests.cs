@@ -83,7 +83,7 @@ public sealed class StoryTests(ITestOutputHelper output)
             );
     }
 
-    private static UpgradeOutcome UpgradeInPlace(StoryRunner runner, SimulatedProgram program, ProgramRuntime runtime)
+    private static UpgradeOutcome UpgradeInPlace(StoryRunner runner, DrivenProgram program, ProgramRuntime runtime)
     {
         (int version, byte[] before) = (runtime.Version, Snapshot.Take(runtime.Execution.Current!.Machine));
         // A child does not run the main module, and so has no such migration.

@@ -1,0 +1,43 @@
+using System.Collections.Concurrent;
+using Iridium.Palladium;
+using Iridium.Palladium.Exchange;
+using Iridium.Vm.Assembly;
+using Iridium.Vm.Image;
+
+namespace Iridium.Actors.Tests.Runtime;
+
+/// <summary>
+/// The host functions of a <see cref="DrivenProgram"/>. <c>host.charge(what)</c> counts its calls, and
+/// <c>host.flaky(what)</c> fails in each attempt.
+/// </summary>
+internal sealed class DrivenHost
+{
+    private static readonly ConcurrentDictionary<string, VerifiedImage> Images = [];
+
+    private int _charges;
+
+    public DrivenHost() =>
+        Functions = new HostFunctions()
+            .Add("charge", (string what) => ++_charges)
+            .Add(
+                "flaky",
+                int (string what) => throw new IOException(),
+                new HostFunctionOptions { Retry = new RetryPolicy { InitialDelay = TimeSpan.FromSeconds(5) } }
+            );
+
+    public HostFunctions Functions { get; }
+
+    /// <param name="source">Assembly if it starts with <c>.data</c>; otherwise Python.</param>
+    public static VerifiedImage Compile(string source) =>
+        Images.GetOrAdd(source, _ =>
+            source.StartsWith(".data", StringComparison.Ordinal)
+                ? Verifier.Verify(Assembler.Assemble(source).Image!).Image!
+                : PythonScript.Compile(source, "program.py", host: new DrivenHost().Functions).Verified
+        );
+
+    public HostResultData Call(HostCallRequest.HostFunction function, IdempotencyKey key) =>
+        HostCalls
+            .CallAsync(Functions, function, new HostCallContext(key), RuntimeOptions.DefaultHeapBytes, CancellationToken.None)
+            .GetAwaiter()
+            .GetResult();
+}

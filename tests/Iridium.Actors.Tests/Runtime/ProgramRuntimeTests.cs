@@ -1,0 +1,98 @@
+using Iridium.Actors.Protocol;
+
+namespace Iridium.Actors.Tests.Runtime;
+
+/// <summary>What only a look into a runtime shows, or takes too much virtual time for the simulator.</summary>
+public sealed class ProgramRuntimeTests
+{
+    private const string Order = """
+        import asyncio, time
+        from iridium import schedule, send
+        approved, log = asyncio.Event(), []
+
+        async def place():
+            log.append("placed")
+            await asyncio.wait_for(approved.wait(), 3 * 24 * 3600)
+            return 1
+
+        def tick():
+            log.append(time.strftime("%a-%H", time.gmtime(time.time() + 60)))
+            if len(log) == 3: weekdays.cancel()
+        def plan():
+            global weekdays
+            weekdays = schedule(tick, cron="0 9 * * 1-5", tz="Europe/Berlin")
+            send(note, "reminded", after=10 * 24 * 3600)
+
+        def note(text): log.append(text)
+        def approve(): approved.set()
+        def history(): return " ".join(log)
+        """;
+
+    private readonly RuntimeDriver _driver = new() { IsTimeFrozen = true };
+    private readonly DrivenProgram _order;
+
+    public ProgramRuntimeTests() => _order = _driver.Add("order", Order);
+
+    [Fact]
+    public void Delayed_calls_are_bounded_in_size_and_time()
+    {
+        var large = new Invoke("note", new byte[8 << 20], CallMode.OneWay) { DelayMilliseconds = long.MaxValue };
+        DrivenRequest[] calls = [.. Enumerable.Range(0, 3).Select(_ => _driver.Submit("order", large)), _driver.Call("order", "note", "a")];
+
+        _driver.Run();
+
+        Assert.Equal(["Accepted", "Accepted", "Rejected", "None"], calls.Select(call => $"{call}"));
+    }
+
+    [Fact]
+    public void A_waiting_call_does_not_keep_its_sender_s_later_results_in_memory()
+    {
+        DrivenRequest placed = _driver.Call("order", "place");
+        for (int hour = 0; hour < 10; hour++)
+        {
+            _driver.Call("order", "history");
+            _driver.Run();
+            _driver.Wait(TimeSpan.FromHours(1));
+        }
+
+        Assert.Single(ProgramSnapshot.Parser.ParseFrom(_order.Runtime.Fork().Snapshot).Senders.Single().Results);
+        var repeated = new DrivenRequest("order", RuntimeDriver.Invocation("history"), placed.Request.Sender, number: 2, acknowledged: 1);
+        _driver.Deliver(repeated);
+        _driver.Call("order", "approve");
+        _driver.Run();
+        Assert.Equal("placed 1", $"{repeated} {placed}");
+    }
+
+    [Fact]
+    public void A_waiting_task_says_where_and_for_what_it_waits()
+    {
+        _driver.Call("order", "place");
+
+        _driver.Run();
+
+        ProgramTask task = Assert.Single(_order.Runtime.Tasks);
+        Assert.Equal(
+            ("place", 7, "await asyncio.wait_for(approved.wait(), 3 * 24 * 3600)", "Event approved"),
+            (task.Function, task.Line, task.Source, task.WaitsFor)
+        );
+        Assert.Equal(_order.Runtime.NextWakeUp, task.Until);
+    }
+
+    [Fact]
+    public void A_schedule_keeps_its_weekdays_and_time_zone_across_restarts()
+    {
+        _driver.Call("order", "plan");
+        _driver.Run();
+        while (_driver.NextWakeUp is { } wakeUp)
+        {
+            _order.Restart();
+            _driver.Wait(wakeUp - _driver.Now);
+            _driver.Run();
+        }
+
+        DrivenRequest history = _driver.Call("order", "history");
+        _driver.Run();
+
+        Assert.Equal("Thu-08 Fri-08 Mon-08 reminded", $"{history}");
+    }
+}
