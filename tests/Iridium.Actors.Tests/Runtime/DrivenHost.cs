@@ -37,7 +37,13 @@ internal sealed class DrivenHost
 
     public HostResultData Call(HostCallRequest.HostFunction function, IdempotencyKey key) =>
         HostCalls
-            .CallAsync(Functions, function, new HostCallContext(key), RuntimeOptions.DefaultHeapBytes, CancellationToken.None)
+            .CallAsync(
+                Functions,
+                function,
+                new HostCallContext(key),
+                RuntimeOptions.DefaultHeapBytes,
+                CancellationToken.None
+            )
             .GetAwaiter()
             .GetResult();
 }

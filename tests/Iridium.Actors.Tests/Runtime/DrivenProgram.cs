@@ -111,7 +111,9 @@ internal sealed class DrivenProgram
             Runtime.Upgrades.Offer(_offer);
     }
 
-    /// <summary>Keeps the code that an upgrade has linked. As on a node, a restart loads its own copy of that image.</summary>
+    /// <summary>
+    /// Keeps the code that an upgrade has linked. As on a node, a restart loads its own copy of that image.
+    /// </summary>
     public UpgradeOutcome? TakeUpgrade()
     {
         UpgradeOutcome? outcome = Runtime.Upgrades.TakeOutcome();
@@ -136,7 +138,8 @@ internal sealed class DrivenProgram
     private static VerifiedImage Reload(VerifiedImage image) =>
         Verifier.Verify(image.ToBytes(), Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!;
 
-    private void Enqueue(DrivenRequest request) => _inputs.Enqueue(() =>
+    private void Enqueue(DrivenRequest request) =>
+        _inputs.Enqueue(() =>
         {
             CallResult? stored = Runtime.KeyToLookUp(request.Request) is { } key ? Journal.FindResult(key) : null;
             Runtime.Handle(new Requester(request.Request, request), _driver.Now, stored);
@@ -177,7 +180,11 @@ internal sealed class DrivenProgram
             case ProgramEffect.Respond { To.Address: DrivenRequest request, Response: Busy }:
                 _postponed.Enqueue(request);
                 break;
-            case ProgramEffect.Respond { To.Request.Body: Invoke { Mode: CallMode.Call } or GetResult, Response: Accepted }:
+            case ProgramEffect.Respond
+            {
+                To.Request.Body: Invoke { Mode: CallMode.Call } or GetResult,
+                Response: Accepted
+            }:
                 // The result follows.
                 break;
             case ProgramEffect.Respond { To.Address: DrivenRequest request } respond:
@@ -201,7 +208,12 @@ internal sealed class DrivenProgram
     private void Send(ProgramEffect.Send send)
     {
         ProgramRuntime caller = Runtime;
-        _driver.Deliver(new DrivenRequest(send.Program, send.Invoke, _sender, send.Number, send.Acknowledged) { Completed = Complete });
+        _driver.Deliver(
+            new DrivenRequest(send.Program, send.Invoke, _sender, send.Number, send.Acknowledged)
+            {
+                Completed = Complete,
+            }
+        );
 
         // A restarted runtime sends the message again, and gets its own response.
         void Complete(IResponse response)

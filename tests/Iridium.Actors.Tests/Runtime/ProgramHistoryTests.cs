@@ -69,11 +69,7 @@ public sealed class ProgramHistoryTests
             while True: total = total * 1 + 2 - 1
         """;
 
-    private readonly RuntimeDriver _driver = new()
-    {
-        Engine = new Debugger(),
-        SliceFuel = 1,
-    };
+    private readonly RuntimeDriver _driver = new() { Engine = new Debugger(), SliceFuel = 1 };
 
     /// <summary>A position has several states if the machine was given a reply or a call there.</summary>
     private readonly SortedDictionary<long, HashSet<string>> _states = [];
@@ -169,17 +165,9 @@ public sealed class ProgramHistoryTests
         }
     }
 
-    internal static ProgramHistory Open(
-        DrivenProgram program,
-        IEngine? engine = null,
-        TimelineCache? cache = null
-    ) =>
+    internal static ProgramHistory Open(DrivenProgram program, IEngine? engine = null, TimelineCache? cache = null) =>
         new(
-            HistorySegment.Split(
-                program.Context,
-                [.. program.Journal.Snapshots],
-                [.. program.Journal.Entries]
-            ),
+            HistorySegment.Split(program.Context, [.. program.Journal.Snapshots], [.. program.Journal.Entries]),
             engine ?? new JitEngine(hotFuel: 1),
             reached: 0,
             cache ?? new TimelineCache(),

@@ -37,7 +37,11 @@ public sealed class ProgramRuntimeTests
     public void Delayed_calls_are_bounded_in_size_and_time()
     {
         var large = new Invoke("note", new byte[8 << 20], CallMode.OneWay) { DelayMilliseconds = long.MaxValue };
-        DrivenRequest[] calls = [.. Enumerable.Range(0, 3).Select(_ => _driver.Submit("order", large)), _driver.Call("order", "note", "a")];
+        DrivenRequest[] calls =
+        [
+            .. Enumerable.Range(0, 3).Select(_ => _driver.Submit("order", large)),
+            _driver.Call("order", "note", "a"),
+        ];
 
         _driver.Run();
 
@@ -56,7 +60,13 @@ public sealed class ProgramRuntimeTests
         }
 
         Assert.Single(ProgramSnapshot.Parser.ParseFrom(_order.Runtime.Fork().Snapshot).Senders.Single().Results);
-        var repeated = new DrivenRequest("order", RuntimeDriver.Invocation("history"), placed.Request.Sender, number: 2, acknowledged: 1);
+        var repeated = new DrivenRequest(
+            "order",
+            RuntimeDriver.Invocation("history"),
+            placed.Request.Sender,
+            number: 2,
+            acknowledged: 1
+        );
         _driver.Deliver(repeated);
         _driver.Call("order", "approve");
         _driver.Run();

@@ -102,7 +102,9 @@ internal sealed class RuntimeDriver
         while (until?.Invoke() != true)
         {
             Assert.True(Steps < MaxSteps, "The programs do not come to rest.");
-            DrivenProgram? next = _programs.Values.Where(program => program.NextStep is not null).MinBy(one => one.LastStep);
+            DrivenProgram? next = _programs
+                .Values.Where(program => program.NextStep is not null)
+                .MinBy(one => one.LastStep);
             if (next is not null)
             {
                 Steps++;

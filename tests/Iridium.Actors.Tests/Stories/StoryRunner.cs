@@ -271,10 +271,7 @@ internal sealed partial class StoryRunner
             return (true, "");
         _versions.Add(version);
         ProgramVersion target = Compile(_versions.Count, kind);
-        DrivenProgram[] programs =
-        [
-            .. _driver.Programs.Values.Where(program => !program.Runtime.Execution.HasEnded),
-        ];
+        DrivenProgram[] programs = [.. _driver.Programs.Values.Where(program => !program.Runtime.Execution.HasEnded)];
         var builder = new PlanBuilder(
             new Candidate(AsStored(target), null, _current is null ? null : AsStored(_current)),
             programs.Length

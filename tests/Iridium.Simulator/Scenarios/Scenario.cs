@@ -3,7 +3,8 @@ namespace Iridium.Simulator.Scenarios;
 /// <summary>Something that a user does with a program, and whose outcome no crash or passivation may change.</summary>
 /// <remarks>
 /// A crash can stop a program for half a minute, so an outcome must not depend on whether a timer or a request comes
-/// first. To add a scenario, write a method and list it in its class.
+/// first. A program is passivated only if its next timer is more than six seconds away. To add a scenario, write a
+/// method and list it in its class.
 /// </remarks>
 /// <param name="PlayAsync">Returns the parts of the outcome.</param>
 /// <param name="Expected">The parts of the outcome, separated by <c>|</c>.</param>

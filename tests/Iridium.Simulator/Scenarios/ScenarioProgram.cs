@@ -3,7 +3,9 @@ using Iridium.Palladium;
 
 namespace Iridium.Simulator.Scenarios;
 
-/// <summary>A scenario's handle of a program. It turns results and expected failures into parts of an outcome.</summary>
+/// <summary>
+/// A scenario's handle of a program. It turns results and expected failures into parts of an outcome.
+/// </summary>
 internal sealed class ScenarioProgram(ScenarioRun run, string name)
 {
     private static readonly CallOptions Patient = new() { Timeout = Timeout.InfiniteTimeSpan };
@@ -88,7 +90,9 @@ internal sealed class ScenarioProgram(ScenarioRun run, string name)
 
     /// <summary>Returns what the program has printed, without tracebacks.</summary>
     public async Task<string> OutputAsync() =>
-        string.Concat(await Handle.ReadOutputAsync().Where(chunk => !chunk.IsError).Select(chunk => chunk.Text).ToListAsync());
+        string.Concat(
+            await Handle.ReadOutputAsync().Where(chunk => !chunk.IsError).Select(chunk => chunk.Text).ToListAsync()
+        );
 
     /// <summary>Subscribes to the output, which <see cref="CheckOutputAsync"/> later compares.</summary>
     public async Task FollowOutputAsync()

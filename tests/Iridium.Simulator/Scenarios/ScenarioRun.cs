@@ -67,7 +67,9 @@ internal sealed class ScenarioRun : IDisposable
         return Follow(program);
     }
 
-    /// <summary>Deploys a version without a plan. If the service is new, its first call starts it on any node.</summary>
+    /// <summary>
+    /// Deploys a version without a plan. If the service is new, its first call starts it on any node.
+    /// </summary>
     public async Task<ScenarioProgram> DeployAsync(string name, string source)
     {
         await Client.DeployAsync(name, new ProgramSource(source, "program.py"), new DeployOptions { SkipPlan = true });
@@ -99,7 +101,9 @@ internal sealed class ScenarioRun : IDisposable
     /// <summary>Waits for a program without activating it.</summary>
     public Task UntilChargedAsync(string item) => World.UntilAsync($"{item} is charged", () => Payments.Has(item));
 
-    /// <summary>Waits until the crashes that <see cref="Payments.Poison"/> causes have had a program quarantined.</summary>
+    /// <summary>
+    /// Waits until the crashes that <see cref="Payments.Poison"/> causes have had a program quarantined.
+    /// </summary>
     public async Task SkipPoisonAsync(ScenarioProgram program)
     {
         await World.UntilAsync("a program is quarantined", () => World.Store.ListFaulted().Count > 0);
@@ -157,7 +161,9 @@ internal sealed class ScenarioRun : IDisposable
         World.Timeline.Schedule(delay, () => CauseCrash(writer));
     }
 
-    /// <remarks>A commit of the client's own node, such as the one that creates a script, ends only its workers.</remarks>
+    /// <remarks>
+    /// A commit of the client's own node, such as the one that creates a script, ends only its workers.
+    /// </remarks>
     private void CauseCrash(SimulatedNode writer)
     {
         if (_disturbance.Crash != Crash.Worker && writer != World.Nodes[0])

@@ -35,7 +35,9 @@ internal sealed class ScenarioRunner
             bool hasPassed = Only is null ? await RunSeriesAsync(scenario) : await RunAsync(scenario, Only) is not null;
             failures += hasPassed ? 0 : 1;
         }
-        Console.WriteLine($"{clock.Elapsed:h\\:mm\\:ss}  {Scenarios.Count} scenarios, {_runs:N0} runs, {failures} failed");
+        Console.WriteLine(
+            $"{clock.Elapsed:h\\:mm\\:ss}  {Scenarios.Count} scenarios, {_runs:N0} runs, {failures} failed"
+        );
         return failures == 0;
     }
 
@@ -51,7 +53,9 @@ internal sealed class ScenarioRunner
             if (await RunAsync(scenario, disturbance) is null)
                 return false;
         }
-        Console.WriteLine($"{scenario.Name}: {commits} commits, {disturbances.Length + 1} runs, {clock.Elapsed.TotalSeconds:0.0} s");
+        Console.WriteLine(
+            $"{scenario.Name}: {commits} commits, {disturbances.Length + 1} runs, {clock.Elapsed.TotalSeconds:0.0} s"
+        );
         return true;
     }
 

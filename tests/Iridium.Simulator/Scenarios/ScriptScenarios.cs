@@ -83,12 +83,20 @@ internal static partial class ScriptScenarios
     public static Scenario[] All { get; } =
     [
         new("lines", run => ReadLinesAsync(run, Till), "Completed 0|3\n7\n12\ndone\n") { Configure = QueueLittle },
-        new("lines-in-assembly", run => ReadLinesAsync(run, AssemblyTill), "Completed 12|3\n7\n12\n") { Configure = QueueLittle },
+        new("lines-in-assembly", run => ReadLinesAsync(run, AssemblyTill), "Completed 12|3\n7\n12\n")
+        {
+            Configure = QueueLittle,
+        },
         new("time-and-randomness", run => PrintInputsAsync(run, Inputs), "Completed 0|N N\nN N\nN N\n"),
-        new("time-and-randomness-in-assembly", run => PrintInputsAsync(run, AssemblyInputs), "Completed 0|N N\nN N\nN N\n"),
+        new(
+            "time-and-randomness-in-assembly",
+            run => PrintInputsAsync(run, AssemblyInputs),
+            "Completed 0|N N\nN N\nN N\n"
+        ),
         new("restart", RestartAsync, "Failed 1|a\nb\nc\n|a b c|3 failed, last KeyError")
         {
-            Configure = options => options.Vm.Restart = new RestartOptions { MaxRestarts = 2, Within = TimeSpan.FromHours(1) },
+            Configure = options =>
+                options.Vm.Restart = new RestartOptions { MaxRestarts = 2, Within = TimeSpan.FromHours(1) },
         },
         new("sends-of-ended-script", SendAndEndAsync, "Completed 0|0\n1\n2\nlate\n"),
         new("busy-script", ComputeForeverAsync, "Terminated 0|fired\n"),
@@ -120,7 +128,13 @@ internal static partial class ScriptScenarios
         const string Source = "import host\nline = input()\nhost.charge(line)\nprint(line)\nraise KeyError()";
         ScenarioProgram script = await run.SpawnAsync(Source, RestartPolicy.OnCrash);
         await script.WriteLinesAsync("a", "b", "c");
-        return [await script.ExitAsync(), await script.OutputAsync(), run.Payments.InOrder, await script.FailuresAsync(3)];
+        return
+        [
+            await script.ExitAsync(),
+            await script.OutputAsync(),
+            run.Payments.InOrder,
+            await script.FailuresAsync(3),
+        ];
     }
 
     /// <summary>The sends of a script that has completed are delivered.</summary>
@@ -130,7 +144,7 @@ internal static partial class ScriptScenarios
             from iridium import instance, send
             say = instance("echo").say
             for n in range(3): send(say, str(n))
-            send(say, "late", after=3)
+            send(say, "late", after=12)
             """;
         ScenarioProgram echo = await run.StartAsync("echo", Echo);
         ScenarioProgram script = await run.SpawnAsync(Source);

@@ -81,7 +81,11 @@ internal static class ServiceScenarios
 
     public static Scenario[] All { get; } =
     [
-        new("failed-calls", FailCallsAsync, "Raised KeyError|MissingFunction|Raised TypeError|x y|1 failed, last fail KeyError"),
+        new(
+            "failed-calls",
+            FailCallsAsync,
+            "Raised KeyError|MissingFunction|Raised TypeError|x y|1 failed, last fail KeyError"
+        ),
         new("timers", SetTimersAsync, "True|now soon late delayed"),
         new("idempotency-keys", RepeatKeysAsync, "1|2|1|2|1|IdempotencyKeyConflict|x y"),
         new("expired-key", ReuseExpiredKeyAsync, "1|2|2|x y")
@@ -97,7 +101,8 @@ internal static class ServiceScenarios
         new("terminate", TerminateAsync, "1|ProgramEnded|1|Terminated 0"),
         new(
             "top-level-error",
-            run => FailToStartAsync(run, "import host, uuid\nprint(host.charge(str(uuid.uuid4())))\nraise ValueError()"),
+            run =>
+                FailToStartAsync(run, "import host, uuid\nprint(host.charge(str(uuid.uuid4())))\nraise ValueError()"),
             "Raised ValueError|Raised ValueError|Failed 1|1 failed, last ValueError"
         ),
         new(
@@ -117,7 +122,11 @@ internal static class ServiceScenarios
     private static async Task<string[]> FailCallsAsync(ScenarioRun run)
     {
         ScenarioProgram ledger = await run.StartAsync("ledger", Ledger);
-        string[] failed = await Task.WhenAll(ledger.CallAsync("fail", "x"), ledger.CallAsync("_private"), ledger.CallAsync("add"));
+        string[] failed = await Task.WhenAll(
+            ledger.CallAsync("fail", "x"),
+            ledger.CallAsync("_private"),
+            ledger.CallAsync("add")
+        );
         await ledger.SendAsync("fail", "y");
         return [.. failed, await ledger.CallAsync("state"), await ledger.FailuresAsync(1)];
     }
@@ -126,8 +135,16 @@ internal static class ServiceScenarios
     private static async Task<string[]> SetTimersAsync(ScenarioRun run)
     {
         ScenarioProgram ledger = await run.StartAsync("ledger", Ledger);
-        await ledger.CallAsync("later", new Dictionary<string, int> { ["late"] = 4, ["soon"] = 2, ["now"] = 0 });
-        string slept = await ledger.CallAsync("nap", 3);
+        await ledger.CallAsync(
+            "later",
+            new Dictionary<string, int>
+            {
+                ["late"] = 30,
+                ["soon"] = 15,
+                ["now"] = 0,
+            }
+        );
+        string slept = await ledger.CallAsync("nap", 12);
         await run.UntilChargedAsync("late");
         double now = await ledger.Handle.CallAsync<double>("now", []);
         await ledger.Handle.SendAsync("fired", ["delayed", now + 3], new() { Delay = TimeSpan.FromSeconds(3) });
@@ -235,7 +252,7 @@ internal static class ServiceScenarios
             a.CallAsync("ask", "nobody", "add", "x"),
             a.CallAsync("ask", "b", "relay", "a", "cycle")
         );
-        await a.CallAsync("post", "b", "late", 3);
+        await a.CallAsync("post", "b", "late", 12);
         await run.UntilChargedAsync("late");
         return [.. calls, await b.CallAsync("state")];
     }

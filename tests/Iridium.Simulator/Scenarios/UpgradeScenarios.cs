@@ -28,7 +28,7 @@ internal static class UpgradeScenarios
                 log.append(f"{item}-v{{version}}")
             def nap():
                 charge("napping")
-                time.sleep(5)
+                time.sleep(12)
                 charge("blocked")
             def state(): return " ".join(item for item in log if not item.startswith("racing"))
             def raced(): return " ".join(item for item in log if item.startswith("racing"))
@@ -46,7 +46,9 @@ internal static class UpgradeScenarios
         return [await ledger.CallAsync("state"), $"{run.Payments.InOrder == $"before-v1 {raced} timer-v2 after-v2"}"];
     }
 
-    /// <summary>A blocked call ends on its version, and one that arrives after the deploy runs on the new one.</summary>
+    /// <summary>
+    /// A blocked call ends on its version, and one that arrives after the deploy runs on the new one.
+    /// </summary>
     private static async Task<string[]> UpgradeBlockedAsync(ScenarioRun run)
     {
         ScenarioProgram ledger = await run.StartAsync("ledger", Ledger(1));

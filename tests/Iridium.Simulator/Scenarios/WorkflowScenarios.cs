@@ -68,7 +68,7 @@ internal static class WorkflowScenarios
             host.charge("reminded")
         def plan():
             global ticks
-            ticks = schedule(tick, every=2)
+            ticks = schedule(tick, every=12)
             return send(note, "cancelled", after=1).cancel()
         async def regret():
             await asyncio.sleep(0)
@@ -111,9 +111,13 @@ internal static class WorkflowScenarios
     [
         new("undo-after-workflow", UndoAfterWorkflowAsync, "Limit Fuel|True|a b c deposit"),
         new("undo-first-call", UndoFirstCallAsync, "Limit Fuel|3|deposit"),
-        new("undo-step", UndoStepAsync, "1 failed, last _broken KeyError|Limit Fuel|free|finally|2 failed, last spin Fuel"),
+        new(
+            "undo-step",
+            UndoStepAsync,
+            "1 failed, last _broken KeyError|Limit Fuel|free|finally|2 failed, last spin Fuel"
+        ),
         new("fan-out", FanOutAsync, "3|None|2|a b c d e placed"),
-        new("timeouts-and-quotes", AskOtherProgramAsync, "None|120|expired 2 expired 4|asked asked asked"),
+        new("timeouts-and-quotes", AskOtherProgramAsync, "None|120|expired 15 expired 30|asked asked asked"),
         new("cancel-task", run => CancelAsync(run, "place"), "Raised CancelledError"),
         new("cancel-plain-call", run => CancelAsync(run, "nap"), "Raised CancelledError"),
         new("retries", RetryAsync, "HostFailure HostFailure after 6 s|a b"),
@@ -156,7 +160,11 @@ internal static class WorkflowScenarios
         ScenarioProgram order = await run.StartAsync("order", Order);
         Task<string> placed = order.CallAsync("place", "a", "b", "c");
         await run.UntilChargedAsync("placed");
-        return [.. await Task.WhenAll(placed, order.CallAsync("approve"), order.CallAsync("inline", "d", "e")), run.Payments.Sorted];
+        return
+        [
+            .. await Task.WhenAll(placed, order.CallAsync("approve"), order.CallAsync("inline", "d", "e")),
+            run.Payments.Sorted,
+        ];
     }
 
     /// <summary>Timeouts expire in order, and another program is asked once for each quote.</summary>
@@ -164,7 +172,7 @@ internal static class WorkflowScenarios
     {
         ScenarioProgram order = await run.StartAsync("order", Order);
         ScenarioProgram other = await run.StartAsync("other", Order);
-        string[] calls = await Task.WhenAll(order.CallAsync("expire", 4, 2), order.CallAsync("quotes"));
+        string[] calls = await Task.WhenAll(order.CallAsync("expire", 30, 15), order.CallAsync("quotes"));
         return [.. calls, await order.CallAsync("history"), await other.CallAsync("history")];
     }
 

@@ -13,7 +13,8 @@ internal sealed class SimulatedHost(Simulation world)
     private readonly Dictionary<IdempotencyKey, string> _meanings = [];
     private string? _poison;
 
-    public static ImmutableArray<string> FunctionNames { get; } = ["host.charge", "host.flaky", "host.refund", "host.report"];
+    public static ImmutableArray<string> FunctionNames { get; } =
+    ["host.charge", "host.flaky", "host.refund", "host.report"];
 
     public Payments Payments { get; } = new(world);
 
