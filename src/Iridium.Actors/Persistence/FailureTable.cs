@@ -90,6 +90,29 @@ internal static class FailureTable
             return (FailureGroup?)(group with { Counts = [.. counts] });
         });
 
+    /// <summary>
+    /// Removes the names and messages of programs that are being deleted. Their failures still count.
+    /// </summary>
+    public static void Forget(SqlTransaction transaction, long tenant, long[] instances)
+    {
+        Lock(transaction, tenant);
+        transaction.Add(
+            """
+            UPDATE iridium_failure SET program = '', message = $3
+            WHERE tenant = $1 AND program IN (SELECT name FROM iridium_program WHERE instance {in $2})
+            """,
+            tenant,
+            instances,
+            ColumnCodec.Encode("")
+        );
+        transaction.Add(
+            "UPDATE iridium_occurrence SET message = $3 WHERE tenant = $1 AND instance {in $2}",
+            tenant,
+            instances,
+            ColumnCodec.Encode("")
+        );
+    }
+
     /// <summary>The transaction must hold the tenant's lock.</summary>
     public static void HideDeployment(SqlTransaction transaction, long tenant, string deployment) =>
         transaction.Add($"{Hide} WHERE tenant = $1 AND deployment = $2 AND last_at > 0", tenant, deployment);

@@ -102,8 +102,10 @@ public sealed class StoredBytesTests : IDisposable
             );
         }
 
-        // A new table must be listed as unbilled, or get an attack here.
-        Assert.All(billed, table => Assert.True(_store.Count(table) > 0, $"No attack has filled {table}."));
+        // A new table must be listed as unbilled, or get an attack here. Failures only pass through their inbox.
+        Assert.All(billed.Except(["iridium_occurrence"]), table =>
+            Assert.True(_store.Count(table) > 0, $"No attack has filled {table}.")
+        );
         Assert.Empty((await IridiumStore.VerifyAsync(_store.Location)).Findings);
 
         foreach (Deployment deployment in await client.ListDeploymentsAsync().ToListAsync())
@@ -120,6 +122,7 @@ public sealed class StoredBytesTests : IDisposable
             // A program's last checkpoint is its passivation.
             await TestNode.Until(() =>
                 _store.Scalar("SELECT COUNT(*) FROM iridium_program WHERE owner IS NOT NULL") == 0
+                && _store.Count("iridium_occurrence") == 0
             );
             return (billed.Sum(_store.Measure), (await node.Tenants.GetAsync(Tenant))?.Usage.StoredBytes ?? 0);
         }

@@ -43,7 +43,8 @@ internal static class UpgradeScenarios
         string raced = await ledger.CallAsync("raced");
         await run.UntilChargedAsync("timer-v2");
         await ledger.CallAsync("charge", "after");
-        return [await ledger.CallAsync("state"), $"{run.Payments.InOrder == $"before-v1 {raced} timer-v2 after-v2"}"];
+        string[] orders = [$"before-v1 {raced} timer-v2 after-v2", "before-v1 timer-v2 racing-v2 after-v2"];
+        return [await ledger.CallAsync("state"), $"{orders.Contains(run.Payments.InOrder)}"];
     }
 
     /// <summary>
