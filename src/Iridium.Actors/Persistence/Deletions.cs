@@ -82,7 +82,7 @@ internal static class Deletions
     {
         if (programs.Count == 0)
             return;
-        IEnumerable<LockedProgram> failed = programs.Where(program => program.Record.State.Failures > 0);
+        IEnumerable<LockedProgram> failed = programs.Where(program => program.Record.State.LastFailure is not null);
         foreach (IGrouping<long, LockedProgram> ofTenant in failed.GroupBy(one => one.Tenant).OrderBy(one => one.Key))
             FailureTable.Forget(transaction, ofTenant.Key, [.. ofTenant.Select(program => program.Instance)]);
         long[] instances = [.. programs.Select(program => program.Instance)];

@@ -63,6 +63,7 @@ public sealed class PackageTests : IDisposable
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         IIridiumClient client = node.Client.ForTenant("acme");
+        List<(long Stored, long Billed)> totals = [];
 
         for (int version = 1; version <= 5; version++)
         {
@@ -71,11 +72,14 @@ public sealed class PackageTests : IDisposable
                 SourceOf($"{Service}\ndef version(): return {version}", $"Hello {version}")
             );
             await client.GetProgram("app").Call("greet", "Ada");
+            long stored = _store.Measure("iridium_piece") + _store.Measure("iridium_blob");
+            totals.Add((stored, (await node.Tenants.GetAsync("acme"))!.Usage.StoredBytes));
         }
 
-        // Each version stores again the pieces in which the package meets something else.
-        Assert.InRange(_store.Measure("iridium_piece") + _store.Measure("iridium_blob"), TableBytes, 2.5 * TableBytes);
-        Assert.InRange((await node.Tenants.GetAsync("acme"))!.Usage.StoredBytes, TableBytes, 3 * TableBytes);
+        Assert.InRange(totals[0].Billed, TableBytes, 2 * TableBytes);
+        // Each further version stores again the pieces in which the package meets something else.
+        Assert.InRange((totals[4].Stored - totals[0].Stored) / 4, 0, TableBytes / 2);
+        Assert.InRange((totals[4].Billed - totals[0].Billed) / 4, 0, TableBytes / 2);
         Assert.Empty((await IridiumStore.VerifyAsync(_store.Location)).Findings);
     }
 
