@@ -110,13 +110,8 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
                         or { Name: "query" or "querySingleton" };
             if (isAllowed)
             {
-                // A stream need not end.
-                using HttpRequestMessage request = app.Request(LineOf(route), null, token);
-                using HttpResponseMessage response = await app.Http.SendAsync(
-                    request,
-                    HttpCompletionOption.ResponseHeadersRead
-                );
-                Assert.DoesNotContain((int)response.StatusCode, new[] { 401, 403 });
+                Reply reply = await app.ProbeAsync(LineOf(route), null, token);
+                Assert.DoesNotContain(reply.Status, new[] { 401, 403 });
             }
             else
                 await AssertRejectedAndAuditedAsync(app, 403, LineOf(route), token);
@@ -140,14 +135,17 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
         string token = await app.CreateTokenAsync(IridiumRoles.Read | IridiumRoles.Call);
         foreach (ApiRoute route in app.Routes)
         {
-            Reply reply = await app.SendAsync(
+            Reply reply = await app.ProbeAsync(
                 LineOf(route).Replace("nobody", "%3Cscript%3E"),
                 null,
                 token,
                 "Accept: text/html"
             );
             if (reply.Status != 204)
-                Assert.Contains(reply.MediaType, new[] { "application/json", "application/problem+json" });
+                Assert.Contains(
+                    reply.MediaType,
+                    new[] { "application/json", "application/problem+json", "text/event-stream" }
+                );
             Assert.Equal("nosniff", reply.Headers.GetValues("X-Content-Type-Options").Single());
             Assert.StartsWith("default-src 'none'", reply.Headers.GetValues("Content-Security-Policy").Single());
         }

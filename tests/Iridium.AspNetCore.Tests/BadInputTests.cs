@@ -91,9 +91,9 @@ public sealed class BadInputTests(TestApplication app) : IClassFixture<TestAppli
             string LineWith(string segment) => $"{route.Method} {Regex.Replace(route.Pattern, @"\{\w+\}", segment)}";
             List<Reply> replies = [];
             foreach (string segment in segments)
-                replies.Add(await app.SendAsync(LineWith(segment)));
+                replies.Add(await app.ProbeAsync(LineWith(segment)));
             foreach (string? body in route.Handler.Body is null ? [] : bodies)
-                replies.Add(await app.SendAsync(LineWith("nobody"), body));
+                replies.Add(await app.ProbeAsync(LineWith("nobody"), body));
             foreach (ApiParameter parameter in route.Parameters)
             {
                 foreach (string value in new[] { "", "0", "%00", "NaN", "99999999999999999999", new string('x', 300) })
@@ -101,13 +101,13 @@ public sealed class BadInputTests(TestApplication app) : IClassFixture<TestAppli
                     replies.Add(
                         await (
                             parameter.IsHeader
-                                ? app.SendAsync(LineWith("nobody"), null, $"{parameter.Name}: {value}")
-                                : app.SendAsync($"{LineWith("nobody")}?{parameter.Name}={value}")
+                                ? app.ProbeAsync(LineWith("nobody"), null, $"{parameter.Name}: {value}")
+                                : app.ProbeAsync($"{LineWith("nobody")}?{parameter.Name}={value}")
                         )
                     );
                 }
             }
-            replies.Add(await app.SendAsync(LineWith("nobody"), null, "Iridium-Tenant: a b"));
+            replies.Add(await app.ProbeAsync(LineWith("nobody"), null, "Iridium-Tenant: a b"));
             Assert.All(replies, reply => Assert.True(reply.Status < 500, $"{route.Name}: {reply.Text}"));
         }
     }

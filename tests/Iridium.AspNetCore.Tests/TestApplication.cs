@@ -175,6 +175,22 @@ public class TestApplication : IAsyncLifetime, ILoggerProvider
     public async Task<Reply> SendAsync(HttpRequestMessage request)
     {
         using HttpResponseMessage response = await Http.SendAsync(request);
+        return await ReplyOf(response);
+    }
+
+    /// <summary>Sends a request to any route. A stream need not end, so its reply has no text.</summary>
+    public async Task<Reply> ProbeAsync(string line, string? json = null, params string[] headers)
+    {
+        using HttpRequestMessage request = Request(line, json, headers);
+        using HttpResponseMessage response = await Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        string? mediaType = response.Content.Headers.ContentType?.MediaType;
+        return mediaType == "text/event-stream"
+            ? new Reply((int)response.StatusCode, "", response.Headers, mediaType)
+            : await ReplyOf(response);
+    }
+
+    private static async Task<Reply> ReplyOf(HttpResponseMessage response)
+    {
         return new Reply(
             (int)response.StatusCode,
             await response.Content.ReadAsStringAsync(),

@@ -70,7 +70,9 @@ internal sealed class HostFunctionCaller(
     /// </summary>
     private async Task ReleaseAfterAsync(Task running, RateLimitLease? permit)
     {
-        await running.WaitAsync(limits.EffectiveHostCallTimeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await running
+            .WaitAsync(limits.EffectiveHostCallTimeout, time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         permit?.Dispose();
     }
 

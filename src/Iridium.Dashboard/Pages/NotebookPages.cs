@@ -86,9 +86,12 @@ internal static class NotebookPages
             """
         );
         // The debugger runs back from the end of the history to the cell's first statement.
-        int line = 1 + Math.Max(0, Array.FindIndex(LinesOf(cell.Code), one => one.TrimStart() is [not ('#' or '`'), ..]));
+        int line =
+            1 + Math.Max(0, Array.FindIndex(LinesOf(cell.Code), one => one.TrimStart() is [not ('#' or '`'), ..]));
         string debug = visit.Link("debug", program, ("do", "reverse"), ("break", $"<cell {cell.Number}>:{line}"));
-        Html aside = H($"""<span class="row">{Time(cell.StartedAt)}{status}<a class="button small" href="{debug}">Debug</a></span>""");
+        Html aside = H(
+            $"""<span class="row">{Time(cell.StartedAt)}{status}<a class="button small" href="{debug}">Debug</a></span>"""
+        );
         return Card($"Cell {cell.Number}", content, aside);
     }
 

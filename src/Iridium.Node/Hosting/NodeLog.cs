@@ -73,7 +73,14 @@ internal static class NodeLog
     public static void Close(Logger log)
     {
         SelfLog.Disable();
-        log.Dispose();
+        try
+        {
+            log.Dispose();
+        }
+        catch (IOException)
+        {
+            // Every line was flushed when it was written, so this is a failure that has already been reported.
+        }
     }
 
     private static LoggerConfiguration WriteToFile(LoggerSinkConfiguration sink, string file, int count) =>

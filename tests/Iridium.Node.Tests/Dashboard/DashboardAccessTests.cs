@@ -201,7 +201,9 @@ public sealed class DashboardAccessTests(DashboardHost host)
         Assert.Contains("ZeroDivisionError", cells);
         Assert.Contains("notebook?name=chat", await reader.GetStringAsync("ops/ui/notebooks"));
         Assert.Contains(">Cells</a>", await reader.GetStringAsync("ops/ui/program?name=iridium.notebook/chat"));
-        string debug = WebUtility.HtmlDecode(cells.Split('"').Single(text => text.StartsWith("debug?", StringComparison.Ordinal)));
+        string debug = WebUtility.HtmlDecode(
+            cells.Split('"').Single(text => text.StartsWith("debug?", StringComparison.Ordinal))
+        );
         string debugger = await reader.GetStringAsync($"ops/ui/{debug}");
         Assert.Contains("<h2>&lt;cell 1&gt;:1</h2>", debugger);
         Assert.Contains("1 / 0", debugger);
