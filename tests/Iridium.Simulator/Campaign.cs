@@ -24,6 +24,8 @@ internal sealed class Campaign
 
     public required TimeSpan MaxTime { get; init; }
 
+    public required Focus Focus { get; init; }
+
     public bool PrintsTrace { get; init; }
 
     public bool PrintsDigests { get; init; }
@@ -51,7 +53,7 @@ internal sealed class Campaign
 
     private async Task RunAsync(int seed)
     {
-        using var simulation = new Simulation(seed);
+        using var simulation = new Simulation(seed, focus: Focus);
         try
         {
             await simulation.RunAsync();
@@ -83,7 +85,7 @@ internal sealed class Campaign
         _failures++;
         Console.WriteLine($"Seed {seed} has failed. {failure}");
         if (!KeepsGoing)
-            Console.WriteLine($"Repeat it, with everything that happens: scripts/simulate --seed {seed} --trace");
+            Console.WriteLine($"Repeat it, with everything that happens: scripts/simulate --seed {seed}{Focus.Options} --trace");
     }
 
     private void ReportProgress()

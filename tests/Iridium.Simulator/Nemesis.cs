@@ -8,8 +8,10 @@ internal enum Fault
     NodeCrash,
     AllNodesCrash,
     NodeRestart,
+    AllNodesRestart,
     NodePause,
     PoisonousCall,
+    ViolatedInvariant,
     WorkerCrash,
     WorkerPause,
     Partition,
@@ -23,6 +25,7 @@ internal enum Fault
     NodeWithoutStore,
     StoreRewind,
     ClockJump,
+    StoreClockJump,
 }
 
 /// <summary>Causes faults at random for a while. Several can be in effect at once.</summary>
@@ -35,6 +38,8 @@ internal sealed class Nemesis(Simulation world)
 
     private SimulatedStore Store => world.Store;
 
+    private SimulatedNode[] Running => [.. world.Nodes.Where(node => node.Process.IsRunning && !node.IsStopping)];
+
     /// <summary>Completes when the time for faults is over, and each fault has ended.</summary>
     public async Task RunAsync()
     {
@@ -42,8 +47,7 @@ internal sealed class Nemesis(Simulation world)
         while (world.IsBusy && kinds.Length > 0)
         {
             await world.DelayAsync(0.1 * world.Settings.FaultInterval, 4 * world.Settings.FaultInterval);
-            SimulatedNode[] running = [.. world.Nodes.Where(node => node.Process.IsRunning && !node.IsStopping)];
-            if (running.Length > 0)
+            if (Running is [_, ..] running)
                 _faults.Add(CauseAsync(Random.Pick(kinds), Random.Pick(running)));
         }
         await Task.WhenAll(_faults);
@@ -55,6 +59,9 @@ internal sealed class Nemesis(Simulation world)
             Fault.NodeCrash => Crash([node]),
             Fault.AllNodesCrash => Crash([.. world.Nodes]),
             Fault.NodeRestart => node.StopAsync(),
+            Fault.AllNodesRestart => Task.WhenAll(Running.Select(one => one.StopAsync())),
+            Fault.ViolatedInvariant => ViolateInvariant(node),
+            Fault.StoreClockJump => JumpStoreClock(),
             Fault.NodePause => DuringAsync(fault, $"{node} is paused", node.Process.Pause, node.Process.Resume),
             Fault.PoisonousCall => PoisonAsync(),
             Fault.WorkerCrash or Fault.WorkerPause => Disturb(node, fault),
@@ -75,6 +82,12 @@ internal sealed class Nemesis(Simulation world)
     {
         foreach (SimulatedNode node in nodes)
             node.Crash("crashes");
+        return Task.CompletedTask;
+    }
+
+    private static Task ViolateInvariant(SimulatedNode node)
+    {
+        node.ViolateInvariant();
         return Task.CompletedTask;
     }
 
@@ -129,6 +142,20 @@ internal sealed class Nemesis(Simulation world)
         TimeSpan error = Random.Between(0.1, 3600) * Random.Pick(-1, 1);
         world.HasClockJumped = true;
         return SetAsync(Fault.ClockJump, error, value => node.Process.ClockError = value, node);
+    }
+
+    /// <summary>
+    /// The nodes follow this clock, and a program's own never goes back. So it jumps once, and by less than the time
+    /// that work has to finish.
+    /// </summary>
+    private Task JumpStoreClock()
+    {
+        if (Store.ClockError != TimeSpan.Zero)
+            return Task.CompletedTask;
+        Store.ClockError = Random.Between(1, 20) * Random.Pick(-1, 1);
+        world.HasClockJumped = true;
+        world.Log.Write("fault", $"the store's clock jumps by {Store.ClockError.TotalSeconds:0.0} s");
+        return Task.CompletedTask;
     }
 
     /// <summary>Gives a setting of the world a value for a while.</summary>

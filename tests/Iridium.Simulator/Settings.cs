@@ -6,13 +6,15 @@ namespace Iridium.Simulator;
 /// What a seed decides before its run begins. Each seed has only some kinds of faults, and extreme settings, because
 /// runs that all have everything reach fewer states.
 /// </summary>
-internal sealed class Settings(Random random)
+/// <param name="faults">The kinds of faults; null or empty to choose some.</param>
+internal sealed class Settings(Random random, Fault[]? faults = null)
 {
     private readonly TimeSpan _passivateAfter = random.Between(0.05, 30);
     private readonly TimeSpan _snapshotInterval = random.Between(0.5, 600);
     private readonly int _maxActivePrograms = random.Pick(5, 12, 10_000, 10_000);
     private readonly int _maxQueuedCalls = random.Pick(4, 1000, 1000);
     private readonly int _sliceFuel = random.Pick(500, 5000, 100_000);
+    private readonly TimeSpan _workerDeadline = TimeSpan.FromSeconds(random.Pick(0.2, 30));
     private readonly bool _mayLeaveNodeCutOff = random.Chance(0.2);
 
     public int Nodes { get; init; } = random.Pick(1, 2, 2, 3, 3, 3, 3, 4, 5, 7);
@@ -28,7 +30,9 @@ internal sealed class Settings(Random random)
     public int CommitLanes { get; } = random.Pick(1, 4);
 
     public Fault[] Faults { get; } =
-    [.. Enum.GetValues<Fault>().Where(fault => random.Chance(fault == Fault.PoisonousCall ? 0.1 : 0.4))];
+        faults is [_, ..]
+            ? faults
+            : [.. Enum.GetValues<Fault>().Where(fault => random.Chance(fault == Fault.PoisonousCall ? 0.1 : 0.4))];
 
     /// <summary>Whether one node stays without the store until the others have finished all work.</summary>
     public bool LeavesNodeCutOff => _mayLeaveNodeCutOff && Nodes > 1;
@@ -49,6 +53,7 @@ internal sealed class Settings(Random random)
         options.Limits.HostCallTimeout = Timeout.InfiniteTimeSpan;
         options.Vm.SliceFuel = _sliceFuel;
         options.Vm.MaxCallFuel = 200_000;
+        options.Isolation.Deadline = _workerDeadline;
         options.Isolation.KeepsSpare = false;
         Adjust?.Invoke(options);
         return options;

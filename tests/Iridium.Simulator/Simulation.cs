@@ -21,10 +21,12 @@ internal sealed class Simulation : IDisposable
     private bool _isShuttingDown;
 
     /// <param name="settings">Null to let the seed choose them.</param>
-    public Simulation(int seed, Settings? settings = null)
+    /// <param name="focus">Null to let the seed choose the workloads and faults.</param>
+    public Simulation(int seed, Settings? settings = null, Focus? focus = null)
     {
+        Focus = focus ?? Focus.None;
         Random = new Random(seed);
-        Settings = settings ?? new Settings(Random);
+        Settings = settings ?? new Settings(Random, Focus.Faults);
         Log = new RunLog(Timeline);
         Store = new SimulatedStore(Timeline, Random, Log) { MaxLatency = Settings.MaxStoreLatency };
         Network = new SimulatedNetwork(Timeline, Random);
@@ -36,6 +38,8 @@ internal sealed class Simulation : IDisposable
     public Timeline Timeline { get; } = new();
 
     public Random Random { get; }
+
+    public Focus Focus { get; }
 
     public Settings Settings { get; }
 
@@ -114,7 +118,10 @@ internal sealed class Simulation : IDisposable
     /// <summary>Checks that a program was quarantined only for crashes.</summary>
     public void NoteQuarantine(string? program, string reason)
     {
-        bool isForCrashes = reason.Contains("running alone", StringComparison.Ordinal);
+        // An activation that fails unexpectedly has already failed the run, unless a fault has caused that.
+        bool isForCrashes =
+            reason.Contains("running alone", StringComparison.Ordinal)
+            || reason.Contains("failed unexpectedly", StringComparison.Ordinal);
         Log.Check(isForCrashes, program, $"Faults never damage a program, but: {reason}");
         HasQuarantined = true;
     }
@@ -142,6 +149,7 @@ internal sealed class Simulation : IDisposable
         await Timeline.RunAsync(until: () => Log.Failure is not null || (faults.IsCompleted && !IsBusy));
         _faultsOver.SetResult();
         await RunPhaseAsync("the recovery", () => RecoverAsync(work));
+        await RunPhaseAsync("the check of the owners", CheckOwnersAsync);
         await RunPhaseAsync("the checks", () => ForEachAsync(workloads, "checks", one => one.CheckAsync()));
         await RunPhaseAsync("the check of the store", () => new StoreChecks(this, client).RunAsync());
         _isShuttingDown = true;
@@ -165,6 +173,18 @@ internal sealed class Simulation : IDisposable
         await work;
         cutOff?.StoreOutage = SimulatedStore.Outage.None;
         await UntilAsync("all nodes are back", () => Nodes.TrueForAll(node => Cluster.IsSettled(node)));
+    }
+
+    /// <summary>
+    /// Nobody fires the timers of a program whose owner does not run it. A call would repair that, so this check comes
+    /// before those of the workloads.
+    /// </summary>
+    private async Task CheckOwnersAsync()
+    {
+        foreach (SimulatedNode node in Nodes.ToArray())
+            await UntilAsync($"{node} runs as many programs as it owns", () =>
+                node.ActivePrograms == Store.Read("SELECT COUNT(*) FROM iridium_program WHERE owner = $1", node.Id)
+            );
     }
 
     /// <summary>Runs work without new faults, and fails the run if that takes too long or too many events.</summary>

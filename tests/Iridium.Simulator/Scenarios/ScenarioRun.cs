@@ -130,6 +130,7 @@ internal sealed class ScenarioRun : IDisposable
         options.Limits.CallTimeout = TimeSpan.FromSeconds(90);
         options.Vm.SliceFuel = 5000;
         options.Vm.MaxCallFuel = 100_000;
+        options.Isolation.Deadline = TimeSpan.FromSeconds(30);
         _scenario.Configure?.Invoke(options);
     }
 

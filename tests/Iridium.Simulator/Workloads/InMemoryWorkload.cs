@@ -3,8 +3,8 @@ using Iridium.Simulator.World;
 namespace Iridium.Simulator.Workloads;
 
 /// <summary>
-/// Calls programs that have no journal. One can be lost with its node, but its callers must be told, and no call may
-/// run twice.
+/// Calls programs that have no journal. One can be lost with its node or its worker, but for no other reason. Its
+/// callers must then be told, and no call may run twice.
 /// </summary>
 internal sealed class InMemoryWorkload(Simulation world, Clients clients) : Workload(world, clients)
 {
@@ -15,6 +15,9 @@ internal sealed class InMemoryWorkload(Simulation world, Clients clients) : Work
             seen.add(item)
             return is_new
         """;
+
+    /// <summary>The node of each program that has answered.</summary>
+    private readonly Dictionary<ProgramId, SimulatedNode> _homes = [];
 
     private int _key;
 
@@ -38,7 +41,12 @@ internal sealed class InMemoryWorkload(Simulation world, Clients clients) : Work
                     .HandleOf(node, cache)
                     .CallAsync<bool>("add", [item], new() { IdempotencyKey = item });
             }
-            catch (Exception lost) when (lost is ProgramEndedException or ProgramRejectedException)
+            catch (ProgramEndedException)
+            {
+                CheckLoss(cache);
+                return null;
+            }
+            catch (ProgramRejectedException)
             {
                 return null;
             }
@@ -50,5 +58,15 @@ internal sealed class InMemoryWorkload(Simulation world, Clients clients) : Work
         );
         if (isNew is null)
             _key = Math.Max(_key, key + 1);
+        long owner = World.Store.Read("SELECT owner FROM iridium_program WHERE name = $1", cache.Name);
+        if (isNew is not null && World.AllNodes.Find(node => node.Id == owner) is { } home)
+            _homes.TryAdd(cache, home);
+    }
+
+    private void CheckLoss(ProgramId cache)
+    {
+        // After a rewind, all nodes drop all their activations.
+        if (_homes.TryGetValue(cache, out SimulatedNode? home) && !World.Store.MayHaveLost(TimeSpan.Zero))
+            Check(home.MayHaveLostMemory, cache, $"An in-memory program stays with its node, but {home} has lost it.");
     }
 }

@@ -4,7 +4,7 @@ namespace Iridium.Simulator.Workloads;
 
 /// <summary>
 /// Impatient clients call one program, and retry with their idempotency keys as the documentation advises. Their
-/// retries must not add up.
+/// retries must not add up, even if they reach the program through two nodes at once.
 /// </summary>
 internal sealed class RetryWorkload(Simulation world, Clients clients) : Workload(world, clients)
 {
@@ -27,6 +27,8 @@ internal sealed class RetryWorkload(Simulation world, Clients clients) : Workloa
 
     public override async Task CheckAsync()
     {
+        if (_added.FindAll(one => !World.Store.MayHaveLost(one.BeganAt, one.EndedAt)) is [_, ..] kept)
+            await ReuseKeyAsync(Random.Pick(kept).Item);
         var seen = await Clients.CallOnceAsync<Dictionary<string, int>>(Counter, "state");
         foreach ((string item, TimeSpan began, TimeSpan ended) in _added)
         {
@@ -47,11 +49,33 @@ internal sealed class RetryWorkload(Simulation world, Clients clients) : Workloa
                 IdempotencyKey = item,
                 Timeout = Patience + 4 * TimeSpan.FromSeconds(World.Settings.MaxStoreLatency),
             };
-            await Clients.RepeatAsync(Counter.Name, $"add({item})", node =>
-                Clients.HandleOf(node, Counter).CallAsync<object?>("add", [item], options)
-            );
+            Task first = CallAsync(item, options);
+            if (Random.Chance(0.5))
+            {
+                await World.DelayAsync(0.0001, 2 * World.Settings.MaxStoreLatency);
+                await CallAsync(item, options);
+            }
+            await first;
             _added.Add((item, began, Now));
             await World.DelayAsync(0.1, 5);
+        }
+    }
+
+    private Task CallAsync(string item, CallOptions options) =>
+        Clients.RepeatAsync(Counter.Name, $"add({item})", node =>
+            Clients.HandleOf(node, Counter).CallAsync<object?>("add", [item], options)
+        );
+
+    private async Task ReuseKeyAsync(string key)
+    {
+        try
+        {
+            await CallAsync("another item", new CallOptions { IdempotencyKey = key });
+            Check(false, Counter, $"Reusing a key for other arguments is an error, but not for {key}.");
+        }
+        catch (IdempotencyKeyConflictException)
+        {
+            World.Log.Write("client", $"cannot reuse the key {key}", Counter.Name);
         }
     }
 }

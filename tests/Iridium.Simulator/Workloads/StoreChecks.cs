@@ -11,6 +11,8 @@ internal sealed class StoreChecks(Simulation world, Clients clients)
 
     private const string DueWatches = "SELECT COUNT(*) FROM iridium_watch WHERE is_due = 1";
 
+    private const string Tombstones = "SELECT COUNT(*) FROM iridium_tombstone";
+
     private const string Nodes = "SELECT COUNT(*) FROM iridium_node";
 
     public async Task RunAsync()
@@ -19,6 +21,7 @@ internal sealed class StoreChecks(Simulation world, Clients clients)
         await world.UntilAsync("all jobs have ended", () => store.Read(RunningJobs) == 0);
         await world.UntilAsync("no program is overdue", () => store.Read(Overdue) == 0);
         await world.UntilAsync("all watches are delivered", () => store.Read(DueWatches) == 0);
+        await world.UntilAsync("the data of deleted programs is gone", () => store.Read(Tombstones) == 0);
         await world.UntilAsync("the rows of ended nodes are gone", () => store.Read(Nodes) == world.Nodes.Count);
         StoreVerification verified = await clients.RetryAsync(null, "store verify", node =>
             node.Cluster.VerifyStoreAsync()

@@ -7,6 +7,10 @@ namespace Iridium.Simulator.Workloads;
 /// <remarks>To test a new feature, derive a class and add it to <see cref="Choose"/>.</remarks>
 internal abstract partial class Workload(Simulation world, Clients clients)
 {
+    /// <summary>The names that <c>--workload</c> accepts.</summary>
+    public static string[] Names =>
+        [.. typeof(Workload).Assembly.GetTypes().Where(type => type.BaseType == typeof(Workload)).Select(NameOf)];
+
     protected Simulation World => world;
 
     protected Clients Clients => clients;
@@ -25,12 +29,19 @@ internal abstract partial class Workload(Simulation world, Clients clients)
             new SagaWorkload(world, clients),
             new RestoreWorkload(world, clients),
             new DeletionWorkload(world, clients),
+            new RecreationWorkload(world, clients),
+            new ChildWorkload(world, clients),
+            new QuotaWorkload(world, clients),
+            new JobWorkload(world, clients),
+            new SilentFailureWorkload(world, clients),
             new InMemoryWorkload(world, clients),
             new ApprovalWorkload(world, clients),
             new CancellationWorkload(world, clients),
             new MutexWorkload(world, clients),
             new EndingWorkload(world, clients),
         ];
+        if (world.Focus.Workloads is [_, ..] named)
+            return Array.FindAll(all, one => named.Contains(NameOf(one.GetType())));
         Workload[] chosen = [.. all.Where(one => world.Random.Chance(one is LedgerWorkload ? 0.7 : 0.3))];
         return chosen.Length > 0 ? chosen : all[..1];
     }
@@ -73,6 +84,8 @@ internal abstract partial class Workload(Simulation world, Clients clients)
 
     /// <summary>Waits until some time in the period of the faults.</summary>
     protected Task SometimeAsync() => world.Timeline.DelayAsync(world.Settings.Duration * Random.NextDouble());
+
+    private static string NameOf(Type workload) => workload.Name[..^nameof(Workload).Length];
 
     [GeneratedRegex("'([^']+)'")]
     private static partial Regex Quoted();

@@ -44,9 +44,12 @@ internal sealed class SimulatedCluster(Timeline timeline, Random random, Simulat
     /// <summary>Removes a node that has left gracefully.</summary>
     public void Leave(SimulatedNode node) => Remove(_all[node]);
 
+    /// <summary>Returns whether a node has joined, and has not been removed.</summary>
+    public bool IsMember(SimulatedNode node) => _members.Contains(_all[node]);
+
     /// <summary>Returns whether a node is a member that hosts programs, and so will not end by itself.</summary>
     public bool IsSettled(SimulatedNode node) =>
-        node.TakesRequests && _members.Contains(_all[node]) && node.Membership.View.Self.Profile.AcceptsNamedPrograms;
+        node.TakesRequests && IsMember(node) && node.Membership.View.Self.Profile.AcceptsNamedPrograms;
 
     /// <summary>Returns the node on which the shard region of another one puts a program's entity.</summary>
     /// <returns>Null if the request is lost.</returns>

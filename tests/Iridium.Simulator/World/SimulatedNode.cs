@@ -2,12 +2,14 @@ using Akka.Actor;
 using Akka.Event;
 using Iridium.Actors.Client;
 using Iridium.Actors.Cluster;
+using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Hosting;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
 using Iridium.Actors.Sharding;
 using Iridium.Runtime.Protocol;
+using Iridium.Runtime.Workers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -21,6 +23,8 @@ namespace Iridium.Simulator.World;
 /// </summary>
 internal sealed class SimulatedNode : ILogger
 {
+    private const string InjectedBug = "The simulator has caused this bug.";
+
     /// <summary>The errors that a node logs for a fault, and not for a bug.</summary>
     private static readonly string[] ExpectedErrors = ["StoreWentBack", "ProgramFaulted"];
 
@@ -30,6 +34,7 @@ internal sealed class SimulatedNode : ILogger
     private readonly IServiceProvider _provider;
     private readonly NodeServices _services;
     private IActorRef _region = ActorRefs.Nobody;
+    private bool _hasInjectedBug;
 
     /// <param name="life">Counts the processes that have had this alias.</param>
     public SimulatedNode(Simulation world, string alias, int life)
@@ -77,6 +82,17 @@ internal sealed class SimulatedNode : ILogger
 
     public bool IsStopping { get; private set; }
 
+    /// <summary>The number of programs for which it has reserved memory.</summary>
+    public int ActivePrograms => _services.Memory.Programs;
+
+    /// <summary>Whether a fault has happened to it that an in-memory program need not survive.</summary>
+    public bool MayHaveLostMemory =>
+        Process.HasEnded
+        || IsStopping
+        || _hasInjectedBug
+        || !_world.Cluster.IsMember(this)
+        || Workers.Exists(worker => worker.Worker.Lost.IsCompleted);
+
     /// <summary>Whether a load balancer would have sent it requests at some time.</summary>
     public bool TakesRequests => Process.IsRunning && !IsStopping && _services.Routes.Entities is not null;
 
@@ -109,6 +125,27 @@ internal sealed class SimulatedNode : ILogger
     public void Kill(SimulatedWorker worker, bool isBlamed) =>
         _services.Workers.Fail(worker.Worker, "the simulator has killed it", wasKilled: !isBlamed);
 
+    /// <summary>
+    /// Gives an activation an answer that no worker has sent. That violates an invariant if no step is in flight, and
+    /// reports a bug of the runtime otherwise.
+    /// </summary>
+    public void ViolateInvariant()
+    {
+        IActorRef[] activations =
+        [
+            .. ((ActorRefWithCell)_services.Routes.LocalNode).Children.OrderBy(
+                child => child.Path.Name,
+                StringComparer.Ordinal
+            ),
+        ];
+        if (activations.Length == 0)
+            return;
+        IActorRef victim = _world.Random.Pick(activations);
+        _world.Log.Write("fault", $"an invariant of {victim.Path.Name} on {this} is violated");
+        _hasInjectedBug = true;
+        victim.Tell(new WorkerSeat.Answered(new RequestFailed(RequestFailure.Bug, InjectedBug)), ActorRefs.NoSender);
+    }
+
     public override string ToString() => _name;
 
     bool ILogger.IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
@@ -131,9 +168,14 @@ internal sealed class SimulatedNode : ILogger
         _world.Log.Write(_name, $"logs: {text}", program);
         if (eventId.Name == "ProgramFaulted")
             _world.NoteQuarantine(program, text);
-        else if (logLevel >= LogLevel.Error && !ExpectedErrors.Contains(eventId.Name))
+        else if (logLevel >= LogLevel.Error && !ExpectedErrors.Contains(eventId.Name) && !IsInjected(exception))
             _world.Log.Fail(program, $"{this} has logged an error: {text} {exception}");
     }
+
+    private bool IsInjected(Exception? failure) =>
+        failure is InvariantException
+            ? _hasInjectedBug && failure.Message.EndsWith("the step that is in flight.", StringComparison.Ordinal)
+            : failure?.Message == InjectedBug;
 
     private IServiceProvider BuildServices()
     {

@@ -1,3 +1,4 @@
+using Iridium.Actors.Persistence;
 using Iridium.Actors.Persistence.Sql;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -18,6 +19,8 @@ internal sealed class SimulatedStore : IDisposable
     private readonly List<(string Program, string Text)> _changes = [];
     private readonly List<(string Program, long Instance, long Epoch, long Sequence)> _foreignEntries = [];
     private readonly List<(TimeSpan BackupAt, TimeSpan RestoredAt)> _rewinds = [];
+    private readonly List<(TimeSpan BeganAt, TimeSpan EndedAt)> _longOutages = [];
+    private TimeSpan _outageChangedAt;
     private SimulatedNode? _writer;
     private TimeSpan _backupAt;
 
@@ -34,6 +37,7 @@ internal sealed class SimulatedStore : IDisposable
         connection.CreateFunction("randomblob", (int length) => _random.GetItems<byte>([1, 2, 3, 4], length));
         connection.CreateFunction<string, long, long, long?, long, bool>("appended", NoteAppended);
         connection.CreateFunction<string, long?, long, bool>("changed", NoteChanged);
+        connection.CreateFunction<string, long, bool>("revoked", CheckRevocation);
     }
 
     /// <summary>How a node fails to reach the store.</summary>
@@ -58,7 +62,17 @@ internal sealed class SimulatedStore : IDisposable
     public double FaultRate { get; set; }
 
     /// <summary>The outage of all nodes.</summary>
-    public Outage GeneralOutage { get; set; }
+    public Outage GeneralOutage
+    {
+        get;
+        set
+        {
+            if (field != Outage.None && _timeline.Now - _outageChangedAt > LeasePolicy.Duration)
+                _longOutages.Add((_outageChangedAt, _timeline.Now));
+            _outageChangedAt = _timeline.Now;
+            field = value;
+        }
+    }
 
     /// <summary>No transaction runs before this time. They all wait, and then run.</summary>
     public TimeSpan StalledUntil { get; set; }
@@ -90,6 +104,14 @@ internal sealed class SimulatedStore : IDisposable
             CREATE TEMP TRIGGER observe_catalog AFTER UPDATE OF epoch ON main.iridium_program
             WHEN NEW.epoch <> OLD.epoch OR NEW.owner IS NOT OLD.owner BEGIN
                 SELECT changed(NEW.name, NEW.owner, NEW.status);
+            END
+            """
+        );
+        _session.Add(
+            """
+            CREATE TEMP TRIGGER observe_leases AFTER UPDATE OF is_revoked ON main.iridium_node
+            WHEN NEW.is_revoked > OLD.is_revoked BEGIN
+                SELECT revoked(OLD.alias, OLD.renewed_at);
             END
             """
         );
@@ -157,6 +179,22 @@ internal sealed class SimulatedStore : IDisposable
     private bool NoteChanged(string program, long? owner, long status)
     {
         _changes.Add((program, $"{(owner is null ? "releases" : "claims")} it as {(ProgramStatus)status}"));
+        return true;
+    }
+
+    /// <remarks>Nodes can miss a short outage, and the edges of a long one, so half a lease is enough here.</remarks>
+    private bool CheckRevocation(string alias, long renewedTicks)
+    {
+        TimeSpan renewedAt = DateTimeOffset.UnixEpoch.AddTicks(renewedTicks) - SimulatedProcess.Origin;
+        TimeSpan available = _timeline.Now - renewedAt;
+        foreach ((TimeSpan beganAt, TimeSpan endedAt) in _longOutages.Where(outage => outage.EndedAt > renewedAt))
+            available -= endedAt - (beganAt > renewedAt ? beganAt : renewedAt);
+        _log.Check(
+            available > LeasePolicy.Duration / 2 || ClockError != TimeSpan.Zero,
+            null,
+            $"No node loses its programs because of a general outage, but {_writer} has revoked the lease of {alias}, "
+                + $"which has had only {available.TotalSeconds:0.0} s to renew it."
+        );
         return true;
     }
 
