@@ -85,7 +85,9 @@ internal sealed class Campaign
         _failures++;
         Console.WriteLine($"Seed {seed} has failed. {failure}");
         if (!KeepsGoing)
-            Console.WriteLine($"Repeat it, with everything that happens: scripts/simulate --seed {seed}{Focus.Options} --trace");
+            Console.WriteLine(
+                $"Repeat it, with everything that happens: scripts/simulate --seed {seed}{Focus.Options} --trace"
+            );
     }
 
     private void ReportProgress()
