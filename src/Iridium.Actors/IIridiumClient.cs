@@ -210,7 +210,9 @@ public interface IIridiumClient
     /// <exception cref="CallNotFoundException">The call is unknown, or its result has expired.</exception>
     Task<bool> CancelAsync(CallId id, CancellationToken cancellationToken = default);
 
-    /// <summary>Lists named programs, ordered by name. The list is read in pages and activates nothing.</summary>
+    /// <summary>
+    /// Lists named programs, by default ordered by name. The list is read in pages and activates nothing.
+    /// </summary>
     /// <param name="query">Filters, and where to continue.</param>
     /// <param name="cancellationToken">Cancels the enumeration.</param>
     IAsyncEnumerable<ProgramDescription> ListProgramsAsync(
@@ -223,7 +225,7 @@ public interface IIridiumClient
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<long> CountProgramsAsync(ProgramQuery? query = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Finds the programs for which a Python expression is true, ordered by name. It needs no index.</summary>
+    /// <summary>Finds the programs for which a Python expression is true. It needs no index.</summary>
     /// <remarks>
     /// The expression sees a program's variables as a query does. It runs on copies in the tenant's worker, so it
     /// activates and changes nothing. A program for which it raises an exception does not match. The search proceeds

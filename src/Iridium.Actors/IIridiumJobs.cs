@@ -1,8 +1,8 @@
 namespace Iridium.Actors;
 
 /// <summary>
-/// Follows and cancels jobs. A job is a durable operation on many programs: it continues when its caller stops waiting,
-/// and on another node after a crash.
+/// Starts batches, and follows and cancels jobs. A job is a durable operation on many programs: it continues when its
+/// caller stops waiting, and on another node after a crash.
 /// </summary>
 /// <remarks>
 /// It is thread-safe, and every operation can throw <see cref="StoreUnavailableException"/>. The latest 100 jobs that
@@ -10,6 +10,48 @@ namespace Iridium.Actors;
 /// </remarks>
 public interface IIridiumJobs
 {
+    /// <summary>
+    /// Starts a job that acts on each program of a batch exactly once. It checks the filter again together with each
+    /// action, and skips a program that no longer matches.
+    /// </summary>
+    /// <param name="batch">The action and the filter.</param>
+    /// <param name="cancellationToken">Cancels the wait. The job may have started.</param>
+    /// <exception cref="ArgumentException">The batch is incomplete or contradictory.</exception>
+    /// <exception cref="Palladium.InvalidScriptException"><see cref="Batch.Where"/> has errors.</exception>
+    /// <exception cref="ProgramNotFoundException">There is no such deployment.</exception>
+    /// <exception cref="QuotaExceededException">The tenant has too many running jobs, or stores too much.</exception>
+    /// <exception cref="IdempotencyKeyConflictException">The key was used for another batch.</exception>
+    /// <exception cref="InvalidOperationException">These are the jobs of <see cref="IIridiumTenants"/>.</exception>
+    Task<JobDescription> StartAsync(Batch batch, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Counts the programs that a batch would act on, and changes nothing. The fuel that it uses is charged to the
+    /// tenant.
+    /// </summary>
+    /// <param name="batch">The action and the filter.</param>
+    /// <param name="dryRun">Whether to also try a call or a retry on copies of the programs.</param>
+    /// <param name="cancellationToken">Cancels the preview.</param>
+    /// <exception cref="ArgumentException">The batch is incomplete or contradictory.</exception>
+    /// <exception cref="Palladium.InvalidScriptException"><see cref="Batch.Where"/> has errors.</exception>
+    /// <exception cref="ProgramNotFoundException">There is no such deployment.</exception>
+    Task<BatchPreview> PreviewAsync(Batch batch, bool dryRun = false, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Lists what a batch has done to each program so far, ordered by name. Other jobs have only counts.
+    /// </summary>
+    /// <remarks>An outcome is removed with its program, unless it records that program's deletion.</remarks>
+    /// <param name="id">The job's id.</param>
+    /// <param name="status">Only outcomes with this status; <see langword="null"/> for all.</param>
+    /// <param name="after">Only programs whose names come after this one; <see langword="null"/> for all.</param>
+    /// <param name="cancellationToken">Cancels the enumeration.</param>
+    /// <exception cref="JobNotFoundException">There is no such job.</exception>
+    IAsyncEnumerable<JobOutcome> ListOutcomesAsync(
+        string id,
+        JobOutcomeStatus? status = null,
+        string? after = null,
+        CancellationToken cancellationToken = default
+    );
+
     /// <summary>Lists the jobs, the newest first.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<IReadOnlyList<JobDescription>> ListAsync(CancellationToken cancellationToken = default);
@@ -47,7 +89,9 @@ public interface IIridiumJobs
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>False if the job had already completed or failed.</returns>
     /// <exception cref="JobNotFoundException">There is no such job.</exception>
-    /// <exception cref="JobException">The job is a deletion, which took effect when it was started.</exception>
+    /// <exception cref="JobException">
+    /// The job deletes a deployment or a tenant, which took effect at its start.
+    /// </exception>
     Task<bool> CancelAsync(string id, CancellationToken cancellationToken = default);
 }
 
@@ -62,6 +106,29 @@ public enum JobAction
 
     /// <summary>Removes all data of a deleted tenant.</summary>
     DeleteTenant = 2,
+
+    /// <summary>
+    /// A batch that calls a function of each service, and waits for the result as long as a caller would.
+    /// </summary>
+    Call = 3,
+
+    /// <summary>A batch that retries the latest failure of each program.</summary>
+    Retry = 4,
+
+    /// <summary>A batch that marks the open failures of each service as dealt with.</summary>
+    Dismiss = 5,
+
+    /// <summary>A batch that cancels the calls that each service has queued or started.</summary>
+    Cancel = 6,
+
+    /// <summary>A batch that lets each faulted or suspended program run again.</summary>
+    Resume = 7,
+
+    /// <summary>A batch that stops each program for good, and keeps its data.</summary>
+    Terminate = 8,
+
+    /// <summary>A batch that deletes each program with its data.</summary>
+    Delete = 9,
 }
 
 /// <summary>Whether a job is running, or how it ended.</summary>
@@ -73,7 +140,7 @@ public enum JobStatus
     /// <summary>The job has reached every program, even if its action failed for some.</summary>
     Completed = 1,
 
-    /// <summary>The job could not continue; see <see cref="JobDescription.Error"/>. A deletion never fails.</summary>
+    /// <summary>The job could not continue; see <see cref="JobDescription.Error"/>.</summary>
     Failed = 2,
 
     /// <summary>The job was cancelled, or its deployment was deleted.</summary>
@@ -95,19 +162,28 @@ public sealed record JobDescription
     /// <summary>The deployment whose programs it acts on; <see langword="null"/> for a whole tenant.</summary>
     public string? Deployment { get; init; }
 
+    /// <summary>A batch's filters, as text for people; <see langword="null"/> if it has none.</summary>
+    public string? Filter { get; init; }
+
+    /// <summary>The function that a batch calls; otherwise <see langword="null"/>.</summary>
+    public string? Function { get; init; }
+
     /// <summary>Whether it is running, or how it ended.</summary>
     public JobStatus Status { get; init; }
 
-    /// <summary>The programs that were expected at the start; after completion, those that were found.</summary>
+    /// <summary>
+    /// The programs that are expected; after completion, those that were found. For a batch, it falls as the job passes
+    /// programs that do not match.
+    /// </summary>
     public long Total { get; init; }
 
-    /// <summary>The programs that were upgraded or removed.</summary>
+    /// <summary>The programs for which the action succeeded.</summary>
     public long Succeeded { get; init; }
 
-    /// <summary>The programs for which the action failed: those that rejected an upgrade.</summary>
+    /// <summary>The programs for which the action failed, such as those that rejected an upgrade.</summary>
     public long Failed { get; init; }
 
-    /// <summary>The programs that could not be acted on, such as instances that are in a call or quarantined.</summary>
+    /// <summary>The programs that were left alone, such as those that no longer matched the filter.</summary>
     public long Skipped { get; init; }
 
     /// <summary>The most programs that it acts on in a second; <see langword="null"/> for no limit.</summary>

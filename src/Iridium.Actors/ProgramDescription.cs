@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Globalization;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Vm.Execution;
 
@@ -140,11 +141,55 @@ public sealed record ProgramQuery
     /// </summary>
     public bool HasRejectedUpgrade { get; init; }
 
-    /// <summary>Only names after this one. Pass the last name of a page to get the next.</summary>
+    /// <summary>The order of the programs. The default is by name.</summary>
+    public ProgramOrder Order { get; init; }
+
+    /// <summary>
+    /// Only programs after this position. To get the next page, pass <see cref="PositionOf(ProgramDescription)"/> of a
+    /// page's last program. In the order of names, that is its name.
+    /// </summary>
     public string? After { get; init; }
 
     /// <summary>Only programs that have not ended. It applies instead of <see cref="Status"/>.</summary>
     internal bool IsAlive { get; init; }
+
+    /// <summary>Only the programs with these row ids; null for any.</summary>
+    internal long[]? Instances { get; init; }
+
+    /// <summary>Returns the value of <see cref="After"/> with which a list continues after a program.</summary>
+    /// <param name="program">A program of the list.</param>
+    public string PositionOf(ProgramDescription program)
+    {
+        ArgumentNullException.ThrowIfNull(program);
+        return PositionOf(program.CreatedAt, program.Id.Name);
+    }
+
+    internal string PositionOf(DateTimeOffset createdAt, string name) =>
+        Order == ProgramOrder.Name ? name : string.Create(CultureInfo.InvariantCulture, $"{createdAt.UtcTicks}/{name}");
+
+    /// <summary>Reads <see cref="After"/> for an order by time; null if it is no such position.</summary>
+    internal (DateTimeOffset CreatedAt, string Name)? ParseTimePosition()
+    {
+        if (Order == ProgramOrder.Name || After?.Split('/', 2) is not [var time, var name])
+            return null;
+        bool isNumber = long.TryParse(time, NumberStyles.None, CultureInfo.InvariantCulture, out long ticks);
+        return isNumber && ticks <= DateTimeOffset.MaxValue.Ticks
+            ? (new DateTimeOffset(ticks, TimeSpan.Zero), name)
+            : null;
+    }
+}
+
+/// <summary>The order of a list of programs.</summary>
+public enum ProgramOrder
+{
+    /// <summary>By the UTF-8 bytes of their names.</summary>
+    Name = 0,
+
+    /// <summary>By <see cref="ProgramDescription.CreatedAt"/>, the latest first.</summary>
+    Newest = 1,
+
+    /// <summary>By <see cref="ProgramDescription.CreatedAt"/>, the earliest first.</summary>
+    Oldest = 2,
 }
 
 /// <summary>The unnamed scripts of a cluster.</summary>

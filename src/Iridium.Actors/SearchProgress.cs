@@ -18,7 +18,7 @@ public sealed record SearchOptions
 }
 
 /// <summary>What a search has found since its previous update.</summary>
-/// <param name="Matches">The further programs that match, ordered by name.</param>
+/// <param name="Matches">The further programs that match, in the order of the query.</param>
 /// <param name="Progress">The counts of the whole search so far.</param>
 public sealed record SearchUpdate(ImmutableArray<ProgramDescription> Matches, SearchProgress Progress);
 
@@ -63,7 +63,7 @@ public sealed record SearchProgress
     public string? FirstError { get; init; }
 
     /// <summary>
-    /// The name of the last program that was examined, or that used up the fuel. Pass it as
+    /// The position of the last program that was examined, or that used up the fuel. Pass it as
     /// <see cref="ProgramQuery.After"/> to continue.
     /// </summary>
     public string? Last { get; init; }

@@ -16,6 +16,11 @@ public sealed class ListRouteTests(TestApplication app) : IClassFixture<TestAppl
         Assert.Equal(("sums/0", "", "sums/0"), await PageAsync("GET /programs?deployment=sums&limit=1&total=false"));
         Assert.Equal(("sums/2 sums/3", "3", "sums/3"), await PageAsync(Search));
         Assert.Equal(("sums/4", "", ""), await PageAsync($"{Search}&after=sums/3"));
+        (string newest, _, string next) = await PageAsync($"{Search}&order=newest");
+        Assert.Equal(
+            ("sums/4 sums/3", "sums/2"),
+            (newest, (await PageAsync($"{Search}&order=newest&after={next}")).Ids)
+        );
 
         JsonElement error = (await app.SendAsync($"{Search}%20%2B%20/")).Is(400).Json.GetProperty("errors")[0];
         Assert.Equal((1, 11), (error.GetProperty("line").GetInt32(), error.GetProperty("column").GetInt32()));

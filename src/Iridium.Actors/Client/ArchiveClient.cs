@@ -76,7 +76,7 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
     }
 
     /// <returns>Whether any was suspended.</returns>
-    private async Task<bool> ResumeDeploymentsAsync(IProgramStore store, string? deployment, long? import)
+    public async Task<bool> ResumeDeploymentsAsync(IProgramStore store, string? deployment, long? import)
     {
         long versions = await Suspensions
             .ResumeDeploymentsAsync(store.Database, tenant, deployment, import)

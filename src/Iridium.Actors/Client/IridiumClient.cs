@@ -7,7 +7,6 @@ using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
 using Iridium.Palladium;
 using Iridium.Palladium.Library.Modules.Programs;
-using Iridium.Palladium.Queries;
 
 namespace Iridium.Actors.Client;
 
@@ -305,12 +304,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         CancellationToken cancellationToken = default
     )
     {
-        ArgumentException.ThrowIfNullOrWhiteSpace(filter);
-        if (filter.Length > QueryCompiler.MaxCharacters)
-            throw new PayloadTooLargeException(
-                $"The filter has {filter.Length:N0} characters; the limit is {QueryCompiler.MaxCharacters:N0}. "
-                    + "Move it into a function of the program."
-            );
+        ProgramSearch.ValidateFilter(filter, nameof(filter));
         options ??= new SearchOptions();
         if (options.MaxFuel <= 0 || options.MaxBytes <= 0)
             throw new ArgumentOutOfRangeException(nameof(options), "The fuel and the bytes must be above zero.");
@@ -320,7 +314,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     public Task<long> CountProgramsAsync(ProgramQuery? query = null, CancellationToken cancellationToken = default) =>
         new ProgramLister(tenant, context).CountAsync(Validate(query), cancellationToken);
 
-    private static ProgramQuery Validate(ProgramQuery? query)
+    public static ProgramQuery Validate(ProgramQuery? query)
     {
         query ??= new ProgramQuery();
         if (query is { Version: not null, Deployment: null })
@@ -331,6 +325,13 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
             Names.ValidateDeployment(query.Deployment, nameof(query));
         if ($"{query.NamePrefix}{query.After}".Any(char.IsControl))
             throw new ArgumentException("Names do not contain control characters.", nameof(query));
+        if (!Enum.IsDefined(query.Order))
+            throw new ArgumentOutOfRangeException(nameof(query), "The order is not defined.");
+        if (query is { Order: not ProgramOrder.Name, After: not null } && query.ParseTimePosition() is null)
+            throw new ArgumentException(
+                "In an order by time, a list continues after a position that an earlier page has given, not after a name.",
+                nameof(query)
+            );
         if (query.Labels?.Count > ProgramLabels.MaxCount)
             throw new ArgumentException($"A program has at most {ProgramLabels.MaxCount} labels.", nameof(query));
         if (query.Labels?.Any(label => !ProgramLabels.IsKey(label.Key) || label.Value is null) == true)

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 
@@ -7,6 +8,8 @@ namespace Iridium.Actors.Client;
 /// <param name="owner">The <see cref="JobRecord.Owner"/> of the jobs that it sees.</param>
 internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridiumJobs
 {
+    private const int OutcomePage = 500;
+
     private static readonly TimeSpan MinPoll = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan MaxPoll = TimeSpan.FromMilliseconds(200);
 
@@ -14,6 +17,42 @@ internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridi
     {
         if (rate <= 0)
             throw new ArgumentOutOfRangeException(parameter, "A job's rate must be at least one program a second.");
+    }
+
+    public Task<JobDescription> StartAsync(Batch batch, CancellationToken cancellationToken = default) =>
+        Starter().StartAsync(batch, cancellationToken);
+
+    public Task<BatchPreview> PreviewAsync(
+        Batch batch,
+        bool dryRun = false,
+        CancellationToken cancellationToken = default
+    ) => Starter().PreviewAsync(batch, dryRun, cancellationToken);
+
+    public async IAsyncEnumerable<JobOutcome> ListOutcomesAsync(
+        string id,
+        JobOutcomeStatus? status = null,
+        string? after = null,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
+    {
+        if (status is { } wanted && !Enum.IsDefined(wanted))
+            throw new ArgumentOutOfRangeException(nameof(status), "The status is not defined.");
+        if (after?.Any(char.IsControl) == true)
+            throw new ArgumentException("Names do not contain control characters.", nameof(after));
+        JobRecord job = await FindAsync(id, cancellationToken).ConfigureAwait(false) ?? throw NotFound(id);
+        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        while (true)
+        {
+            IReadOnlyList<JobOutcome> page = await store
+                .Batches.ListOutcomesAsync(job, status, after ?? "", OutcomePage)
+                .WaitAsync(cancellationToken)
+                .ConfigureAwait(false);
+            foreach (JobOutcome outcome in page)
+                yield return outcome;
+            if (page.Count < OutcomePage)
+                yield break;
+            after = page[^1].Program;
+        }
     }
 
     public async Task<IReadOnlyList<JobDescription>> ListAsync(CancellationToken cancellationToken = default)
@@ -94,6 +133,12 @@ internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridi
         }
         return true;
     }
+
+    private BatchStarter Starter() =>
+        new(
+            owner ?? throw new InvalidOperationException("A batch belongs to a tenant. Use IIridiumClient.Jobs."),
+            context
+        );
 
     private static JobNotFoundException NotFound(string id) =>
         new($"There is no job '{id}'. A job is kept for a limited time after it has ended, and not beyond its tenant.");

@@ -295,16 +295,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             );
         return cannotRun
             && await store
-                .OverwriteAsync(
-                    record,
-                    record.State with
-                    {
-                        Status = ProgramStatus.Terminated,
-                        EndedAt = node.Clock.Now,
-                        WakeAt = null,
-                        Detail = "terminated while it could not run",
-                    }
-                )
+                .OverwriteAsync(record, Quarantine.Terminate(record.State, node.Clock.Now))
                 .ConfigureAwait(false);
     }
 

@@ -33,7 +33,12 @@ internal sealed class ProgramLister(string tenant, ClientContext context)
         IAsyncEnumerable<ListedProgram> active = ReadActiveAsync(query, cancellationToken);
         return query.Status == ProgramStatus.Running
             ? active
-            : MergeAsync(active, ReadAsync(query, query, cancellationToken), cancellationToken);
+            : MergeAsync(
+                active,
+                ReadAsync(query, query, cancellationToken),
+                CatalogQueries.ComparerOf(query.Order),
+                cancellationToken
+            );
     }
 
     public async Task<long> CountAsync(ProgramQuery query, CancellationToken cancellationToken)
@@ -134,14 +139,15 @@ internal sealed class ProgramLister(string tenant, ClientContext context)
             }
             if (page.Count < limit)
                 yield break;
-            next = next with { After = page[^1].Id.Name };
+            next = next with { After = query.PositionOf(page[^1].Origin.CreatedAt, page[^1].Id.Name) };
         }
     }
 
-    /// <summary>Merges two lists by name. A program that has moved from one to the other is returned once.</summary>
+    /// <summary>Merges two ordered lists. A program that has moved from one to the other is returned once.</summary>
     private static async IAsyncEnumerable<ListedProgram> MergeAsync(
         IAsyncEnumerable<ListedProgram> active,
         IAsyncEnumerable<ListedProgram> stored,
+        Comparer<ProgramRecord> order,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
@@ -150,7 +156,7 @@ internal sealed class ProgramLister(string tenant, ClientContext context)
         bool hasOther = await others.MoveNextAsync().ConfigureAwait(false);
         await foreach (ListedProgram next in stored.ConfigureAwait(false))
         {
-            while (hasOther && CatalogQueries.CompareNames(others.Current.Record.Id.Name, next.Record.Id.Name) <= 0)
+            while (hasOther && order.Compare(others.Current.Record, next.Record) <= 0)
             {
                 if (others.Current.Record.Id != next.Record.Id)
                     yield return others.Current;

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Palladium;
+using Iridium.Palladium.Queries;
 
 namespace Iridium.Actors.Client;
 
@@ -26,12 +27,46 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
     private const int CopiesPerProgram = 2;
 
     private SearchProgress _progress = new();
+    private ProgramQuery _query = new();
+
+    public SearchProgress Progress => _progress;
+
+    public static void ValidateFilter(string filter, string parameter)
+    {
+        if (string.IsNullOrWhiteSpace(filter))
+            throw new ArgumentException("The filter must be a Python expression, such as cents > 100.", parameter);
+        if (filter.Length > QueryCompiler.MaxCharacters)
+            throw new PayloadTooLargeException(
+                $"The filter has {filter.Length:N0} characters; the limit is {QueryCompiler.MaxCharacters:N0}. "
+                    + "Move it into a function of the program."
+            );
+    }
+
+    /// <summary>
+    /// Returns those of some programs that match. It ends early if the search runs out of its budget.
+    /// </summary>
+    public async Task<List<ListedProgram>> FilterAsync(ListedProgram[] programs, CancellationToken cancellationToken)
+    {
+        List<ListedProgram> waiting = [.. programs];
+        HashSet<ProgramId> matches = [];
+        while (waiting.Count > 0 && _progress.Status == SearchStatus.Running)
+        {
+            if (_progress.Bytes >= options.MaxBytes)
+                _progress = _progress with { Status = SearchStatus.OutOfBytes };
+            else
+                matches.UnionWith(
+                    (await ExamineAsync(waiting, cancellationToken).ConfigureAwait(false)).Select(match => match.Id)
+                );
+        }
+        return [.. programs.Where(program => matches.Contains(program.Record.Id))];
+    }
 
     public async IAsyncEnumerable<SearchUpdate> RunAsync(
         ProgramQuery query,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
+        _query = query;
         var lister = new ProgramLister(tenant, context);
         _progress = new SearchProgress
         {
@@ -111,7 +146,7 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
             foreach (ListedProgram[] some in waiting.Chunk(memory > MaxBatchBytes ? 1 : ConcurrentReads))
             {
                 Copy[] read = await Task.WhenAll(
-                        some.Select(program => CopyAsync(node, store, program.Record, cancellationToken))
+                        some.Select(program => CopyAsync(context, program.Record, cancellationToken))
                     )
                     .WaitAsync(cancellationToken)
                     .ConfigureAwait(false);
@@ -144,7 +179,7 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
         {
             SearchOutcome outcome = copy.History is null ? new(SearchVerdict.Error, copy.Problem) : answered.Dequeue();
             ProgramDescription program = waiting[examined].Description;
-            _progress = _progress with { Last = program.Id.Name };
+            _progress = _progress with { Last = _query.PositionOf(program) };
             if (outcome.Verdict == SearchVerdict.OutOfFuel)
             {
                 _progress = _progress with { Status = SearchStatus.OutOfFuel };
@@ -169,13 +204,13 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
     }
 
     /// <summary>Reads what a recovery would read. Only an in-memory program is asked for its state.</summary>
-    private async Task<Copy> CopyAsync(
-        NodeServices node,
-        IProgramStore store,
+    public static async Task<Copy> CopyAsync(
+        ClientContext context,
         ProgramRecord program,
         CancellationToken cancellationToken
     )
     {
+        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             StoredHistory history;
@@ -205,5 +240,5 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
 
     /// <param name="History">Null if the program cannot be read.</param>
     /// <param name="Problem">Why not.</param>
-    private sealed record Copy(RecordedHistory? History, string Problem);
+    public sealed record Copy(RecordedHistory? History, string Problem);
 }

@@ -372,7 +372,7 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
             Generation = request.Generation,
             Previous = Channel.PreviousOf(request),
             Acknowledged = request.Owner is null ? request.Channel?.Oldest ?? 0 : request.Acknowledged,
-            Instance = request.IsOrdered ? request.Instance : 0,
+            Instance = request.IsOrdered || body is BatchRequest ? request.Instance : 0,
             Creation = request.IsAccepted ? null : request.Creation,
         };
         if (request.Recipient!.Activation is { } activation)

@@ -70,4 +70,5 @@ internal enum RareBranch
     RevokedNodeReleased,
     WakeDeferred,
     JobStepRepeated,
+    BatchProgramPostponed,
 }

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using Iridium.Actors.Client;
 using Iridium.Actors.Cluster;
 using Iridium.Actors.Delivery;
 using Iridium.Actors.Diagnostics;
@@ -16,16 +17,16 @@ internal sealed class GuardianActor : ReceiveActor
 {
     private readonly NodeServices _node;
     private readonly ClusterBinding _cluster;
-    private readonly NodeAccessor _accessor;
+    private readonly ClientContext _clients;
     private readonly Props _entities;
     private IActorRef _membership = ActorRefs.Nobody;
     private bool _hasShards;
 
-    public GuardianActor(NodeServices node, ClusterBinding cluster, NodeAccessor accessor)
+    public GuardianActor(NodeServices node, ClusterBinding cluster, ClientContext clients)
     {
         _node = node;
         _cluster = cluster;
-        _accessor = accessor;
+        _clients = clients;
         _entities = ProgramEntity.Props(node.Routes, node.Environment);
         Receive<IMembershipMessage>(message => _membership.Forward(message));
         Receive<ClusterView>(view => OnClusterChanged(view.IsMember));
@@ -57,11 +58,11 @@ internal sealed class GuardianActor : ReceiveActor
         if (node.Session.IsConfigured)
         {
             Context.ActorOf(SchedulerProps(node), "scheduler");
-            routes.LocalJobs = Context.ActorOf(JobProps(node), "jobs");
+            routes.LocalJobs = Context.ActorOf(JobProps(node, _clients), "jobs");
         }
         Context.System.EventStream.Subscribe<ClusterView>(Self);
         OnClusterChanged(!node.Session.IsStandalone);
-        _accessor.Set(node);
+        _clients.Node.Set(node);
     }
 
     protected override void PostStop() => _node.HasStopped = true;
@@ -156,7 +157,7 @@ internal sealed class GuardianActor : ReceiveActor
             new SchedulerActor(node.Session, node.Membership, node.Outbox, node.Watches, node.Clock, node.Logger)
         );
 
-    private static Props JobProps(NodeServices node)
+    private static Props JobProps(NodeServices node, ClientContext clients)
     {
         var steps = new JobSteps(
             node.Session,
@@ -165,7 +166,8 @@ internal sealed class GuardianActor : ReceiveActor
             node.Watches,
             node.Clock,
             node.Options.Limits,
-            node.Logger
+            node.Logger,
+            (step, job, store) => new BatchStep(job, clients, node, store).RunAsync(step)
         );
         return Props.Create(() => new JobActor(steps, node.Session, node.Membership, node.Environment));
     }

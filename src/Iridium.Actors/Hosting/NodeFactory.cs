@@ -1,5 +1,6 @@
 using System.Globalization;
 using Akka.Actor;
+using Iridium.Actors.Client;
 using Iridium.Actors.Cluster;
 using Iridium.Actors.Delivery;
 using Iridium.Actors.HostModules;
@@ -131,7 +132,8 @@ internal sealed class NodeFactory(
             OutputSinks = [.. services.GetServices<IProgramOutputSink>()],
             Ledger = new LedgerServices(session, clock, options.Store, notifier, id),
         };
-        system.ActorOf(Props.Create(() => new GuardianActor(node, cluster, accessor)), Membership.GuardianName);
+        ClientContext clients = services.GetRequiredService<ClientContext>();
+        system.ActorOf(Props.Create(() => new GuardianActor(node, cluster, clients)), Membership.GuardianName);
         return node;
     }
 

@@ -236,7 +236,8 @@ internal sealed class ActivationMachine
             _usedAt = _host.Milliseconds;
         // A repeated call may be what crashed another node. It must not run before the catalog shows that this program
         // is active.
-        _mustCommitFirst |= request is { Attempt: > 1, Body: Invoke } && !_row.IsClaimed;
+        bool mayBeRepeated = request is { Attempt: > 1, Body: Invoke } or { Body: BatchRequest };
+        _mustCommitFirst |= mayBeRepeated && !_row.IsClaimed;
         if (FindRejection(requester) is { } rejection)
             _callers.TurnAway(requester, rejection);
         else

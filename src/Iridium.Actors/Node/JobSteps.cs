@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace Iridium.Actors.Node;
 
 /// <summary>Performs the steps of jobs of every kind. It is thread-safe.</summary>
+/// <param name="runBatch">Performs a step of a batch, which lists and searches programs as a client does.</param>
 internal sealed class JobSteps(
     StoreSession session,
     TenantRegistry tenants,
@@ -13,7 +14,8 @@ internal sealed class JobSteps(
     WatchDelivery watches,
     ClusterClock clock,
     LimitOptions limits,
-    ILogger logger
+    ILogger logger,
+    Func<JobQueue.Step, JobRecord, IProgramStore, Task<int>> runBatch
 )
 {
     public async Task<IReadOnlyList<JobRecord>> ListAsync()
@@ -46,6 +48,8 @@ internal sealed class JobSteps(
 
     private async Task<int> RunAsync(JobQueue.Step step, JobRecord job, IProgramStore store)
     {
+        if (job.IsBatch)
+            return await runBatch(step, job, store).ConfigureAwait(false);
         if (!job.IsDeletion)
         {
             var upgrade = new UpgradeStep(job, store, tenants, outbox, clock, limits.CallTimeout);

@@ -112,4 +112,16 @@ internal static class Quarantine
             WakeAt = now,
             Crashes = new CrashRecord(0, now, Strikes: 1, IsOnProbation: false, skip),
         };
+
+    /// <summary>
+    /// Returns the state of a program that is terminated without an activation, because it cannot run.
+    /// </summary>
+    public static CatalogState Terminate(CatalogState state, DateTimeOffset now) =>
+        state with
+        {
+            Status = ProgramStatus.Terminated,
+            EndedAt = now,
+            WakeAt = null,
+            Detail = "terminated while it could not run",
+        };
 }

@@ -43,7 +43,9 @@ internal sealed class UpgradeStep(
         if ((await tenants.GetAsync(Tenant).ConfigureAwait(false)).IsSuspended)
             return await EndAsync(JobStatus.Failed, "The tenant was suspended. Resume it, and upgrade again.")
                 .ConfigureAwait(false);
-        IReadOnlyList<ProgramRecord> selected = await store.Jobs.ReadSelectedAsync(job).ConfigureAwait(false);
+        IReadOnlyList<ProgramRecord> selected = await store
+            .Jobs.ReadProgramsAsync(Tenant, [.. job.Selected])
+            .ConfigureAwait(false);
         var outcomes = new InstanceOutcome[selected.Count];
         TimeSpan deadline = clock.Environment.Elapsed + callTimeout / 2;
         await Parallel

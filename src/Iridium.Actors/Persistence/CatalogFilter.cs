@@ -9,6 +9,9 @@ internal sealed class CatalogFilter
     /// <summary>Stands for the index of labels, which is not one of the catalog's.</summary>
     private const string LabelIndex = "label";
 
+    /// <summary>Stands for the primary key.</summary>
+    private const string KeyIndex = "key";
+
     private readonly ProgramQuery _query;
     private readonly (string Key, string Value)[] _labels;
     private readonly List<SqlValue> _arguments = [];
@@ -22,6 +25,8 @@ internal sealed class CatalogFilter
         _labels = [.. query.Labels?.Select(label => (label.Key, label.Value)) ?? []];
         if (query.FailureGroup is { } group)
             _labels = [(LabelTable.FailureKey, group), .. _labels];
+        if (query.Instances is { } instances)
+            Where("p.instance {in ?}", instances);
         if (query.HasFailure)
             Where("p.last_failure IS NOT NULL");
         if (query.HasRejectedUpgrade)
@@ -42,6 +47,7 @@ internal sealed class CatalogFilter
     public string? NarrowIndex =>
         _query switch
         {
+            { Instances: not null } => KeyIndex,
             _ when _labels.Length > 0 => LabelIndex,
             { WaitingAt: not null } => "waiting",
             { HasFailure: true } => "failure",
@@ -77,8 +83,15 @@ internal sealed class CatalogFilter
         return $"${_arguments.Count}";
     }
 
-    /// <summary>Returns the column by which an index is in the order of names.</summary>
-    public static string OrderOf(string index) => $"{TableOf(index)}.name";
+    /// <summary>Returns the ORDER BY clause for the rows that an index finds.</summary>
+    /// <param name="index">Null for rows of the catalog alone.</param>
+    public string OrderOf(string? index) =>
+        _query.Order switch
+        {
+            ProgramOrder.Newest => "ORDER BY p.created_at DESC, p.name DESC",
+            ProgramOrder.Oldest => "ORDER BY p.created_at, p.name",
+            _ => $"ORDER BY {TableOf(index)}.name",
+        };
 
     /// <summary>
     /// Completes the filter for an index, and returns the FROM and WHERE clauses, in which a program is <c>p</c>.
@@ -87,7 +100,8 @@ internal sealed class CatalogFilter
     {
         if (_tenant is not null)
             Where($"{TableOf(index)}.tenant = {_tenant}");
-        LimitNames(OrderOf(index));
+        LimitNames($"{TableOf(index)}.name");
+        LimitTimes();
         foreach ((int position, (string key, string value)) in _labels.Index())
         {
             string label =
@@ -97,26 +111,37 @@ internal sealed class CatalogFilter
                 index == LabelIndex && position == 0 ? label : $"EXISTS (SELECT 1 FROM iridium_label l WHERE {label})"
             );
         }
-        string tables =
-            index == LabelIndex
-                ? "iridium_label l {index iridium_label_value} CROSS JOIN iridium_program p"
-                : $"iridium_program p {{index iridium_program_{index}}}";
+        string tables = index switch
+        {
+            LabelIndex => "iridium_label l {index iridium_label_value} CROSS JOIN iridium_program p",
+            KeyIndex => "iridium_program p {by_key}",
+            _ => $"iridium_program p {{index iridium_program_{index}}}",
+        };
         return $"FROM {tables} WHERE {string.Join(" AND ", _conditions)}";
     }
 
-    private static string TableOf(string index) => index == LabelIndex ? "l" : "p";
+    private static string TableOf(string? index) => index == LabelIndex ? "l" : "p";
 
     private void LimitNames(string column)
     {
         // One lower bound, because SQLite would seek to either of two and filter by the other.
         string prefix = _query.NamePrefix ?? "";
-        string after = (_query.After ?? "").Split('\0')[0];
+        string after = _query is { Order: ProgramOrder.Name, After: { } name } ? name.Split('\0')[0] : "";
         if (CatalogQueries.CompareNames(after, prefix) >= 0)
             Where($"{column} > ?", Repair(after));
         else
             Where($"{column} >= ?", prefix);
         if (Successor(prefix) is { } end)
             Where($"{column} < ?", end);
+    }
+
+    private void LimitTimes()
+    {
+        if (_query.ParseTimePosition() is not var (createdAt, name))
+            return;
+        char beyond = _query.Order == ProgramOrder.Newest ? '<' : '>';
+        string time = Parameter(createdAt);
+        Where($"p.created_at {beyond}= {time} AND (p.created_at {beyond} {time} OR p.name {beyond} ?)", Repair(name));
     }
 
     private static bool IsStorable(string? text) => text is null || (!text.Contains('\0') && Repair(text) == text);

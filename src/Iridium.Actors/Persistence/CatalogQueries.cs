@@ -4,7 +4,7 @@ using Iridium.Actors.Persistence.Sql;
 namespace Iridium.Actors.Persistence;
 
 /// <summary>
-/// Reads pages of the catalog. Each filter is a range of an index that is already in the order of the page.
+/// Reads pages of the catalog. In the order of names, each filter is a range of an index that is already in that order.
 /// </summary>
 internal static class CatalogQueries
 {
@@ -34,6 +34,10 @@ internal static class CatalogQueries
         // are merged.
         List<SqlQuery<ProgramRecord>> pages = [];
         string? narrow = new CatalogFilter(query).NarrowIndex;
+        // In the order of time, the rows of a rare condition are sorted, and all others come from an index in that
+        // order.
+        if (query is { Order: not ProgramOrder.Name, Status: null or StoredStatus.Passivated })
+            narrow ??= "created";
         if (narrow is not null)
         {
             IEnumerable<CatalogFilter> ranges =
@@ -65,7 +69,13 @@ internal static class CatalogQueries
         else
             AddPage(OfTenant(), "name");
         await transaction.FlushAsync().ConfigureAwait(false);
-        return pages is [var only] ? only.Rows : [.. OrderByName(pages.SelectMany(page => page.Rows)).Take(limit)];
+        if (pages is [var only])
+            return only.Rows;
+        IEnumerable<ProgramRecord> all = pages.SelectMany(page => page.Rows);
+        return
+        [
+            .. (query.Order == ProgramOrder.Name ? OrderByName(all) : all.Order(ComparerOf(query.Order))).Take(limit),
+        ];
 
         CatalogFilter OfTenant() => new CatalogFilter(query).OfTenant(tenant).Where(CatalogTable.IsVisible);
 
@@ -76,8 +86,8 @@ internal static class CatalogQueries
             string rows = filter.Where(ImportTable.IsPublished("p")).Rows(index);
             string sql = $"""
                 SELECT {CatalogTable.Columns}
-                FROM (SELECT p.* {rows} ORDER BY {CatalogFilter.OrderOf(index)} LIMIT {filter.Parameter(limit)}) p
-                JOIN iridium_origin o ON o.id = p.origin ORDER BY p.name
+                FROM (SELECT p.* {rows} {filter.OrderOf(index)} LIMIT {filter.Parameter(limit)}) p
+                JOIN iridium_origin o ON o.id = p.origin {filter.OrderOf(null)}
                 """;
             pages.Add(transaction.Add(sql, row => CatalogTable.Read(row, tenant), filter.Arguments));
         }
@@ -116,7 +126,7 @@ internal static class CatalogQueries
             filter.Where($"{(isByOrigin ? "" : "+")}p.origin IN ({origins})");
             if (!isByOrigin)
                 filter.OfTenant(tenant);
-            if (query.Status is not null || index == "origin")
+            if (query.Status is not null || query.IsAlive || index == "origin")
                 filter.Where($"{(isByOrigin ? "" : "+")}p.status {{in ?}}", StoredStatus.CodesOf(query));
             return transaction.Add($"SELECT COUNT(*) {filter.Rows(index)}", row => row.Long(), filter.Arguments);
         }
@@ -125,6 +135,17 @@ internal static class CatalogQueries
     /// <summary>Compares names as the catalog does.</summary>
     public static int CompareNames(string left, string right) =>
         ByteOrder.Compare(Encoding.UTF8.GetBytes(left), Encoding.UTF8.GetBytes(right));
+
+    /// <summary>Compares programs as the catalog does for an order.</summary>
+    public static Comparer<ProgramRecord> ComparerOf(ProgramOrder order) =>
+        Comparer<ProgramRecord>.Create(
+            (left, right) =>
+            {
+                int byTime = order == ProgramOrder.Name ? 0 : left.Origin.CreatedAt.CompareTo(right.Origin.CreatedAt);
+                int ascending = byTime != 0 ? byTime : CompareNames(left.Id.Name, right.Id.Name);
+                return order == ProgramOrder.Newest ? -ascending : ascending;
+            }
+        );
 
     /// <summary>Orders programs as the catalog does.</summary>
     public static IEnumerable<ProgramRecord> OrderByName(IEnumerable<ProgramRecord> programs) =>

@@ -82,8 +82,11 @@ internal static class CatalogTable
 
     /// <summary>Dismisses the failures that a row had when it was read. Later ones stay open.</summary>
     public static Task DismissAsync(SqlDatabase database, ProgramRecord program) =>
-        database.ExecuteAsync(
-            "dismiss",
+        database.WriteAsync("dismiss", transaction => ValueTask.FromResult(Dismiss(transaction, program)));
+
+    /// <inheritdoc cref="DismissAsync"/>
+    public static SqlStatement Dismiss(SqlTransaction transaction, ProgramRecord program) =>
+        transaction.Add(
             $"""
             UPDATE iridium_program SET dismissed_failures = $2,
                 status = CASE WHEN status <> {StoredStatus.FailedService} OR unobserved_failures > $2 THEN status

@@ -114,6 +114,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
             return await JobTable.JoinAsync(transaction, job).ConfigureAwait(false);
         FailureTable.HideDeployment(transaction, id, name);
         await JobTable.CancelForDeletionAsync(transaction, job).ConfigureAwait(false);
+        BatchTable.Erase(transaction, job.Description.Tenant, name);
         await JobTable.RequireRoomAsync(transaction, job, maxJobs).ConfigureAwait(false);
         return Start(transaction, job with { TenantId = id });
     }
@@ -178,6 +179,8 @@ internal sealed class DeletionJobs(SqlDatabase database)
         if (running.Count == 0)
             return false;
         if (await FailureTable.PurgeAsync(transaction, job.TenantId).ConfigureAwait(false))
+            return true;
+        if (await BatchTable.PurgeAsync(transaction, job).ConfigureAwait(false))
             return true;
         List<long> origins = await transaction
             .QueryAsync(

@@ -38,6 +38,15 @@ internal static class Deletions
         await database.ReclaimSpaceAsync().ConfigureAwait(false);
     }
 
+    /// <summary>Removes the data of all deleted programs of a tenant, and the sources that only they used.</summary>
+    public static async Task PurgeTenantAsync(SqlDatabase database, long tenant)
+    {
+        while (await Tombstones.PurgeTenantAsync(database, tenant).ConfigureAwait(false))
+            continue;
+        while (await BlobTable.SweepReleasedAsync(database, tenant).ConfigureAwait(false))
+            continue;
+    }
+
     /// <summary>
     /// Takes a name from a program that waits for the job of its deleted deployment, so that a new program can have it.
     /// </summary>

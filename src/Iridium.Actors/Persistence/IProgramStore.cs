@@ -19,6 +19,8 @@ internal interface IProgramStore : IAsyncDisposable
 
     DeletionJobs DeletionJobs { get; }
 
+    BatchTable Batches { get; }
+
     SecretTable Secrets { get; }
 
     PendingCallTable PendingCalls { get; }
@@ -62,8 +64,8 @@ internal interface IProgramStore : IAsyncDisposable
     Task<IReadOnlyList<long>> FindSendingAsync(string tenant, long[] senders);
 
     /// <summary>
-    /// Reads one page of the catalog, ordered by the UTF-8 bytes of the names. The status filter applies to the stored
-    /// status.
+    /// Reads one page of the catalog, in the query's order. Names are compared by their UTF-8 bytes. The status filter
+    /// applies to the stored status.
     /// </summary>
     Task<IReadOnlyList<ProgramRecord>> ListProgramsAsync(string tenant, ProgramQuery query, int limit);
 

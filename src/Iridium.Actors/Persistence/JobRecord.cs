@@ -18,12 +18,14 @@ internal sealed record JobRecord(long Id, JobDescription Description)
     public string? After { get; init; }
 
     /// <summary>
-    /// The instances that the next step acts on. They are recorded first, because after a crash the catalog no longer
-    /// shows which programs the job has changed.
+    /// The instances that the next step of an upgrade acts on. They are recorded first, because after a crash the
+    /// catalog no longer shows which programs the job has changed.
     /// </summary>
     public ImmutableArray<long> Selected { get; init; } = [];
 
     public bool IsDeletion => Description.Action is JobAction.DeleteDeployment or JobAction.DeleteTenant;
+
+    public bool IsBatch => Description.Action >= JobAction.Call;
 
     /// <summary>The tenant that sees the job; null for the deletion of a tenant, which only operators see.</summary>
     public string? Owner => Description.Action == JobAction.DeleteTenant ? null : Description.Tenant;

@@ -11,17 +11,28 @@ internal sealed class JobTable(SqlDatabase database)
     /// <summary>The condition of the index <c>iridium_job_running</c>.</summary>
     private const string IsRunning = "status = 0";
 
-    private const string Select = """
-        SELECT id, kind, tenant, deployment, status, total, succeeded, failed, skipped, rate, created_at, ended_at,
-            error, tenant_id, step, after_name, selected
-        FROM iridium_job
+    /// <summary>The condition that the kind is <see cref="JobAction.Call"/> or a later one.</summary>
+    public const string IsBatch = "kind >= 3";
+
+    /// <summary>
+    /// A batch that is dropped can have more outcomes than one transaction may delete. It is hidden by an end at the
+    /// time 0, so the sweep removes it next.
+    /// </summary>
+    public const string IsKept = "COALESCE(ended_at, 1) <> 0";
+
+    /// <summary>What <see cref="Read"/> needs.</summary>
+    public const string Columns = """
+        id, kind, tenant, deployment, status, total, succeeded, failed, skipped, rate, created_at, ended_at, error,
+        filter_text, function, tenant_id, step, after_name, selected
         """;
 
-    public Task<JobRecord?> FindAsync(long id) => database.FindAsync($"{Select} WHERE id = $1", Read, id);
+    private const string Select = $"SELECT {Columns} FROM iridium_job";
+
+    public Task<JobRecord?> FindAsync(long id) => database.FindAsync($"{Select} WHERE id = $1 AND {IsKept}", Read, id);
 
     /// <summary>Reads the jobs of one <see cref="JobRecord.Owner"/>, the newest first.</summary>
     public Task<IReadOnlyList<JobRecord>> ListAsync(string? owner) =>
-        database.QueryAsync($"{Select} WHERE owner = $1 ORDER BY id DESC", Read, owner ?? "");
+        database.QueryAsync($"{Select} WHERE owner = $1 AND {IsKept} ORDER BY id DESC", Read, owner ?? "");
 
     public Task<IReadOnlyList<JobRecord>> ListRunningAsync() =>
         database.QueryAsync($$"""{{Select}} {index iridium_job_running} WHERE {{IsRunning}} ORDER BY id""", Read);
@@ -42,14 +53,14 @@ internal sealed class JobTable(SqlDatabase database)
         });
 
     /// <summary>Reads the programs that a job has selected, except those that have been deleted since.</summary>
-    public Task<IReadOnlyList<ProgramRecord>> ReadSelectedAsync(JobRecord job) =>
+    public Task<IReadOnlyList<ProgramRecord>> ReadProgramsAsync(string tenant, long[] instances) =>
         database.QueryAsync(
             $$"""
             SELECT {{CatalogTable.Columns}} FROM iridium_program p JOIN iridium_origin o ON o.id = p.origin
             WHERE p.instance {in $1} AND o.deleted_by IS NULL
             """,
-            row => CatalogTable.Read(row, job.Description.Tenant),
-            job.Selected.ToArray()
+            row => CatalogTable.Read(row, tenant),
+            instances
         );
 
     /// <summary>
@@ -60,14 +71,7 @@ internal sealed class JobTable(SqlDatabase database)
     public Task RecordStepAsync(JobRecord job, JobCounts outcomes, JobSelection? next, DateTimeOffset now) =>
         database.WriteAsync("job", async transaction =>
         {
-            // A job that was cancelled during the step still counts what the step did.
-            SqlStatement fence = transaction.Add(
-                "UPDATE iridium_job SET step = step + 1 WHERE id = $1 AND step = $2",
-                job.Id,
-                job.Step
-            );
-            await transaction.FlushAsync().ConfigureAwait(false);
-            if (fence.Changes == 0)
+            if (!await TryTakeStepAsync(transaction, job).ConfigureAwait(false))
                 return false;
             Count(transaction, job, outcomes);
             if (next is null)
@@ -84,6 +88,19 @@ internal sealed class JobTable(SqlDatabase database)
             return true;
         });
 
+    /// <summary>Locks a job to record its next step. A job that was cancelled still counts what the step did.</summary>
+    /// <returns>False if another node has recorded that step.</returns>
+    public static async ValueTask<bool> TryTakeStepAsync(SqlTransaction transaction, JobRecord job)
+    {
+        SqlStatement fence = transaction.Add(
+            "UPDATE iridium_job SET step = step + 1 WHERE id = $1 AND step = $2",
+            job.Id,
+            job.Step
+        );
+        await transaction.FlushAsync().ConfigureAwait(false);
+        return fence.Changes == 1;
+    }
+
     public Task SetRateAsync(JobRecord job, int? rate) =>
         database.ExecuteAsync(
             "job",
@@ -97,17 +114,27 @@ internal sealed class JobTable(SqlDatabase database)
         database.WriteAsync("job", transaction => ValueTask.FromResult(End(transaction, job, status, error, now)));
 
     /// <summary>Deletes one page of the jobs that ended before a time.</summary>
-    /// <returns>Whether the page was full.</returns>
+    /// <returns>Whether there may be more.</returns>
     public static async Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset cutoff, int limit)
     {
         IReadOnlyList<long> page = await database
-            .QueryAsync("SELECT id FROM iridium_job WHERE ended_at <= $1 LIMIT $2", row => row.Long(), cutoff, limit)
+            .QueryAsync(
+                "SELECT id FROM iridium_job WHERE ended_at <= $1 LIMIT $2",
+                row => row.Long(),
+                cutoff < DateTimeOffset.UnixEpoch ? DateTimeOffset.UnixEpoch : cutoff,
+                limit
+            )
             .ConfigureAwait(false);
-        if (page.Count > 0)
-            await database
-                .ExecuteAsync("sweep", "DELETE FROM iridium_job WHERE id {in $1}", page.ToArray())
+        return page.Count > 0
+            && await database
+                .WriteAsync("sweep", async transaction =>
+                {
+                    if (await BatchTable.DeleteOutcomesAsync(transaction, [.. page]).ConfigureAwait(false))
+                        return true;
+                    transaction.Add("DELETE FROM iridium_job WHERE id {in $1}", page.ToArray());
+                    return page.Count == limit;
+                })
                 .ConfigureAwait(false);
-        return page.Count == limit;
     }
 
     /// <summary>Fails the transaction unless the job's owner, which it has locked, may start another job.</summary>
@@ -192,6 +219,7 @@ internal sealed class JobTable(SqlDatabase database)
         SqlStatement update = transaction.Add(
             $"""
             UPDATE iridium_job SET status = $2, error = $3, ended_at = $4, after_name = NULL, selected = '',
+                definition = NULL,
                 total = CASE WHEN $2 = {(int)JobStatus.Completed} THEN succeeded + failed + skipped ELSE total END
             WHERE id = $1 AND {IsRunning}
             """,
@@ -200,15 +228,17 @@ internal sealed class JobTable(SqlDatabase database)
             error,
             now
         );
-        transaction.Add(
-            """
-            DELETE FROM iridium_job WHERE owner = $1 AND ended_at IS NOT NULL AND id NOT IN (
+        const string IsSurplus = """
+            owner = $1 AND ended_at > 0 AND id NOT IN (
                 SELECT id FROM iridium_job WHERE owner = $1 AND ended_at IS NOT NULL
                 ORDER BY ended_at DESC, id DESC LIMIT $2)
-            """,
+            """;
+        transaction.Add(
+            $"UPDATE iridium_job SET ended_at = 0 WHERE {IsBatch} AND {IsSurplus}",
             job.Owner ?? "",
             MaxEnded
         );
+        transaction.Add($"DELETE FROM iridium_job WHERE {IsSurplus}", job.Owner ?? "", MaxEnded);
         return update;
     }
 
@@ -231,7 +261,7 @@ internal sealed class JobTable(SqlDatabase database)
     public static void DeleteOwned(SqlTransaction transaction, string tenant) =>
         transaction.Add("DELETE FROM iridium_job WHERE owner = $1", tenant);
 
-    private static JobRecord Read(SqlRow row)
+    public static JobRecord Read(SqlRow row)
     {
         long id = row.Long();
         var description = new JobDescription
@@ -249,6 +279,8 @@ internal sealed class JobTable(SqlDatabase database)
             CreatedAt = row.Time(),
             EndedAt = row.TimeOrNull(),
             Error = row.TextOrNull(),
+            Filter = row.BytesOrNull() is { } filter ? ColumnCodec.DecodeText(filter) : null,
+            Function = row.BytesOrNull() is { } function ? ColumnCodec.DecodeText(function) : null,
         };
         return new JobRecord(id, description)
         {

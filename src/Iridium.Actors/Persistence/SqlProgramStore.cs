@@ -31,6 +31,7 @@ internal sealed class SqlProgramStore : IProgramStore
         Members = new MembershipTable(database);
         Jobs = new JobTable(database);
         DeletionJobs = new DeletionJobs(database);
+        Batches = new BatchTable(database);
         Secrets = new SecretTable(database);
         PendingCalls = new PendingCallTable(database);
     }
@@ -42,6 +43,8 @@ internal sealed class SqlProgramStore : IProgramStore
     public JobTable Jobs { get; }
 
     public DeletionJobs DeletionJobs { get; }
+
+    public BatchTable Batches { get; }
 
     public SecretTable Secrets { get; }
 

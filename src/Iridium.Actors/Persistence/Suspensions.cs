@@ -69,14 +69,20 @@ internal static class Suspensions
             .WriteAsync("resume", async transaction =>
             {
                 await CatalogTable.LockAsync(transaction, instances).ConfigureAwait(false);
-                transaction.Add(ResumeWatches, instances, (long)ProgramStatus.Completed);
-                return transaction.Add(
-                    "UPDATE iridium_program SET suspension = NULL WHERE instance {in $1} AND suspension IS NOT NULL",
-                    instances
-                );
+                return Resume(transaction, instances);
             })
             .ConfigureAwait(false);
         return update.Changes;
+    }
+
+    /// <summary>Resumes programs that the transaction has locked.</summary>
+    public static SqlStatement Resume(SqlTransaction transaction, long[] instances)
+    {
+        transaction.Add(ResumeWatches, instances, (long)ProgramStatus.Completed);
+        return transaction.Add(
+            "UPDATE iridium_program SET suspension = NULL WHERE instance {in $1} AND suspension IS NOT NULL",
+            instances
+        );
     }
 
     /// <param name="deployment">Null for all of the tenant's.</param>

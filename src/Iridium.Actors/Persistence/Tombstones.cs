@@ -19,6 +19,7 @@ internal static class Tombstones
         "iridium_call",
         "iridium_label",
         "iridium_pending",
+        "iridium_outcome",
     ];
 
     private static readonly string HasNoData = string.Join(

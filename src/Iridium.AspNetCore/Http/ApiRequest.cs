@@ -56,6 +56,16 @@ internal sealed class ApiRequest : IDisposable
 
     public static string Shorten(string text, int length = 80) => text.Length <= length ? text : $"{text[..length]}...";
 
+    /// <summary>Returns the value of an enum that a text names, in any case.</summary>
+    public static T Choose<T>(string text, string name, T[] values)
+        where T : struct, Enum
+    {
+        int index = Array.FindIndex(values, value => text.Equals($"{value}", StringComparison.OrdinalIgnoreCase));
+        return index >= 0
+            ? values[index]
+            : throw ApiProblem.BadRequest($"'{name}' must be one of {string.Join(", ", values).ToLowerInvariant()}.");
+    }
+
     /// <param name="wait">How long the request means to wait, in addition to the usual time.</param>
     public void RenewDeadline(TimeSpan wait = default) => _deadline.CancelAfter(Options.RequestTimeout + wait);
 
@@ -130,9 +140,12 @@ internal sealed class ApiRequest : IDisposable
         Text(parameter) is { } text ? Duration.Parse(text, parameter.Name, max) : null;
 
     /// <summary>Reads an ISO 8601 time, or a duration that is counted back from now.</summary>
-    public DateTimeOffset? PastTime(ApiParameter parameter)
+    public DateTimeOffset? PastTime(ApiParameter parameter) => PastTime(parameter, Text(parameter));
+
+    /// <inheritdoc cref="PastTime(ApiParameter)"/>
+    public DateTimeOffset? PastTime(ApiParameter parameter, string? text)
     {
-        if (Text(parameter) is not { } text)
+        if (text is null)
             return null;
         if (!text.Contains('-') && !text.Contains(':'))
         {

@@ -54,7 +54,7 @@ internal sealed class JobRoutes(IServiceProvider services)
                 "PUT",
                 $"{Job}/rate",
                 IridiumRoles.Deploy,
-                "Changes the rate of a running job.",
+                "Changes the rate of a running job. For a batch, this needs the role admin.",
                 ApiHandler.Json(SetRateAsync)
             )
             {
@@ -65,7 +65,8 @@ internal sealed class JobRoutes(IServiceProvider services)
                 "DELETE",
                 Job,
                 IridiumRoles.Deploy,
-                "Cancels a job. What it has done stays done. A deletion cannot be cancelled.",
+                "Cancels a job. What it has done stays done. For a batch, this needs the role admin. "
+                    + "The deletion of a deployment or a tenant cannot be cancelled.",
                 ApiHandler.NoContent(CancelAsync)
             ),
         ];
@@ -137,9 +138,17 @@ internal sealed class JobRoutes(IServiceProvider services)
         throw ApiProblem.NotFound($"The tenant '{request.Client.Tenant}' has no job '{ApiRequest.Shorten(id)}'.");
     }
 
-    private async Task<JobDescription> SetRateAsync(ApiRequest request)
+    private async Task<(IIridiumJobs Jobs, JobDescription Job)> FindToChangeAsync(ApiRequest request)
     {
         (IIridiumJobs jobs, JobDescription job) = await FindAsync(request);
+        return job.Action < JobAction.Call || request.Caller.HasAny(IridiumRoles.Admin)
+            ? (jobs, job)
+            : throw ApiProblem.Forbidden($"Job {job.Id} is a batch, and changing it needs the role admin.");
+    }
+
+    private async Task<JobDescription> SetRateAsync(ApiRequest request)
+    {
+        (IIridiumJobs jobs, JobDescription job) = await FindToChangeAsync(request);
         return job.Status == JobStatus.Running
             ? await jobs.SetRateAsync(job.Id, (int?)request.Number(NewRate, 1, MaxRate), request.Cancellation)
             : throw ApiProblem.Conflict($"Job {job.Id} has already ended, so it has no rate to change.");
@@ -147,7 +156,7 @@ internal sealed class JobRoutes(IServiceProvider services)
 
     private async Task CancelAsync(ApiRequest request)
     {
-        (IIridiumJobs jobs, JobDescription job) = await FindAsync(request);
+        (IIridiumJobs jobs, JobDescription job) = await FindToChangeAsync(request);
         if (!await jobs.CancelAsync(job.Id, request.Cancellation))
             throw ApiProblem.Conflict($"Job {job.Id} has already ended, so there is nothing to cancel.");
     }

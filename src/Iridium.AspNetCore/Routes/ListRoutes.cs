@@ -36,7 +36,7 @@ internal static class ListRoutes
                 "GET",
                 "/programs",
                 IridiumRoles.Read,
-                "Lists named programs, ordered by name.",
+                "Lists named programs, by default ordered by name.",
                 ApiHandler.Json(ListAsync)
             )
             {
@@ -64,7 +64,7 @@ internal static class ListRoutes
         Page<ProgramDescription> page = await Page.TakeAsync(
             request,
             request.Client.ListProgramsAsync(query, request.Cancellation),
-            program => program.Id.Name
+            query.PositionOf
         );
         bool isWhole = query.After is null && page.Next is null;
         long? total =
@@ -97,7 +97,7 @@ internal static class ListRoutes
         }
         bool isComplete = progress.Status == SearchStatus.Completed;
         string? next =
-            matches.Count > limit ? matches[limit - 1].Id.Name
+            matches.Count > limit ? query.PositionOf(matches[limit - 1])
             : isComplete ? null
             : progress.Last;
         return new ProgramPage(

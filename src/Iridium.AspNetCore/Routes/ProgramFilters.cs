@@ -52,6 +52,11 @@ internal static class ProgramFilters
         "string",
         "Only programs that were created before this ISO 8601 time, or longer ago than this duration."
     );
+    private static readonly ApiParameter Order = new(
+        "order",
+        "string",
+        "The order: name, which is the default, or newest or oldest by the time of creation."
+    );
 
     public static ApiParameter[] All =>
         [
@@ -66,6 +71,7 @@ internal static class ProgramFilters
             CreatedBefore,
             HasFailure,
             HasRejected,
+            Order,
             Page.After,
         ];
 
@@ -83,7 +89,24 @@ internal static class ProgramFilters
             CreatedBefore = request.PastTime(CreatedBefore),
             HasFailure = request.Flag(HasFailure),
             HasRejectedUpgrade = request.Flag(HasRejected),
+            Order = ApiRequest.Choose(request.Text(Order) ?? "name", Order.Name, Enum.GetValues<ProgramOrder>()),
             After = request.Text(Page.After),
+        };
+
+    public static ProgramQuery Read(ApiRequest request, BatchBody body) =>
+        new()
+        {
+            Deployment = body.Deployment,
+            Version = body.Version,
+            NamePrefix = body.Prefix,
+            Status = body.Status is { } status ? ParseStatus(status) : null,
+            WaitingAt = body.WaitingAt is { } place ? ParseLocation(place) : null,
+            Labels = body.Labels,
+            FailureGroup = body.Failure,
+            CreatedSince = request.PastTime(CreatedSince, body.CreatedSince),
+            CreatedBefore = request.PastTime(CreatedBefore, body.CreatedBefore),
+            HasFailure = body.HasFailure,
+            HasRejectedUpgrade = body.HasRejectedUpgrade,
         };
 
     private static Dictionary<string, string> ReadLabels(ApiRequest request)
@@ -111,9 +134,5 @@ internal static class ProgramFilters
             );
 
     private static ProgramStatus ParseStatus(string text) =>
-        text.All(char.IsAsciiLetter) && Enum.TryParse(text, ignoreCase: true, out ProgramStatus status)
-            ? status
-            : throw ApiProblem.BadRequest(
-                $"'status' must be one of {string.Join(", ", Enum.GetNames<ProgramStatus>()).ToLowerInvariant()}."
-            );
+        ApiRequest.Choose(text, Status.Name, Enum.GetValues<ProgramStatus>());
 }

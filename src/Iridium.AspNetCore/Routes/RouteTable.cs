@@ -25,6 +25,7 @@ internal sealed class RouteTable
             .. new DeploymentRoutes(interfaces).All,
             .. new RolloutRoutes(interfaces).All,
             .. new JobRoutes(services).All,
+            .. new BatchRoutes(interfaces).All,
             .. new TenantRoutes(services).All,
             .. new SecretRoutes(services).All,
             .. new StoreRoutes(services).All,

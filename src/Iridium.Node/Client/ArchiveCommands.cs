@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Iridium.Actors;
 using Iridium.Node.Options;
 using Iridium.Node.Terminal;
@@ -79,11 +80,13 @@ internal static class ArchiveCommands
             Description = "This deployment and its suspended programs",
             HelpName = "name",
         };
-        var all = new Option<bool>("--all") { Description = "All suspended deployments and programs of the tenant" };
+        var batch = new BatchOptions("resume", "Resumed");
+        batch.All.Description =
+            "All faulted and suspended programs of the deployment; without one, all that is suspended in the tenant";
         return commands.Define(
             "resume",
             "Let a faulted program run again, or programs that an import or a move has suspended",
-            [program, skip, import, deployment, all],
+            [program, skip, import, deployment, .. batch.Options],
             (words, session) =>
             {
                 string? name = words.GetValue(program);
@@ -92,10 +95,15 @@ internal static class ArchiveCommands
                     Import = words.GetValue(import),
                     Deployment = words.GetValue(deployment),
                 };
-                bool isMany = words.GetValue(all) || options != new ResumeOptions();
-                if (isMany ? name is not null || words.GetValue(skip) : name is null)
+                bool isForSuspended = options != new ResumeOptions();
+                if (name is not null && !isForSuspended && batch.AreGiven(words))
+                    return batch.RunAsync(words, session, name, new JsonObject { ["skip"] = words.GetValue(skip) });
+                bool isMany = words.GetValue(batch.All) || isForSuspended;
+                bool hasOthers = name is not null || words.GetValue(skip) || batch.AreGivenBesideAll(words);
+                if (isMany ? hasOthers : name is null)
                 {
-                    const string Next = "give either one program, or --import, --deployment or --all without --skip";
+                    const string Next =
+                        "give one program; a deployment with a filter or --all; or only --import, --deployment or --all";
                     throw new UserErrorException(new("it is unclear what to resume", "iridium resume", Next));
                 }
                 return isMany ? ResumeAsync(session, options) : ResumeAsync(session, name!, words.GetValue(skip));

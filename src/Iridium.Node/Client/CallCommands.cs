@@ -45,22 +45,47 @@ internal static class CallCommands
         string PathOf(ParseResult words) =>
             $"{ApiClient.PathOf(words.GetRequiredValue(program))}/{ApiClient.Segment(words.GetRequiredValue(function))}";
         string BodyOf(ParseResult words) => CallArguments.ToJson(words.GetValue(arguments) ?? []);
+        var calls = new BatchOptions("call", "Called");
+        var cancellations = new BatchOptions("cancel", "Cancelled the calls of");
+        var cancelled = new Argument<string>("id")
+        {
+            Description = "The call id that `send` printed; a program for all its calls in flight; or a deployment",
+        };
+        Task CallBatchAsync(ParseResult words, ClientSession session)
+        {
+            if (words.GetValue(timeout) is not null)
+                throw new UserErrorException(
+                    new("a batch has no --timeout", "iridium call", "leave it out, or use --no-wait")
+                );
+            var details = new JsonObject
+            {
+                ["function"] = words.GetRequiredValue(function),
+                ["arguments"] = ParseArguments(BodyOf(words)),
+            };
+            return calls.RunAsync(words, session, words.GetRequiredValue(program), details, words.GetValue(key));
+        }
+
         return
         [
             commands.Define(
                 "call",
                 "Call a function and print its result: iridium call cart/ada add tea 2",
-                [program, function, arguments, key, timeout],
+                [program, function, arguments, key, timeout, .. calls.Options],
                 async (words, session) =>
-                    session.PrintValue(
-                        await CallAsync(
-                            session.Api,
-                            PathOf(words),
-                            BodyOf(words),
-                            words.GetValue(key),
-                            words.GetValue(timeout)
-                        )
-                    )
+                {
+                    if (calls.AreGiven(words))
+                        await CallBatchAsync(words, session);
+                    else
+                        session.PrintValue(
+                            await CallAsync(
+                                session.Api,
+                                PathOf(words),
+                                BodyOf(words),
+                                words.GetValue(key),
+                                words.GetValue(timeout)
+                            )
+                        );
+                }
             ),
             commands.Define(
                 "send",
@@ -90,19 +115,12 @@ internal static class CallCommands
             commands.Define(
                 "cancel",
                 "Remove a queued call, or raise CancelledError in one that has started",
-                [id],
-                async (words, session) =>
+                [cancelled, .. cancellations.Options],
+                (words, session) =>
                 {
-                    (_, JsonElement outcome) = await session.Api.SendAsync(
-                        HttpMethod.Delete,
-                        $"/calls/{ApiClient.Segment(words.GetRequiredValue(id))}"
-                    );
-                    session.Print(
-                        outcome,
-                        outcome.Flag("cancelled")
-                            ? "Cancelled the call."
-                            : "The call had already completed; its result is unchanged."
-                    );
+                    string target = words.GetRequiredValue(cancelled);
+                    bool isCall = !cancellations.AreGiven(words) && IsCallId(target);
+                    return isCall ? CancelAsync(session, target) : cancellations.RunAsync(words, session, target);
                 }
             ),
             commands.Define(
@@ -152,6 +170,39 @@ internal static class CallCommands
         {
             return await WaitAsync(api, id, null);
         }
+    }
+
+    /// <summary>A mistyped id is still an id, and the server says what is wrong with it.</summary>
+    private static bool IsCallId(string target) =>
+        target.StartsWith("call_", StringComparison.Ordinal) && !target.Contains('/');
+
+    private static JsonNode? ParseArguments(string json)
+    {
+        try
+        {
+            return JsonNode.Parse(
+                json,
+                null,
+                new JsonDocumentOptions { MaxDepth = 48, AllowDuplicateProperties = false }
+            );
+        }
+        catch (JsonException invalid)
+        {
+            throw new UserErrorException(
+                new($"the arguments are invalid: {invalid.Message}", "iridium call", "correct them")
+            );
+        }
+    }
+
+    private static async Task CancelAsync(ClientSession session, string id)
+    {
+        (_, JsonElement outcome) = await session.Api.SendAsync(HttpMethod.Delete, $"/calls/{ApiClient.Segment(id)}");
+        session.Print(
+            outcome,
+            outcome.Flag("cancelled")
+                ? "Cancelled the call."
+                : "The call had already completed; its result is unchanged."
+        );
     }
 
     private static async Task<JsonElement> WaitAsync(ApiClient api, string id, string? timeout)

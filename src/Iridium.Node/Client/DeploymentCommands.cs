@@ -55,7 +55,8 @@ internal static partial class DeploymentCommands
             defaultRate: "no limit",
             HttpMethod.Delete,
             RolloutCommands.PathOf,
-            (session, job) => session.Confirm($"Deleted the deployment {job.Text("deployment")}.")
+            (session, job) => session.Confirm($"Deleted the deployment {job.Text("deployment")}."),
+            DescribeLossAsync
         );
         return
         [
@@ -160,4 +161,19 @@ internal static partial class DeploymentCommands
 
     [GeneratedRegex(@"^\w+(/\w+)*\.pyi\z")]
     private static partial Regex StubFile();
+
+    private static async Task<string> DescribeLossAsync(ClientSession session, string deployment)
+    {
+        try
+        {
+            string path = ApiClient.WithQuery("/programs", ("deployment", deployment), ("limit", "1"));
+            long programs = (await session.Api.GetAsync(path)).Number("total");
+            return $"Delete the deployment {deployment} and its {programs:N0} program(s)";
+        }
+        catch (ApiException forbidden) when (forbidden.Status == 403)
+        {
+            // A token that may delete a deployment need not have the role that counts its programs.
+            return $"Delete the deployment {deployment} and all its programs";
+        }
+    }
 }

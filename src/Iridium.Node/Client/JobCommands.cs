@@ -56,7 +56,7 @@ internal static class JobCommands
         );
         Command cancel = commands.Define(
             "cancel",
-            "Cancel an upgrade; what it has done stays done, and a deletion cannot be cancelled",
+            "Cancel a batch or an upgrade; what it has done stays done",
             [id],
             async (words, session) =>
             {
@@ -64,10 +64,22 @@ internal static class JobCommands
                 session.Confirm($"Cancelled job {words.GetValue(id)}.");
             }
         );
+        var status = new Option<string>("--status")
+        {
+            Description = "Only the programs with this outcome",
+            HelpName = "outcome",
+        };
+        status.CompletionSources.Add("succeeded", "failed", "skipped");
+        Command outcomes = commands.Define(
+            "outcomes",
+            "List what a batch has done to each program",
+            [id, status],
+            (words, session) => ListOutcomesAsync(session, words.GetRequiredValue(id), words.GetValue(status))
+        );
         return commands.Define(
             "jobs",
-            "List upgrades and deletions that are running or have ended recently",
-            [show, wait, rate, cancel],
+            "List batches, upgrades and deletions that are running or have ended recently",
+            [show, outcomes, wait, rate, cancel],
             (_, session) => ListAsync(session)
         );
     }
@@ -76,6 +88,7 @@ internal static class JobCommands
     /// <param name="defaultRate">The server's default, for the help.</param>
     /// <param name="pathOf">Returns the route that starts the job for the argument.</param>
     /// <param name="report">Prints the result of a job that has completed.</param>
+    /// <param name="describeLoss">For a job that destroys data: returns the question that a terminal is asked.</param>
     public static Command DefineStart(
         ClientCommands commands,
         string name,
@@ -84,7 +97,8 @@ internal static class JobCommands
         string defaultRate,
         HttpMethod method,
         Func<string, string> pathOf,
-        Action<ClientSession, JsonElement> report
+        Action<ClientSession, JsonElement> report,
+        Func<ClientSession, string, Task<string>>? describeLoss = null
     )
     {
         var rate = new Option<int?>("--rate")
@@ -96,8 +110,12 @@ internal static class JobCommands
         {
             Description = "Print the job's id instead of waiting for the job",
         };
-        return commands.Define(name, description, [target, rate, noWait], async (words, session) =>
+        Option<bool> yes = Confirmation.NewOption();
+        Symbol[] symbols = describeLoss is null ? [target, rate, noWait] : [target, rate, noWait, yes];
+        return commands.Define(name, description, symbols, async (words, session) =>
         {
+            if (describeLoss is not null && Confirmation.CanAsk && !words.GetValue(yes))
+                await Confirmation.RequireAsync(session, await describeLoss(session, words.GetRequiredValue(target)));
             string path = ApiClient.WithQuery(
                 pathOf(words.GetRequiredValue(target)),
                 ("wait", "false"),
@@ -110,17 +128,54 @@ internal static class JobCommands
                     $"Job {job.Text("id")} was already running, and keeps its rate: {RateOf(job)}. "
                         + $"`iridium jobs rate` changes it."
                 );
-            if (words.GetValue(noWait))
+            await FollowAsync(session, job, words.GetValue(noWait), completed =>
             {
-                session.Print(job, job.Text("id"));
-                Note(session, HowToFollow(session, job));
-                return;
-            }
-            job = await WaitAsync(session, job);
-            ThrowUnlessCompleted(session, job);
-            report(session, job);
-            ThrowIfAnyFailed(session, job);
+                report(session, completed);
+                return Task.CompletedTask;
+            });
         });
+    }
+
+    public static async Task<JsonElement> StartAsync(
+        ClientSession session,
+        HttpMethod method,
+        string path,
+        string? body = null,
+        string? idempotencyKey = null
+    )
+    {
+        try
+        {
+            return (await session.Api.SendAsync(method, path, body, idempotencyKey)).Body;
+        }
+        catch (OperationCanceledException)
+        {
+            session.Errors.WriteLine(
+                $"The job may have started. `iridium jobs{TenantOption(session)}` lists it if so."
+            );
+            throw;
+        }
+    }
+
+    /// <summary>Waits for a job that has been started, or prints its id.</summary>
+    /// <param name="report">Prints the result of the job if it completes.</param>
+    public static async Task FollowAsync(
+        ClientSession session,
+        JsonElement job,
+        bool noWait,
+        Func<JsonElement, Task> report
+    )
+    {
+        if (noWait)
+        {
+            session.Print(job, job.Text("id"));
+            Note(session, HowToFollow(session, job));
+            return;
+        }
+        job = await WaitAsync(session, job);
+        ThrowUnlessCompleted(session, job);
+        await report(job);
+        ThrowIfAnyFailed(session, job);
     }
 
     /// <summary>Standard output has only the job's id, so that a script can take it.</summary>
@@ -145,6 +200,7 @@ internal static class JobCommands
             "upgrade" => $"upgrade {job.Text("deployment")}",
             "deleteDeployment" => $"delete deployment {job.Text("deployment")}",
             "deleteTenant" => $"delete tenant {job.Text("tenant")}",
+            "call" => $"call {job.Text("deployment")} {job.Text("function")}",
             var other => $"{other} {job.Text("deployment")}",
         };
 
@@ -156,7 +212,7 @@ internal static class JobCommands
     private static Task ListAsync(ClientSession session) =>
         session.PrintTableAsync(
             session.Api.ListAsync("/jobs"),
-            "There are no jobs. `iridium upgrade` and the deletion of a deployment or tenant start one.",
+            "There are no jobs. A batch, `iridium upgrade` and the deletion of a deployment or tenant start one.",
             ("JOB", row => row.Text("id")),
             ("ACTION", TitleOf),
             ("STATUS", row => row.Text("status")),
@@ -165,12 +221,22 @@ internal static class JobCommands
             ("STARTED", row => ClientSession.Format(row.Time("createdAt")))
         );
 
+    private static Task ListOutcomesAsync(ClientSession session, string job, string? status) =>
+        session.PrintTableAsync(
+            session.Api.ListAsync(ApiClient.WithQuery($"{PathOf(job)}/outcomes", ("status", status))),
+            "The job has no such outcomes. Only a batch keeps them.",
+            ("PROGRAM", row => row.Text("program")),
+            ("OUTCOME", row => row.Text("status")),
+            ("DETAIL", row => row.Text("detail"))
+        );
+
     private static void Print(ClientSession session, JsonElement job)
     {
         (string Label, string? Value)[] rows =
         [
             ("Job", job.Text("id")),
             ("Action", TitleOf(job)),
+            ("Filter", job.TextOrNull("filter")),
             ("Status", job.Text("status")),
             ("Reason", job.TextOrNull("error")),
             ("Programs", ProgressOf(job)),
@@ -190,21 +256,6 @@ internal static class JobCommands
                 rows.Where(row => row.Value is not null).Select(row => $"{row.Label + ":", -12}{row.Value}")
             )
         );
-    }
-
-    private static async Task<JsonElement> StartAsync(ClientSession session, HttpMethod method, string path)
-    {
-        try
-        {
-            return (await session.Api.SendAsync(method, path)).Body;
-        }
-        catch (OperationCanceledException)
-        {
-            session.Errors.WriteLine(
-                $"The job may have started. `iridium jobs{TenantOption(session)}` lists it if so."
-            );
-            throw;
-        }
     }
 
     private static async Task<JsonElement> WaitAsync(ClientSession session, JsonElement job)
@@ -266,14 +317,20 @@ internal static class JobCommands
 
     private static void ThrowIfAnyFailed(ClientSession session, JsonElement job)
     {
-        if (job.Number("failed") > 0)
-            throw new UserErrorException(
-                new(
-                    "some instances are still behind",
-                    session.Api.Address,
-                    "`iridium deployments` lists them with their reasons",
-                    ExitCode.Stopped
-                )
-            );
+        if (job.Number("failed") == 0)
+            return;
+        bool isUpgrade = job.Text("action") == "upgrade";
+        throw new UserErrorException(
+            new(
+                isUpgrade
+                    ? "some instances are still behind"
+                    : $"the action failed for {job.Number("failed"):N0} program(s)",
+                session.Api.Address,
+                isUpgrade
+                    ? "`iridium deployments` lists them with their reasons"
+                    : $"`iridium jobs outcomes {job.Text("id")} --status failed{TenantOption(session)}` lists them",
+                ExitCode.Stopped
+            )
+        );
     }
 }

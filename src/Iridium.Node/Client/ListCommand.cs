@@ -4,7 +4,7 @@ using Iridium.Actors;
 
 namespace Iridium.Node.Client;
 
-/// <summary><c>ps</c>, and its filters.</summary>
+/// <summary><c>ps</c>.</summary>
 internal sealed class ListCommand
 {
     private static readonly (string, Func<JsonElement, string>)[] Columns =
@@ -24,57 +24,18 @@ internal sealed class ListCommand
         Arity = ArgumentArity.ZeroOrOne,
     };
 
-    private readonly Option<string> _where = new("--where")
+    private readonly FilterOptions _filters = new();
+
+    private readonly Option<string> _sort = new("--sort")
     {
-        Description = "Only named programs for whose variables this Python expression is true",
-        HelpName = "expression",
+        Description = "List only named programs, by name, or by their creation: newest or oldest first",
+        HelpName = "order",
     };
 
     private readonly Option<string> _after = new("--after")
     {
-        Description = "Only named programs whose names come after this one",
+        Description = "Only named programs that come after this one",
         HelpName = "program",
-    };
-
-    private readonly Option<string> _status = new("--status")
-    {
-        Description = "Only named programs in this status",
-        HelpName = "status",
-    };
-
-    private readonly Option<string> _waitingAt = new("--waiting-at")
-    {
-        Description = "Only named programs that wait at this line, such as order.py:12",
-        HelpName = "file:line",
-    };
-
-    private readonly Option<string[]> _labels = new("--label")
-    {
-        Description = "Only programs that have this label; can be repeated",
-        HelpName = "name=value",
-    };
-
-    private readonly Option<string> _failure = new("--failure")
-    {
-        Description = "Only programs that have failed in this group of `iridium failures`",
-        HelpName = "group",
-    };
-
-    private readonly Option<string> _createdSince = new("--created-since")
-    {
-        Description = "Only named programs that were created since this time (UTC), or within a duration such as 2h",
-        HelpName = "time",
-    };
-
-    private readonly Option<string> _createdBefore = new("--created-before")
-    {
-        Description = "Only named programs that were created before this time (UTC), or longer ago than a duration",
-        HelpName = "time",
-    };
-
-    private readonly Option<bool> _withFailures = new("--with-failures")
-    {
-        Description = "Only named programs that have a last failure",
     };
 
     private readonly Option<bool> _count = new("--count")
@@ -84,25 +45,8 @@ internal sealed class ListCommand
 
     public Command Create(ClientCommands commands)
     {
-        _status.CompletionSources.Add(_ => Enum.GetNames<ProgramStatus>().Select(name => name.ToLowerInvariant()));
-        return commands.Define(
-            "ps",
-            "List programs",
-            [
-                _deployment,
-                _where,
-                _status,
-                _waitingAt,
-                _labels,
-                _failure,
-                _createdSince,
-                _createdBefore,
-                _withFailures,
-                _after,
-                _count,
-            ],
-            RunAsync
-        );
+        _sort.CompletionSources.Add(_ => Enum.GetNames<ProgramOrder>().Select(name => name.ToLowerInvariant()));
+        return commands.Define("ps", "List programs", [_deployment, .. _filters.All, _sort, _after, _count], RunAsync);
     }
 
     /// <summary>Returns a program's status, with the line at which it waits.</summary>
@@ -117,19 +61,11 @@ internal sealed class ListCommand
     private async Task RunAsync(ParseResult words, ClientSession session)
     {
         string filters = ApiClient.WithQuery(
-            "",
-            ("deployment", words.GetValue(_deployment)),
-            ("status", words.GetValue(_status)),
-            ("waitingAt", words.GetValue(_waitingAt)),
-            ("failure", words.GetValue(_failure)),
-            ("createdSince", words.GetValue(_createdSince)),
-            ("createdBefore", words.GetValue(_createdBefore)),
-            ("hasFailure", words.GetValue(_withFailures) ? "true" : null)
+            _filters.ToQuery(words, words.GetValue(_deployment)),
+            ("order", words.GetValue(_sort))
         );
-        foreach (string label in words.GetValue(_labels) ?? [])
-            filters = ApiClient.WithQuery(filters, ("label", label));
         string? after = words.GetValue(_after);
-        if (words.GetValue(_where) is { } where)
+        if (_filters.WhereOf(words) is { } where)
         {
             string search = ApiClient.WithQuery($"/search{filters}", ("where", where), ("after", after));
             await new SearchPrinter(session, Columns).RunAsync(search, words.GetValue(_count));

@@ -19,6 +19,10 @@ internal static class ProgramCommands
         {
             Description = "deployment, deployment/key, or node/number for an unnamed script",
         };
+        var target = new Argument<string>("program")
+        {
+            Description = "deployment, deployment/key or node/number; with a filter or --all, a deployment",
+        };
         var variables = new Option<bool>("--variables")
         {
             Description = "Show its variables instead, which activates it",
@@ -32,10 +36,21 @@ internal static class ProgramCommands
         };
 
         string PathOf(ParseResult words) => $"/programs/{ApiClient.PathOf(words.GetRequiredValue(program))}";
+        string TargetOf(ParseResult words) => $"/programs/{ApiClient.PathOf(words.GetRequiredValue(target))}";
         async Task ChangeAsync(ParseResult words, ClientSession session, HttpMethod method, string action, string done)
         {
-            await session.Api.SendAsync(method, PathOf(words) + action);
-            session.Confirm($"{done} {words.GetValue(program)}.");
+            await session.Api.SendAsync(method, TargetOf(words) + action);
+            session.Confirm($"{done} {words.GetValue(target)}.");
+        }
+
+        Command WithBatch(string name, string done, string description, Func<ParseResult, ClientSession, Task> one)
+        {
+            var batch = new BatchOptions(name, done);
+            return commands.Define(name, description, [target, .. batch.Options], (words, session) =>
+                batch.AreGiven(words)
+                    ? batch.RunAsync(words, session, words.GetRequiredValue(target))
+                    : one(words, session)
+            );
         }
 
         return
@@ -60,16 +75,16 @@ internal static class ProgramCommands
                 (words, session) =>
                     ShowHistoryAsync(session, $"{PathOf(words)}/-/history?limit={words.GetValue(limit)}")
             ),
-            commands.Define(
+            WithBatch(
                 "dismiss",
+                "Dismissed the failures of",
                 "Mark the failures of a failed service as dealt with",
-                [program],
-                (words, session) => DismissAsync(session, PathOf(words), words.GetRequiredValue(program))
+                (words, session) => DismissAsync(session, TargetOf(words), words.GetRequiredValue(target))
             ),
-            commands.Define("terminate", "Stop a program for good, and keep its data", [program], (words, session) =>
+            WithBatch("terminate", "Terminated", "Stop a program for good, and keep its data", (words, session) =>
                 ChangeAsync(words, session, HttpMethod.Post, "/-/terminate", "Terminated")
             ),
-            commands.Define("delete", "Delete a program with its data", [program], (words, session) =>
+            WithBatch("delete", "Deleted", "Delete a program with its data", (words, session) =>
                 ChangeAsync(words, session, HttpMethod.Delete, "", "Deleted")
             ),
         ];

@@ -54,7 +54,7 @@ internal sealed class SearchPrinter(ClientSession session, (string Heading, Func
     private string LineOf(IEnumerable<string> cells) =>
         string.Join("  ", cells.Select((cell, column) => cell.PadRight(_widths[column]))).TrimEnd();
 
-    private void Summarize(JsonElement progress)
+    public static void WarnOfErrors(ClientSession session, JsonElement progress)
     {
         if (progress.Number("errors") is > 0 and var errors)
         {
@@ -65,6 +65,11 @@ internal sealed class SearchPrinter(ClientSession session, (string Heading, Func
                 )
             );
         }
+    }
+
+    private void Summarize(JsonElement progress)
+    {
+        WarnOfErrors(session, progress);
         long examined = progress.Number("examined");
         if (progress.Text("status") == "completed")
         {

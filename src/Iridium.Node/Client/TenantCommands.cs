@@ -71,7 +71,8 @@ internal static partial class TenantCommands
                     defaultRate: "no limit",
                     HttpMethod.Delete,
                     tenant => $"/tenants/{ApiClient.Segment(tenant)}",
-                    (session, job) => session.Confirm($"Deleted the tenant {job.Text("tenant")}.")
+                    (session, job) => session.Confirm($"Deleted the tenant {job.Text("tenant")}."),
+                    DescribeLossAsync
                 ),
             ],
             (_, session) => ListAsync(session)
@@ -221,4 +222,10 @@ internal static partial class TenantCommands
     /// <summary>Commas must separate thousands, so that <c>1,5GiB</c> is not read as 15 GiB.</summary>
     [GeneratedRegex("^(?<number>[0-9]+|[0-9]{1,3}(,[0-9]{3})+)( ?(?<unit>[KMGT])iB)?$", RegexOptions.IgnoreCase)]
     private static partial Regex LimitValue();
+
+    private static async Task<string> DescribeLossAsync(ClientSession session, string tenant)
+    {
+        JsonElement usage = (await session.Api.GetAsync($"/tenants/{ApiClient.Segment(tenant)}")).Field("usage");
+        return $"Delete the tenant {tenant} and its {usage.Number("programs"):N0} program(s)";
+    }
 }

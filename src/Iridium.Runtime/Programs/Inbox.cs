@@ -78,6 +78,17 @@ internal sealed class Inbox
 
     public IEnumerable<Call> Queued => _queue;
 
+    /// <summary>
+    /// The calls that are queued or have started, and that can be cancelled. The queued ones come first.
+    /// </summary>
+    public CallKey[] CallsInFlight =>
+        [
+            .. _queue
+                .Concat(_tasks.OrderBy(task => task.Key).Select(task => task.Value))
+                .Where(call => ReferenceEquals(FindPending(call.Key), call))
+                .Select(call => call.Key),
+        ];
+
     public long Bytes { get; private set; }
 
     /// <summary>The part of <see cref="Bytes"/> that the program's own timers take.</summary>
@@ -291,6 +302,13 @@ internal sealed class Inbox
             _gate.Emit(new ProgramEffect.Respond(waiter, result.ToResponse()));
     }
 
+    /// <summary>Adds a result to the next commit.</summary>
+    public void Store(CallKey key, CallResult result)
+    {
+        _unstored[key] = result;
+        _untaken.Add((key, result));
+    }
+
     /// <summary>Returns the results for the next commit. They stay in memory until <see cref="Stored"/>.</summary>
     public IReadOnlyList<(CallKey Key, CallResult Result)> TakeResults()
     {
@@ -346,12 +364,6 @@ internal sealed class Inbox
         // During a replay, a key can recur after its result had expired.
         if (call.Sender != 0 && (call.IsRetained || call.CallMode != CallMode.OneWay))
             _pending[call.Key] = new PendingCall(call);
-    }
-
-    private void Store(CallKey key, CallResult result)
-    {
-        _unstored[key] = result;
-        _untaken.Add((key, result));
     }
 
     private void Account(Call call, int sign)

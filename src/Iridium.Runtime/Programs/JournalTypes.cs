@@ -229,6 +229,21 @@ internal sealed partial class CallResult
             nameof(Corrupt)
         );
 
+    /// <summary>Returns the form in which a receipt is stored among the results of calls.</summary>
+    public static CallResult Of(BatchReceipt receipt, DateTimeOffset now)
+    {
+        CallResult result = Failed(FailureKind.Rejected, receipt.Detail, receipt.Verdict.ToString());
+        result.At = now.ToUnixTimeMilliseconds();
+        return result;
+    }
+
+    /// <summary>Reads what <see cref="Of"/> has written. A corrupt result is a failure.</summary>
+    public BatchReceipt ToReceipt() =>
+        new(
+            Enum.TryParse(Type, out BatchVerdict verdict) && Enum.IsDefined(verdict) ? verdict : BatchVerdict.Failed,
+            Message
+        );
+
     public IResponse ToResponse() =>
         Failure == 0
             ? new Returned(Value.ToArrayWithoutCopy()) { HasAbsorbedCancellation = HasAbsorbedCancellation }

@@ -350,6 +350,35 @@ internal sealed class ProgramRuntime
             Tick(now);
     }
 
+    /// <summary>Performs the action of a batch on a program that has not ended.</summary>
+    /// <returns>A <see cref="BatchReceipt"/>, or <see cref="Busy"/> if nothing was done.</returns>
+    public IResponse Perform(BatchRequest batch, DateTimeOffset now)
+    {
+        _log.Advance(now);
+        switch (batch.Operation)
+        {
+            case BatchOperation.Call:
+                return AcceptCall(batch);
+            case BatchOperation.Cancel:
+                return CancelCalls(now);
+            default:
+                _executor.Terminate();
+                return new BatchReceipt(BatchVerdict.Done, "");
+        }
+    }
+
+    /// <summary>Returns a result that the store may not have yet.</summary>
+    public CallResult? FindResult(CallKey key) => _inbox.FindResult(key);
+
+    /// <summary>
+    /// Stores a result that belongs to no call, and holds back later responses until it is committed.
+    /// </summary>
+    public void KeepResult(CallKey key, CallResult result)
+    {
+        _inbox.Store(key, result);
+        _gate.RequireCommit();
+    }
+
     /// <summary>Sends a response once everything that has happened so far is committed.</summary>
     public void Respond(Requester requester, IResponse response) =>
         _gate.Emit(new ProgramEffect.Respond(requester, response));
@@ -639,6 +668,36 @@ internal sealed class ProgramRuntime
         if (isInOrder)
             Record(_requests.EventForMessage(request, cancellation));
         return new Accepted();
+    }
+
+    private IResponse AcceptCall(BatchRequest batch)
+    {
+        var invoke = new Invoke(batch.Function, batch.Arguments, CallMode.Send);
+        var request = new Request(_context.Id, invoke) { Sender = batch.Job, Number = BatchRequest.CallNumber };
+        RequestHandler.Decision decision = _requests.OnInvoke(new Requester(request, null), invoke, null, null);
+        decision.Event?.CallAccepted?.AwaitsVersion = Upgrades.AwaitedVersion;
+        if (decision.Event is { } accepted)
+            Record(accepted);
+        return decision.Response switch
+        {
+            Busy busy => busy,
+            Failed failed => new BatchReceipt(BatchVerdict.Failed, failed.Message),
+            _ => new BatchReceipt(BatchVerdict.Done, ""),
+        };
+    }
+
+    private BatchReceipt CancelCalls(DateTimeOffset now)
+    {
+        CallKey[] calls = _inbox.CallsInFlight;
+        if (calls.Length == 0)
+            return new BatchReceipt(BatchVerdict.NothingToDo, "It had no call in flight.");
+        foreach (CallKey call in calls)
+        {
+            if (_requests.OnCancel(new CancelCall(call.ToString()), stored: null, _executor).Event is { } withdrawn)
+                Record(withdrawn);
+        }
+        Tick(now);
+        return new BatchReceipt(BatchVerdict.Done, calls.Length == 1 ? "1 call" : $"{calls.Length} calls");
     }
 
     private void CompleteHostCall(HostResultData result) =>

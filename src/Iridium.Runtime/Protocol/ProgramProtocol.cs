@@ -58,6 +58,7 @@ internal sealed record Request(ProgramId Program, IRequest Body) : IIridiumMessa
             Invoke { Mode: CallMode.Call } when mayBeRepeated => CallKey.Of(Sender, Number, null),
             GetResult get => CallKey.Parse(get.Key),
             CancelCall cancel => CallKey.Parse(cancel.Key),
+            BatchRequest batch => BatchRequest.ReceiptKeyOf(batch.Job),
             _ => null,
         };
 

@@ -33,7 +33,7 @@ internal sealed class FilterRunner(
         {
             foreach (RecordedHistory program in request.Programs.TakeWhile(_ => _fuel < FuelPerRequest))
             {
-                outcomes.Add(Try(program));
+                outcomes.Add(Try(() => Examine(program)));
                 if (outcomes[^1].Verdict == SearchVerdict.OutOfFuel)
                     break;
             }
@@ -49,18 +49,38 @@ internal sealed class FilterRunner(
         return new Searched(_fuel, [.. outcomes]);
     }
 
+    /// <summary>Evaluates the filter on a copy of an active program. The answer has exactly one outcome.</summary>
+    public Searched RunOn(ProgramRuntime program)
+    {
+        SearchOutcome outcome;
+        try
+        {
+            outcome = Try(() => Evaluate(program));
+        }
+        catch (InvalidScriptException invalid)
+        {
+            outcome = Outcome(SearchVerdict.Error, invalid.Errors[0].Message);
+        }
+        return new Searched(_fuel, [outcome]);
+    }
+
     private static SearchOutcome Outcome(SearchVerdict verdict, string reason) =>
         new(verdict, reason[..Math.Min(reason.Length, SearchOutcome.MaxReasonLength)]);
 
-    private SearchOutcome Try(RecordedHistory program)
+    private SearchOutcome Examine(RecordedHistory program)
+    {
+        if (new HistorySpans(program.Stored).Latest is not { } latest)
+            return Outcome(SearchVerdict.Error, "Its state is not in the store.");
+        ProgramContext context = images.ContextOf(program);
+        var copy = ProgramRuntime.Recover(context, latest.Snapshot, 0, latest.Entries, long.MaxValue / 2);
+        return TryCatchUp(copy) ? Evaluate(copy) : Outcome(SearchVerdict.OutOfFuel, "");
+    }
+
+    private static SearchOutcome Try(Func<SearchOutcome> examine)
     {
         try
         {
-            if (new HistorySpans(program.Stored).Latest is not { } latest)
-                return Outcome(SearchVerdict.Error, "Its state is not in the store.");
-            ProgramContext context = images.ContextOf(program);
-            var copy = ProgramRuntime.Recover(context, latest.Snapshot, 0, latest.Entries, long.MaxValue / 2);
-            return TryCatchUp(copy) ? Evaluate(copy) : Outcome(SearchVerdict.OutOfFuel, "");
+            return examine();
         }
         catch (LimitException exceeded) when (exceeded.Fault is Fault.None or Fault.FuelLimit)
         {

@@ -74,7 +74,7 @@ internal sealed class HostedProgram
         if (_runtime.IsLive)
         {
             Apply(step);
-            handled = step.Requests.TakeWhile(delivery => TryHandle(delivery, step.Now)).Count();
+            handled = step.Requests.TakeWhile(delivery => TryHandle(delivery, step)).Count();
             FireTimers(step);
             if (step.Pace == Pace.Running)
                 RunSlices(step);
@@ -162,8 +162,9 @@ internal sealed class HostedProgram
     }
 
     /// <returns>False if the node must look at the request again.</returns>
-    private bool TryHandle(DeliveredRequest delivery, DateTimeOffset now)
+    private bool TryHandle(DeliveredRequest delivery, Step step)
     {
+        DateTimeOffset now = step.Now;
         Request request = delivery.Request;
         bool needsResult = _runtime.KeyToLookUp(request) is not null;
         if (needsResult && !delivery.IsLookedUp)
@@ -175,6 +176,9 @@ internal sealed class HostedProgram
         {
             case Invoke or WriteLine or GetResult or CancelCall or Terminate:
                 _runtime.Handle(requester, now, needsResult ? delivery.Stored : null);
+                break;
+            case BatchRequest batch:
+                _runtime.Respond(requester, RunBatch(batch, needsResult ? delivery.Stored : null, step));
                 break;
             case Query when _runtime.Execution.IsNameFree:
                 _runtime.Respond(
@@ -191,6 +195,19 @@ internal sealed class HostedProgram
                 break;
         }
         return true;
+    }
+
+    private IResponse RunBatch(BatchRequest batch, CallResult? stored, Step step)
+    {
+        // A program that gets a call in every step would otherwise never be found between its calls.
+        bool catchesUp = step.Pace == Pace.Running && BatchRunner.ReadsState(batch);
+        for (int slice = 0; catchesUp && slice < step.Slices && _runtime.CanRun; slice++)
+            RunSlice(_context.Options.SliceFuel, step.Now);
+        var runner = new BatchRunner(_runtime, _context.Template.ProgramKind, _images, _engine);
+        IResponse response = runner.Run(batch, stored, step.Now);
+        if (runner.Fuel > 0)
+            _observer.Note(new StepNotice.QueryRan(runner.Fuel));
+        return response;
     }
 
     private IResponse Answer(IRequest request, DateTimeOffset now)

@@ -28,6 +28,7 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
             ReadSource read => ReadSource(images.Verify(read.Image)),
             TryUpgrade trial => TryUpgrade(trial, cancellationToken),
             TryStart trial => TryStart(trial, cancellationToken),
+            TryCall trial => new CallTrial(trial, images, engine, cancellationToken).Run(),
             Search search => new FilterRunner(search, images, engine, cancellationToken).Run(),
             FindPast find => RestorerOf(find.History).FindPast(find.Point, cancellationToken),
             RestorePast restore => RestorerOf(restore.History).Restore(restore.Snapshot, restore.Change, restore.Now),

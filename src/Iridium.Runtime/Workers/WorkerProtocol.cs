@@ -162,6 +162,19 @@ internal sealed record TryStart(
 /// <param name="Failure">Null if the code does not certainly fail.</param>
 internal sealed record StartTried(long Fuel, string? Failure) : WorkerResponse;
 
+/// <summary>Makes a call on a copy of a program. The answer is <see cref="CallTried"/>.</summary>
+/// <param name="Offer">The version that the copy is upgraded to first; null if it is up to date.</param>
+internal sealed record TryCall(
+    RecordedHistory History,
+    OfferedVersion? Offer,
+    string Function,
+    byte[] Arguments,
+    DateTimeOffset Now
+) : WorkerRequest;
+
+/// <param name="Detail">The result, the failure, or where the trial has ended.</param>
+internal sealed record CallTried(long Fuel, bool HasFailed, string Detail) : WorkerResponse;
+
 /// <summary>Evaluates a filter on copies of programs, in order. The answer is <see cref="Searched"/>.</summary>
 /// <param name="MaxFuel">The fuel that the search has left.</param>
 internal sealed record Search(string Filter, ImmutableArray<RecordedHistory> Programs, long MaxFuel, DateTimeOffset Now)

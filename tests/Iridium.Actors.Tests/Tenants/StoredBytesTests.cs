@@ -81,6 +81,11 @@ public sealed class StoredBytesTests : IDisposable
             _ => app.Call("say", 1),
             _ => app.Call("keep", Convert.ToHexString(RandomNumberGenerator.GetBytes(10_000))),
             _ => client.GetDeploymentHandle("app").UpgradeAsync(),
+            async _ =>
+            {
+                var batch = new Batch(JobAction.Call, new ProgramQuery { Deployment = "app" }) { Function = "ping" };
+                await client.Jobs.WaitAsync((await client.Jobs.StartAsync(batch)).Id).WaitAsync(TestNode.Patience);
+            },
             _ => node.Get<IIridiumTokens>().CreateAsync("token", IridiumRoles.Call, Tenant),
             index => client.Secrets.SetAsync($"s{index}", new string('s', 8000), "example.com", "Authorization"),
         ];

@@ -152,6 +152,7 @@ internal sealed class FleetBenchmark : IBenchmark
             ),
             ("status", all with { Status = ProgramStatus.Waiting }),
             ("deployment", all),
+            ("time", all with { Order = ProgramOrder.Newest }),
         ];
         foreach ((string name, ProgramQuery query) in queries)
         {

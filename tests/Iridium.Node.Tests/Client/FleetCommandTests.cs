@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using Iridium.Node.Options;
 
 namespace Iridium.Node.Tests.Client;
 
@@ -68,6 +69,49 @@ public sealed class FleetCommandTests(Daemon node) : IClassFixture<Daemon>
         {
             following.Kill();
         }
+    }
+
+    [Fact]
+    public async Task A_batch_shows_its_count_and_acts_only_when_it_is_confirmed()
+    {
+        await PlaceAsync("batch", 5, -1, 7, 9);
+        string[] delete = ["delete", "batch", "--where", "cents > 5"];
+
+        Assert.Contains("add --yes to delete 2 programs", (await node.RunAsync(delete)).Failed(ExitCode.Usage));
+        Assert.Matches(
+            @"(?s)^2 programs of batch to delete:.*batch/3 +waiting.*dry run",
+            await RunAsync([.. delete, "--dry-run"])
+        );
+        Assert.Contains("dry run", await RunAsync("delete", "batch/0", "--dry-run"));
+        Assert.Contains("cents >", (await node.RunAsync("delete", "batch", "--where", "cents >", "--yes")).Failed());
+        Assert.Contains(
+            "needs a deployment",
+            (await node.RunAsync("delete", "batch/0", "--all")).Failed(ExitCode.Usage)
+        );
+        Assert.Equal(["batch/3", "batch/2", "batch/1", "batch/0"], await IdsAsync("ps", "batch", "--sort", "newest"));
+
+        Assert.Contains("Deleted 2 programs; 0 failed", await RunAsync([.. delete, "--yes"]));
+        Assert.Contains("the failures of 1 program;", await RunAsync("dismiss", "batch", "--all", "--yes"));
+        Assert.Contains("the calls of 1 program;", await RunAsync("cancel", "batch/0"));
+        Assert.Contains("No program of batch", await RunAsync("resume", "batch", "--all"));
+        Assert.Equal(["batch/0", "batch/1"], await IdsAsync("ps", "batch"));
+    }
+
+    [Fact]
+    public async Task A_batch_of_calls_keeps_each_outcome()
+    {
+        await PlaceAsync("calls", 5, 7);
+
+        Assert.Contains(
+            "no function 'plcae'",
+            (await node.RunAsync("call", "calls", "plcae", "--all", "--yes")).Failed()
+        );
+        string id = await RunAsync("call", "calls", "place", "amount=-3", "--all", "--yes", "--no-wait");
+
+        Outcome waited = await node.RunAsync("jobs", "wait", id);
+        Assert.Contains("0 succeeded, 2 failed", waited.Output);
+        Assert.Contains($"jobs outcomes {id} --status failed", (waited with { Output = "" }).Failed());
+        Assert.Matches(@"calls/1 +failed +ValueError: -3 is negative", await RunAsync("jobs", "outcomes", id));
     }
 
     [Fact]

@@ -39,6 +39,7 @@ internal abstract partial class Workload(Simulation world, Clients clients)
             new CancellationWorkload(world, clients),
             new MutexWorkload(world, clients),
             new EndingWorkload(world, clients),
+            new BatchWorkload(world, clients),
         ];
         if (world.Focus.Workloads is [_, ..] named)
             return Array.FindAll(all, one => named.Contains(NameOf(one.GetType())));

@@ -27,7 +27,7 @@ internal sealed record BilledTable(string Name, string Size, string Owner = "t.i
     public static BilledTable Programs { get; } =
         new(
             "iridium_program",
-            "200 + 4 * #name + 2 * #waits_at + #labels + #crashes + #detail + #last_failure + #rejection"
+            "200 + 5 * #name + 2 * #waits_at + #labels + #crashes + #detail + #last_failure + #rejection"
         )
         {
             BillsInserts = false,
@@ -46,7 +46,12 @@ internal sealed record BilledTable(string Name, string Size, string Owner = "t.i
             "iridium_pending",
             "400 + #call_key + #function + #decided_by + #message + #description + #arguments + #result"
         ),
-        new("iridium_job", "500 + #deployment + #goal + #error + #after_name + #selected", "t.name = @owner"),
+        new(
+            "iridium_job",
+            "500 + #deployment + #goal + #error + #after_name + #selected + #filter_text + #function + #definition",
+            "t.name = @owner"
+        ),
+        new("iridium_outcome", "150 + 3 * #name + #detail"),
         // A revoked token outlives its tenant, and must not count toward another one of the same name.
         new("iridium_token", "(1 - @is_revoked) * (500 + #name)", "t.name = @tenant"),
         new("iridium_occurrence", "100 + #type + #place + #message"),

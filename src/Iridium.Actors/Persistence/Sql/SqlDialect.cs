@@ -17,6 +17,7 @@ internal sealed class SqlDialect
         ("exclusive", "", "FOR UPDATE"),
         ("in", "IN (SELECT value FROM json_each(*))", "= ANY(*)"),
         ("index", "INDEXED BY *", ""),
+        ("by_key", "NOT INDEXED", ""),
         ("rows", "rowid IN (SELECT rowid *)", "ctid = ANY(ARRAY(SELECT ctid *))"),
         (
             "now",

@@ -103,6 +103,7 @@ internal static class StoreMigrations
             waits_at {bytes}, labels {bytes}, crashes {bytes}, detail {bytes}, last_failure {bytes}, rejection {bytes});
         CREATE UNIQUE INDEX iridium_program_name ON iridium_program (tenant, name);
         CREATE INDEX iridium_program_origin ON iridium_program (origin, status, name);
+        CREATE INDEX iridium_program_created ON iridium_program (tenant, created_at, name, origin);
         CREATE INDEX iridium_program_status ON iridium_program (tenant, status, name) WHERE status <> 6;
         CREATE INDEX iridium_program_waiting ON iridium_program (tenant, waits_at, name, origin, status)
             WHERE waits_at IS NOT NULL;
@@ -135,10 +136,20 @@ internal static class StoreMigrations
             deployment {name} NOT NULL, goal TEXT NOT NULL, rate BIGINT, status BIGINT NOT NULL DEFAULT 0,
             step BIGINT NOT NULL DEFAULT 0, total BIGINT NOT NULL, succeeded BIGINT NOT NULL DEFAULT 0,
             failed BIGINT NOT NULL DEFAULT 0, skipped BIGINT NOT NULL DEFAULT 0, created_at BIGINT NOT NULL,
-            ended_at BIGINT, error TEXT, after_name TEXT, selected TEXT NOT NULL DEFAULT '');
+            ended_at BIGINT, error TEXT, after_name TEXT, selected TEXT NOT NULL DEFAULT '',
+            filter_text {bytes}, function {bytes}, definition {bytes});
         CREATE INDEX iridium_job_owner ON iridium_job (owner, id);
         CREATE INDEX iridium_job_running ON iridium_job (id) WHERE status = 0;
         CREATE INDEX iridium_job_ended ON iridium_job (ended_at) WHERE ended_at IS NOT NULL;
+
+        -- The programs that a batch has selected. The status is -1 until the outcome is known. The instance is null once
+        -- the batch has deleted the program.
+        CREATE TABLE iridium_outcome (
+            job BIGINT NOT NULL, name {name} NOT NULL, tenant BIGINT NOT NULL, instance BIGINT, status BIGINT NOT NULL,
+            attempts BIGINT NOT NULL DEFAULT 0, selected_at BIGINT NOT NULL, detail {bytes}, PRIMARY KEY (job, name));
+        CREATE INDEX iridium_outcome_status ON iridium_outcome (job, status, name);
+        CREATE INDEX iridium_outcome_instance ON iridium_outcome (instance);
+        CREATE INDEX iridium_outcome_tenant ON iridium_outcome (tenant);
 
         CREATE TABLE iridium_journal (
             instance BIGINT NOT NULL, sequence BIGINT NOT NULL, written_at BIGINT NOT NULL, checksum BIGINT NOT NULL,

@@ -1,0 +1,84 @@
+using System.Collections.Immutable;
+
+namespace Iridium.Actors;
+
+/// <summary>An action on all programs of a deployment that match a filter.</summary>
+/// <remarks>
+/// A batch takes only programs that existed when it was started, and to which its action applies. For example,
+/// <see cref="JobAction.Dismiss"/> takes only programs that have open failures.
+/// </remarks>
+/// <param name="Action">What to do: <see cref="JobAction.Call"/> or a later value.</param>
+/// <param name="Query">
+/// The filters. It must have a <see cref="ProgramQuery.Deployment"/>. Its order and position are ignored.
+/// </param>
+public sealed record Batch(JobAction Action, ProgramQuery Query)
+{
+    /// <summary>The most names in <see cref="Programs"/>.</summary>
+    public const int MaxPrograms = 1000;
+
+    /// <summary>
+    /// A Python expression over a program's variables that must be true, as in
+    /// <see cref="IIridiumClient.SearchProgramsAsync"/>; <see langword="null"/> for none.
+    /// </summary>
+    public string? Where { get; init; }
+
+    /// <summary>
+    /// Only the programs with these names, such as <c>order/7</c>; <see langword="null"/> for any. They must also match
+    /// the filters.
+    /// </summary>
+    public IReadOnlyList<string>? Programs { get; init; }
+
+    /// <summary>For <see cref="JobAction.Call"/>: the function to call.</summary>
+    public string? Function { get; init; }
+
+    /// <summary>The call's positional arguments. All its arguments together can take 64 KiB.</summary>
+    public IReadOnlyList<object?> Arguments { get; init; } = [];
+
+    /// <summary>The call's named arguments.</summary>
+    public IReadOnlyDictionary<string, object?>? NamedArguments { get; init; }
+
+    /// <summary>For <see cref="JobAction.Resume"/>: whether to fail the call that caused each quarantine.</summary>
+    public bool Skip { get; init; }
+
+    /// <summary>The most programs to act on in a second; <see langword="null"/> for no limit.</summary>
+    public int? Rate { get; init; }
+
+    /// <summary>
+    /// Up to 256 bytes. Starting a batch again with the same key returns the first job, for as long as that is kept.
+    /// </summary>
+    public string? IdempotencyKey { get; init; }
+}
+
+/// <summary>The programs that a batch would act on now.</summary>
+/// <param name="Count">Their number.</param>
+/// <param name="Sample">The first ten of them, ordered by name.</param>
+public sealed record BatchPreview(long Count, ImmutableArray<ProgramDescription> Sample)
+{
+    /// <summary>
+    /// How the search for <see cref="Batch.Where"/> has ended; <see langword="null"/> without that filter. Unless it
+    /// has completed, more programs can match.
+    /// </summary>
+    public SearchProgress? Search { get; init; }
+
+    /// <summary>For a dry run of a call or a retry: what happened to the copies of the first 1,000 programs.</summary>
+    public ImmutableArray<JobOutcome> Trials { get; init; } = [];
+}
+
+/// <summary>What a batch has done to one program.</summary>
+/// <param name="Program">The program's name.</param>
+/// <param name="Status">Whether the action has succeeded.</param>
+/// <param name="Detail">The first 300 characters of the result, the error or the reason; may be empty.</param>
+public sealed record JobOutcome(string Program, JobOutcomeStatus Status, string Detail);
+
+/// <summary>Whether a batch's action has succeeded for a program.</summary>
+public enum JobOutcomeStatus
+{
+    /// <summary>The action was performed.</summary>
+    Succeeded = 0,
+
+    /// <summary>The action was rejected, or its call has raised an exception.</summary>
+    Failed = 1,
+
+    /// <summary>The program was left alone, because it no longer matched or there was nothing to do.</summary>
+    Skipped = 2,
+}

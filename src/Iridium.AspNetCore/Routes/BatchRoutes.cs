@@ -1,0 +1,198 @@
+using System.Text.Json;
+using Iridium.AspNetCore.Http;
+using Iridium.Palladium;
+
+namespace Iridium.AspNetCore.Routes;
+
+/// <summary>A batch. Its filters have the names and the forms of the query parameters of <c>/programs</c>.</summary>
+internal sealed record BatchBody
+{
+    public required string Action { get; init; }
+
+    public required string Deployment { get; init; }
+
+    public string? Where { get; init; }
+
+    public IReadOnlyList<string>? Programs { get; init; }
+
+    public int? Version { get; init; }
+
+    public string? Prefix { get; init; }
+
+    public string? Status { get; init; }
+
+    public string? WaitingAt { get; init; }
+
+    public IReadOnlyDictionary<string, string>? Labels { get; init; }
+
+    public string? Failure { get; init; }
+
+    public string? CreatedSince { get; init; }
+
+    public string? CreatedBefore { get; init; }
+
+    public bool HasFailure { get; init; }
+
+    public bool HasRejectedUpgrade { get; init; }
+
+    public string? Function { get; init; }
+
+    /// <summary>An object of named arguments or an array of positional ones, as the body of a call.</summary>
+    public JsonElement? Arguments { get; init; }
+
+    public bool Skip { get; init; }
+
+    public int? Rate { get; init; }
+}
+
+/// <summary>Previews and starts batches, and lists their outcomes.</summary>
+internal sealed class BatchRoutes(InterfaceCache interfaces)
+{
+    private static readonly ApiParameter DryRun = new(
+        "dryRun",
+        "boolean",
+        "Whether to also try a call or a retry on copies of the first 1,000 programs."
+    );
+
+    private static readonly ApiParameter Status = new(
+        "status",
+        "string",
+        "Only the programs whose outcome is succeeded, failed or skipped."
+    );
+
+    private static readonly ApiParameter IdempotencyKey = CallRoutes.IdempotencyKey with
+    {
+        Description = "Up to 256 bytes. Requests with the same key start one job, and return it.",
+    };
+
+    public ApiRoute[] All =>
+        [
+            new(
+                "startBatch",
+                "POST",
+                "/jobs",
+                IridiumRoles.Admin,
+                "Starts a job that calls, retries, dismisses, cancels, resumes, terminates or deletes each program "
+                    + "of a deployment that matches the filters, exactly once.",
+                ApiHandler.Json<BatchBody, JobDescription>(StartAsync) with
+                {
+                    Status = StatusCodes.Status202Accepted,
+                }
+            )
+            {
+                Parameters = [IdempotencyKey],
+            },
+            new(
+                "previewBatch",
+                "POST",
+                "/jobs/preview",
+                IridiumRoles.Admin,
+                "Returns the count and a sample of the programs that such a job would act on, and changes nothing.",
+                ApiHandler.Json<BatchBody, BatchPreview>(PreviewAsync)
+            )
+            {
+                Parameters = [DryRun],
+                IsCostly = true,
+                IsTraffic = true,
+            },
+            new(
+                "listJobOutcomes",
+                "GET",
+                "/jobs/{id}/outcomes",
+                IridiumRoles.Read,
+                "Lists what a batch has done to each program, ordered by name.",
+                ApiHandler.Json(ListOutcomesAsync)
+            )
+            {
+                Parameters = [Status, Page.After, Page.Limit],
+            },
+        ];
+
+    private static Task<Page<JobOutcome>> ListOutcomesAsync(ApiRequest request)
+    {
+        JobOutcomeStatus? status = request.Text(Status) is { } text
+            ? ApiRequest.Choose(text, Status.Name, Enum.GetValues<JobOutcomeStatus>())
+            : null;
+        IAsyncEnumerable<JobOutcome> outcomes = request.Client.Jobs.ListOutcomesAsync(
+            ApiRequest.Shorten(request.Segment("id")),
+            status,
+            request.Text(Page.After),
+            request.Cancellation
+        );
+        return Page.TakeAsync(request, outcomes, outcome => outcome.Program);
+    }
+
+    private static async Task<T> WithFilterErrorsAsync<T>(Task<T> operation)
+    {
+        try
+        {
+            return await operation;
+        }
+        catch (InvalidScriptException invalid)
+        {
+            throw ApiProblem.InvalidFilter(invalid);
+        }
+    }
+
+    private async Task<JobDescription> StartAsync(ApiRequest request, BatchBody body)
+    {
+        request.AuditDetail = $"{ApiRequest.Shorten(body.Action)} {ApiRequest.Shorten(body.Deployment)}";
+        Batch batch = await ReadAsync(request, body) with { IdempotencyKey = request.Text(IdempotencyKey) };
+        JobDescription job = await WithFilterErrorsAsync(request.Client.Jobs.StartAsync(batch, request.Cancellation));
+        string function = job.Function is null ? "" : $" {job.Function}()";
+        request.AuditDetail = $"job {job.Id}: {request.AuditDetail}{function}, {job.Filter ?? "all programs"}";
+        request.Context.Response.Headers.Location = $"{request.BasePath}/jobs/{job.Id}";
+        return job;
+    }
+
+    private async Task<BatchPreview> PreviewAsync(ApiRequest request, BatchBody body)
+    {
+        bool dryRun = request.Flag(DryRun);
+        Batch batch = await ReadAsync(request, body);
+        // The search has a budget of its own, and ends when the client disconnects.
+        request.RemoveDeadline();
+        return await WithFilterErrorsAsync(request.Client.Jobs.PreviewAsync(batch, dryRun, request.Cancellation));
+    }
+
+    private async Task<Batch> ReadAsync(ApiRequest request, BatchBody body)
+    {
+        JobAction action = ApiRequest.Choose(
+            body.Action,
+            "action",
+            [.. Enum.GetValues<JobAction>().Where(one => one >= JobAction.Call)]
+        );
+        if (action == JobAction.Call && body.Function is null)
+            throw ApiProblem.BadRequest("A batch of calls needs a 'function'.");
+        if (action != JobAction.Call && (body.Function is not null || body.Arguments is not null))
+            throw ApiProblem.BadRequest("Only the action call has a 'function' and 'arguments'.");
+        return new Batch(action, ProgramFilters.Read(request, body))
+        {
+            Where = body.Where,
+            Programs = body.Programs,
+            Function = body.Function,
+            Arguments = body.Function is null ? [] : [await BindAsync(request, body, body.Function)],
+            Skip = body.Skip,
+            Rate = body.Rate,
+        };
+    }
+
+    /// <summary>A mistake in a call is reported once, instead of failing in every program.</summary>
+    private async Task<PythonArguments> BindAsync(ApiRequest request, BatchBody body, string function)
+    {
+        PythonInterface current = await interfaces.RefreshAsync(request.Client, body.Deployment, request.Cancellation);
+        if (!current.Functions.IsEmpty && !current.Functions.Any(one => one.Name == function))
+            throw new ApiProblem(
+                404,
+                "function-not-found",
+                $"The deployment '{body.Deployment}' has no function '{ApiRequest.Shorten(function)}'."
+            );
+        try
+        {
+            return current.Bind(function, body.Arguments ?? default);
+        }
+        catch (ArgumentException mismatch)
+        {
+            throw ApiProblem.InvalidArguments(mismatch);
+        }
+    }
+}

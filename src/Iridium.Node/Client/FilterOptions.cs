@@ -1,0 +1,114 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Iridium.Actors;
+using Iridium.Node.Options;
+
+namespace Iridium.Node.Client;
+
+/// <summary>The options that select programs, for <c>ps</c> and for batches.</summary>
+internal sealed class FilterOptions
+{
+    private readonly Option<string> _where = new("--where")
+    {
+        Description = "Only named programs for whose variables this Python expression is true",
+        HelpName = "expression",
+    };
+
+    private readonly Option<string> _status = new("--status")
+    {
+        Description = "Only named programs in this status",
+        HelpName = "status",
+    };
+
+    private readonly Option<string> _waitingAt = new("--waiting-at")
+    {
+        Description = "Only named programs that wait at this line, such as order.py:12",
+        HelpName = "file:line",
+    };
+
+    private readonly Option<string[]> _labels = new("--label")
+    {
+        Description = "Only programs that have this label; can be repeated",
+        HelpName = "name=value",
+    };
+
+    private readonly Option<string> _failure = new("--failure")
+    {
+        Description = "Only programs that have failed in this group of `iridium failures`",
+        HelpName = "group",
+    };
+
+    private readonly Option<string> _createdSince = new("--created-since")
+    {
+        Description = "Only named programs that were created since this time (UTC), or within a duration such as 2h",
+        HelpName = "time",
+    };
+
+    private readonly Option<string> _createdBefore = new("--created-before")
+    {
+        Description = "Only named programs that were created before this time (UTC), or longer ago than a duration",
+        HelpName = "time",
+    };
+
+    private readonly Option<bool> _withFailures = new("--with-failures")
+    {
+        Description = "Only named programs that have a last failure",
+    };
+
+    public FilterOptions() =>
+        _status.CompletionSources.Add(_ => Enum.GetNames<ProgramStatus>().Select(name => name.ToLowerInvariant()));
+
+    public Option[] All =>
+        [_where, _status, _waitingAt, _labels, _failure, _createdSince, _createdBefore, _withFailures];
+
+    public string? WhereOf(ParseResult words) => words.GetValue(_where);
+
+    public bool AreGiven(ParseResult words) => ToJson(words).Count > 0;
+
+    /// <summary>Returns the indexed filters as a query string; empty if there are none.</summary>
+    public string ToQuery(ParseResult words, string? deployment)
+    {
+        IEnumerable<(string, string?)> labels = (words.GetValue(_labels) ?? []).Select(label =>
+            ("label", (string?)label)
+        );
+        string? hasFailure = words.GetValue(_withFailures) ? "true" : null;
+        return ApiClient.WithQuery(
+            "",
+            [("deployment", deployment), .. TextsOf(words), ("hasFailure", hasFailure), .. labels]
+        );
+    }
+
+    /// <summary>Returns the filters that are given, as the properties of a batch.</summary>
+    public JsonObject ToJson(ParseResult words)
+    {
+        var json = new JsonObject();
+        foreach ((string name, string? value) in TextsOf(words).Append(("where", WhereOf(words))))
+        {
+            if (value is not null)
+                json[name] = value;
+        }
+        if (words.GetValue(_withFailures))
+            json["hasFailure"] = true;
+        var labels = new JsonObject();
+        foreach (string label in words.GetValue(_labels) ?? [])
+        {
+            if (label.Split('=', 2) is not [var key, var value] || labels.ContainsKey(key))
+                throw new UserErrorException(
+                    new($"`{label}` is not a further label", "--label", "give each name once, as in customer=ada")
+                );
+            labels[key] = value;
+        }
+        if (labels.Count > 0)
+            json["labels"] = labels;
+        return json;
+    }
+
+    private (string Name, string? Value)[] TextsOf(ParseResult words) =>
+        [
+            ("status", words.GetValue(_status)),
+            ("waitingAt", words.GetValue(_waitingAt)),
+            ("failure", words.GetValue(_failure)),
+            ("createdSince", words.GetValue(_createdSince)),
+            ("createdBefore", words.GetValue(_createdBefore)),
+        ];
+}

@@ -1,0 +1,75 @@
+using Iridium.Palladium.Library.Modules.Programs;
+using Iridium.Runtime.Programs;
+using Iridium.Runtime.Protocol;
+using Iridium.Vm.Execution;
+
+namespace Iridium.Runtime.Workers;
+
+/// <summary>
+/// Handles one <see cref="BatchRequest"/>. The program does not run between the check of the filter and the action.
+/// </summary>
+internal sealed class BatchRunner(ProgramRuntime runtime, ProgramKind kind, ImageCache images, IEngine engine)
+{
+    /// <summary>The fuel that the filter has used.</summary>
+    public long Fuel { get; private set; }
+
+    /// <summary>Returns whether the check must see the outcome of the calls that the program has accepted.</summary>
+    public static bool ReadsState(BatchRequest batch) =>
+        !batch.IsExcluded && (batch.Filter is not null || batch.Labels.Length > 0 || ReadsStatus(batch));
+
+    /// <param name="stored">The receipt, if the store has one.</param>
+    public IResponse Run(BatchRequest batch, CallResult? stored, DateTimeOffset now)
+    {
+        CallKey key = BatchRequest.ReceiptKeyOf(batch.Job);
+        if ((runtime.FindResult(key) ?? stored) is { } earlier)
+            return earlier.ToReceipt();
+        IResponse response = Check(batch, now) ?? runtime.Perform(batch, now);
+        if (response is BatchReceipt receipt)
+            runtime.KeepResult(key, CallResult.Of(receipt, now));
+        return response;
+    }
+
+    private static bool ReadsStatus(BatchRequest batch) =>
+        batch.MustBeIdle || batch.MustBeWaiting || batch.WaitingAt is not null;
+
+    /// <returns>Null if the program matches.</returns>
+    private IResponse? Check(BatchRequest batch, DateTimeOffset now)
+    {
+        if (batch.IsExcluded)
+            return BatchReceipt.NoMatch;
+        if (runtime.Execution.HasEnded)
+            return BatchReceipt.Ended;
+        SourceLocation? place = ReadsStatus(batch) ? WaitingPlace.Of(runtime, kind, runtime.Tasks) : null;
+        ProgramStatus status = WaitingPlace.StatusOf(runtime.Execution.Status, place);
+        // A script need never block, so it is checked while it computes.
+        bool isServing = kind == ProgramKind.Service && !runtime.IsBlocked;
+        // An activation repeats the host calls that a program waits for, and it is running until they are pending
+        // again.
+        bool hasUnknownStatus = ReadsStatus(batch) && status == ProgramStatus.Running;
+        if (ReadsState(batch) && (isServing || hasUnknownStatus))
+            return new Busy("it is running");
+        bool hasStatus =
+            (!batch.MustBeIdle || status == ProgramStatus.Idle)
+            && (!batch.MustBeWaiting || status == ProgramStatus.Waiting)
+            && (batch.WaitingAt is null || place == batch.WaitingAt);
+        string[] labels = ProgramLabels.Of(runtime.Execution.Current?.Machine.Values).Split('\n');
+        if (!hasStatus || batch.Labels.Except(labels).Any())
+            return BatchReceipt.NoMatch;
+        return batch.Filter is null ? null : Evaluate(batch.Filter, now);
+    }
+
+    private BatchReceipt? Evaluate(string filter, DateTimeOffset now)
+    {
+        var search = new Search(filter, [], MaxFuel: long.MaxValue, now);
+        Searched searched = new FilterRunner(search, images, engine, CancellationToken.None).RunOn(runtime);
+        Fuel = searched.Fuel;
+        SearchOutcome outcome = searched.Outcomes[0];
+        return outcome.Verdict switch
+        {
+            SearchVerdict.Match => null,
+            SearchVerdict.NoMatch => BatchReceipt.NoMatch,
+            SearchVerdict.OutOfFuel => new BatchReceipt(BatchVerdict.Failed, "The filter ran out of fuel."),
+            _ => new BatchReceipt(BatchVerdict.NoMatch, $"The filter failed: {outcome.Reason}"),
+        };
+    }
+}
