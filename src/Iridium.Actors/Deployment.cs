@@ -44,6 +44,12 @@ public sealed record Deployment(
     /// </summary>
     public int? RolledBackTo { get; init; }
 
+    /// <summary>Who deployed the version; <see langword="null"/> if that is not known.</summary>
+    public string? Author { get; init; }
+
+    /// <summary>What its author said about the version; otherwise <see langword="null"/>.</summary>
+    public string? Note { get; init; }
+
     /// <summary>The version's own grants. Its programs may use only what the tenant's grants allow too.</summary>
     public Grants Grants { get; init; } = new();
 }
@@ -58,6 +64,18 @@ public sealed record Canary(int Percent, int StableVersion);
 /// <summary>Options for deploying a version, and for its plan.</summary>
 public sealed record DeployOptions
 {
+    /// <summary>The most characters of a <see cref="Note"/>.</summary>
+    public const int MaxNoteLength = 500;
+
+    /// <summary>
+    /// Who deploys the version. The HTTP API and the dashboard set it to the caller's name. Only its first 200
+    /// characters are kept.
+    /// </summary>
+    public string? Author { get; init; }
+
+    /// <summary>One line that says why the version is deployed. Lists of versions show it.</summary>
+    public string? Note { get; init; }
+
     /// <summary>
     /// Whether instances are journaled, and so survive the failure of their node. In-memory instances are faster. A
     /// later version cannot change it. By default a new deployment is durable, and an existing one keeps its setting.

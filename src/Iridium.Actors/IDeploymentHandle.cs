@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Iridium.Palladium;
 
 namespace Iridium.Actors;
@@ -6,8 +7,8 @@ namespace Iridium.Actors;
 /// Manages the versions of one deployment, and their rollout. <see cref="IIridiumClient.DeployAsync"/> adds versions.
 /// </summary>
 /// <remarks>
-/// It is thread-safe. Every operation can throw <see cref="StoreUnavailableException"/>, and all but
-/// <see cref="PlanAsync"/> throw <see cref="ProgramNotFoundException"/> if there is no such deployment.
+/// It is thread-safe. Every operation can throw <see cref="StoreUnavailableException"/>, and those that take no
+/// source throw <see cref="ProgramNotFoundException"/> if there is no such deployment.
 /// </remarks>
 public interface IDeploymentHandle
 {
@@ -44,6 +45,46 @@ public interface IDeploymentHandle
     /// </summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<RolloutStatus> GetStatusAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>Compiles source as a deploy would, with the deployment's own grants.</summary>
+    /// <inheritdoc cref="IIridiumClient.CompileAsync"/>
+    Task<CompilationResult> CompileAsync(ProgramSource source, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Upgrades a copy of one instance to undeployed source, and calls a function on it. It changes nothing, and calls
+    /// nothing outside: the call runs until it returns, or waits for an answer. The tenant is charged for the fuel.
+    /// </summary>
+    /// <param name="source">The next version.</param>
+    /// <param name="key">The instance to copy. If there is none with this key, the call runs on a new one.</param>
+    /// <param name="function">The function to call.</param>
+    /// <param name="arguments">The arguments, as for <see cref="PythonInterface.Bind"/>.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <exception cref="InvalidScriptException">The source has errors.</exception>
+    /// <exception cref="ArgumentException">The arguments do not match the function's signature.</exception>
+    /// <exception cref="ProgramEndedException">The instance has ended.</exception>
+    /// <exception cref="ProgramRejectedException">The deployment is a script.</exception>
+    /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
+    Task<CallTrial> TryCallAsync(
+        ProgramSource source,
+        string key,
+        string function,
+        JsonElement arguments = default,
+        CancellationToken cancellationToken = default
+    );
+
+    /// <summary>
+    /// Runs the tests of undeployed source in a worker of the tenant, in virtual time and without host functions. The
+    /// tenant is charged for the fuel, of which all tests together get 1,000,000,000.
+    /// </summary>
+    /// <param name="source">
+    /// The next version. Its tests are the files <c>test_*.py</c> beside the main module or in the folder <c>tests</c>.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the tests.</param>
+    /// <returns>
+    /// An outcome named <c>file::test</c> for each test, and a failed one for each file that could not be run.
+    /// </returns>
+    /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
+    Task<IReadOnlyList<TestOutcome>> RunTestsAsync(ProgramSource source, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Tries a new version on copies of instances, and replays their recent calls on it. It changes nothing, and calls

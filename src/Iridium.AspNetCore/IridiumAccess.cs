@@ -24,6 +24,10 @@ public sealed class IridiumAccess(IServiceProvider services)
     /// The tenant to access; <see langword="null"/> for the caller's own, or the default tenant.
     /// </param>
     /// <param name="isClusterWide">Whether the operation is closed to identities that are bound to a tenant.</param>
+    /// <param name="allowsFrames">
+    /// Whether another site's page can load the response in a frame. The response must then name the sites that may
+    /// show it, with <c>frame-ancestors</c>.
+    /// </param>
     /// <exception cref="BadHttpRequestException">
     /// The request is rejected with the exception's status code. The audit log has an entry for it.
     /// </exception>
@@ -32,13 +36,15 @@ public sealed class IridiumAccess(IServiceProvider services)
         HttpContext context,
         IridiumRoles roles,
         string? tenant = null,
-        bool isClusterWide = false
+        bool isClusterWide = false,
+        bool allowsFrames = false
     )
     {
         ArgumentNullException.ThrowIfNull(context);
         try
         {
-            (Caller caller, tenant) = await _gate.AdmitAsync(context, roles, isClusterWide, tenant, allowsLinks: true);
+            bool isLink = RequestOrigin.IsNavigation(context.Request, allowsFrames);
+            (Caller caller, tenant) = await _gate.AdmitAsync(context, roles, isClusterWide, tenant, isLink);
             return new IridiumCaller(caller.Name, caller.Roles, tenant, caller.Tenants);
         }
         catch (ApiProblem rejected)

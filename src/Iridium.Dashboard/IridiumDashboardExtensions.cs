@@ -6,19 +6,6 @@ using Microsoft.AspNetCore.Routing;
 
 namespace Iridium.Dashboard;
 
-/// <summary>Settings of one mounted dashboard.</summary>
-public sealed class IridiumDashboardOptions
-{
-    /// <summary>Whether nobody can call, deploy or manage programs through it, whatever their roles are.</summary>
-    public bool IsReadOnly { get; init; }
-
-    /// <summary>
-    /// Whether a visitor without credentials is asked for a bearer token, which the browser then keeps in a cookie. It
-    /// is for hosts that have no login of their own.
-    /// </summary>
-    public bool AllowsTokenSignIn { get; init; }
-}
-
 /// <summary>Maps Iridium's dashboard.</summary>
 public static class IridiumDashboardExtensions
 {
@@ -36,6 +23,7 @@ public static class IridiumDashboardExtensions
     /// <param name="options">Its settings.</param>
     /// <returns>A builder for conventions that apply to all routes of the dashboard.</returns>
     /// <exception cref="InvalidOperationException"><c>AddIridium()</c> was not called.</exception>
+    /// <exception cref="ArgumentException">A setting is invalid.</exception>
     public static IEndpointConventionBuilder MapIridiumDashboard(
         this IEndpointRouteBuilder endpoints,
         [StringSyntax("Route")] string prefix = "/iridium",
@@ -51,6 +39,8 @@ public static class IridiumDashboardExtensions
             );
 
         options ??= new IridiumDashboardOptions();
+        if (options.FindProblem() is { } problem)
+            throw new ArgumentException(problem, nameof(options));
         // Nothing is created before the first visit, so that the host starts as fast as without a dashboard.
         var pipeline = new Lazy<Pipeline>(() => new Pipeline(services, options));
         RouteGroupBuilder group = endpoints.MapGroup(prefix).ExcludeFromDescription();
@@ -75,15 +65,18 @@ public static class IridiumDashboardExtensions
         Action("resume", IridiumRoles.Admin, ProgramActions.ResumeAsync);
         Action("terminate", IridiumRoles.Admin, ProgramActions.TerminateAsync);
         Action("delete", IridiumRoles.Admin, ProgramActions.DeleteAsync);
-        Action("check", IridiumRoles.Deploy, EditorPage.CheckAsync, isAudited: false);
+        Action("check", IridiumRoles.Deploy, DraftActions.CheckAsync, isAudited: false);
+        Action("try", IridiumRoles.Deploy, DraftActions.TryAsync, isAudited: false);
+        Action("test", IridiumRoles.Deploy, DraftActions.TestAsync, isAudited: false);
         Action("restore", IridiumRoles.Admin, ProgramActions.RestoreAsync);
         Action("promote", IridiumRoles.Deploy, DeploymentsPage.PromoteAsync);
-        Action("rollback", IridiumRoles.Deploy, DeploymentsPage.RollBackAsync);
-        Action("plan", IridiumRoles.Deploy, EditorPage.PlanAsync, isAudited: false);
-        Action("deploy", IridiumRoles.Deploy, EditorPage.DeployAsync);
-        group.MapGet("assets/{file}", Assets.ServeAsync);
+        Action("rollback-plan", IridiumRoles.Deploy, RollbackActions.PlanAsync, isAudited: false);
+        Action("rollback", IridiumRoles.Deploy, RollbackActions.RollBackAsync);
+        Action("plan", IridiumRoles.Deploy, DraftActions.PlanAsync, isAudited: false);
+        Action("deploy", IridiumRoles.Deploy, DraftActions.DeployAsync);
+        group.MapGet("assets/{version}/{**file}", context => Assets.ServeAsync(context, options));
         if (options.AllowsTokenSignIn)
-            group.MapPost("sign-in", TokenSignIn.SubmitAsync);
+            group.MapPost("sign-in", context => TokenSignIn.SubmitAsync(context, options));
         return group;
 
         void Page(string path, Func<Visit, Task<Html>> render, IridiumRoles roles = IridiumRoles.Read) =>

@@ -21,4 +21,8 @@ internal sealed record HostInterface(
             );
 
     public PythonModule? Find(string name) => Stubs.FirstOrDefault(module => module.Name == name).Stub;
+
+    /// <summary>Returns a host with the same grants, to compile against together with <see cref="Find"/>.</summary>
+    public HostFunctions WithoutFunctions() =>
+        new() { AllowsPrograms = AllowsPrograms, MissingGrants = MissingGrants.ToDictionary() };
 }

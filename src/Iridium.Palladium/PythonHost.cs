@@ -33,6 +33,12 @@ public sealed record PythonHost
     /// </summary>
     internal Exchange.VirtualEnvironment.Factory? Simulation { get; init; }
 
+    /// <summary>Whether the tests that do not import <c>iridium</c> get the <see cref="Simulation"/> too.</summary>
+    internal bool IsAlwaysSimulated { get; init; }
+
+    /// <summary>Runs the program in place of an engine of its own.</summary>
+    internal Vm.Execution.IEngine? Engine { get; init; }
+
     /// <summary>
     /// The source of seeds for <c>random</c>, <c>uuid</c> and <c>secrets</c>. Set it for reproducible runs. If null,
     /// seeds come from the system's cryptographic generator, so that one script cannot predict another's numbers.

@@ -48,6 +48,7 @@ public sealed partial class PythonProgram
         _machine = new Machine(image, limits.ForMachine()) { Backstop = new ThreadBackstop() };
         _limits = limits;
         _host = host;
+        Engine = host.Engine ?? new JitEngine(static compile => Task.Run(compile));
         _calls = new ProgramCalls(_machine, limits, host.Json, functions);
         _machine.Values!.SetVariable("__name__", name);
     }
@@ -62,7 +63,7 @@ public sealed partial class PythonProgram
     /// Compiles on the thread pool, so that no call waits for it. The benchmarks replace it, to measure the interpreter
     /// alone.
     /// </summary>
-    internal IEngine Engine { get; set; } = new JitEngine(static compile => Task.Run(compile));
+    internal IEngine Engine { get; set; }
 
     /// <summary>Runs the top-level code, once, before any call.</summary>
     internal ValueTask RunTopLevelCode(bool blocks, CancellationToken cancellationToken)

@@ -79,16 +79,11 @@ public sealed class PythonScript
         CancellationToken cancellationToken
     )
     {
-        var stubsOnly = new HostFunctions
-        {
-            AllowsPrograms = host.AllowsPrograms,
-            MissingGrants = host.MissingGrants.ToDictionary(),
-        };
         return Compile(
             main.Text,
             main.File,
             name => host.Find(name) ?? find(name),
-            stubsOnly,
+            host.WithoutFunctions(),
             shape: null,
             files,
             cancellationToken

@@ -78,6 +78,16 @@ public sealed class PythonTests
         );
     }
 
+    /// <summary>Whether a file's name says that it has tests.</summary>
+    internal static bool IsTestFile(string path) =>
+        Path.GetFileName(path) is var name
+        && name.EndsWith(".py", StringComparison.Ordinal)
+        && (
+            name.StartsWith("test_", StringComparison.Ordinal)
+            || name.EndsWith("_test.py", StringComparison.Ordinal)
+            || name == "tests.py"
+        );
+
     /// <summary>Returns a valid import name for any file or folder name.</summary>
     internal static string NameOf(string file)
     {
@@ -156,7 +166,7 @@ public sealed class PythonTests
 
     private PythonProgram Start(Limits limits, PythonHost host, CancellationToken cancellationToken)
     {
-        if (host.Simulation is not { } simulate || !Errors.IsEmpty || !UsesPrograms)
+        if (host.Simulation is not { } simulate || !Errors.IsEmpty || !(host.IsAlwaysSimulated || UsesPrograms))
             return _script.Start(limits, host, cancellationToken);
         TimeProvider time = simulate(_script.Verified, limits, text => host.Output?.Invoke(text), cancellationToken);
         // The time limit would count virtual time. Fuel still bounds the test.

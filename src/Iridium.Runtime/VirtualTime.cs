@@ -1,5 +1,6 @@
 using Iridium.Palladium;
 using Iridium.Runtime.Testing;
+using Iridium.Vm.Execution;
 
 namespace Iridium.Actors;
 
@@ -21,6 +22,9 @@ public static class VirtualTime
             Simulation = (image, limits, output, cancellationToken) =>
                 new TestEnvironment(
                     new VirtualCluster(image, limits, host.Time.GetUtcNow(), output, cancellationToken)
+                    {
+                        Engine = host.Engine ?? Interpreter.Instance,
+                    }
                 ),
         };
     }

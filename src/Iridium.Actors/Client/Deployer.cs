@@ -31,6 +31,8 @@ internal sealed class Deployer(
 {
     private const int MaxReplayCalls = 10_000;
 
+    private const int MaxAuthorLength = 200;
+
     /// <summary>
     /// How many active instances a deploy waits for, if they have yet to run a migration that it drops.
     /// </summary>
@@ -231,6 +233,11 @@ internal sealed class Deployer(
         options.Grants?.Validate(nameof(options));
         if (options.CanaryPercent is < 1 or > 99)
             throw new ArgumentException("A canary must be from 1 to 99 percent.", nameof(options));
+        if (options.Note is { } note && (note.Length > DeployOptions.MaxNoteLength || note.Any(char.IsControl)))
+            throw new ArgumentException(
+                $"A note must be one line of at most {DeployOptions.MaxNoteLength} characters.",
+                nameof(options)
+            );
         if (options.PlanInstances < 1)
             throw new ArgumentException("A plan must try at least one instance.", nameof(options));
         if (options.ReplayCalls is < 0 or > MaxReplayCalls)
@@ -238,6 +245,13 @@ internal sealed class Deployer(
                 $"A plan replays from 0 to {MaxReplayCalls:N0} calls of each instance.",
                 nameof(options)
             );
+    }
+
+    private static void Sign(Template template, DeployOptions options)
+    {
+        string author = options.Author ?? "";
+        template.Author = author[..Math.Min(author.Length, MaxAuthorLength)];
+        template.Note = options.Note ?? "";
     }
 
     /// <summary>Undefined names are found without trying anything, so they count even if the plan is skipped.</summary>
@@ -318,6 +332,7 @@ internal sealed class Deployer(
             options.Arguments is { } arguments ? context.CheckStrings(arguments, nameof(options)) : settings.Arguments
         );
         template.Environment.AddRange(settings.Environment);
+        Sign(template, options);
         // A rollback keeps the current grants, so that it never brings back one that was taken away.
         template.Grants = options.Grants?.ToStored() ?? previous?.Template.Grants ?? "";
         var candidate = new Candidate(new StoredVersion(template, blob), current, previous);
@@ -352,6 +367,8 @@ internal sealed class Deployer(
             original.Deployment = name;
             original.Version = latest.Version;
             original.Prunes = options.Prune;
+            if (BlobHash.Of(original.ToByteArray()) != latest.Template)
+                Sign(original, options);
             original.Arguments.AddRange(options.Arguments ?? []);
             await store.PutBlobAsync(original.ToByteArray(), new BlobOwner(tenant, name)).ConfigureAwait(false);
         }

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Akka.Actor;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
@@ -112,6 +113,22 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
             [.. rejections]
         );
     }
+
+    public Task<CompilationResult> CompileAsync(ProgramSource source, CancellationToken cancellationToken = default) =>
+        new IridiumClient(tenant, context).CompileAsync(name, source, null, cancellationToken);
+
+    public Task<CallTrial> TryCallAsync(
+        ProgramSource source,
+        string key,
+        string function,
+        JsonElement arguments = default,
+        CancellationToken cancellationToken = default
+    ) => new DraftRunner(tenant, name, context).TryCallAsync(source, key, function, arguments, cancellationToken);
+
+    public Task<IReadOnlyList<TestOutcome>> RunTestsAsync(
+        ProgramSource source,
+        CancellationToken cancellationToken = default
+    ) => new DraftRunner(tenant, name, context).RunTestsAsync(source, cancellationToken);
 
     public async Task<DeploymentPlan> PlanAsync(
         ProgramSource source,

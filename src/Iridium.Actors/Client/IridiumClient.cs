@@ -62,18 +62,14 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return await CompileAsync(source, grants ?? new Grants(), cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<HostFunctions> GetGrantedAsync(Grants grants, CancellationToken cancellationToken)
+    public async Task<HostFunctions> GetGrantedAsync(Grants grants, CancellationToken cancellationToken)
     {
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
         return await node.Hosts.GetGrantedAsync(owner, grants).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<CompilationResult> CompileAsync(
-        ProgramSource source,
-        Grants grants,
-        CancellationToken cancellationToken
-    )
+    public static void Validate(ProgramSource source)
     {
         ArgumentNullException.ThrowIfNull(source);
         bool isComplete =
@@ -84,6 +80,15 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
                 "The source's texts, file names and collections must not be null.",
                 nameof(source)
             );
+    }
+
+    private async Task<CompilationResult> CompileAsync(
+        ProgramSource source,
+        Grants grants,
+        CancellationToken cancellationToken
+    )
+    {
+        Validate(source);
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
         HostFunctions host = await GetGrantedAsync(grants, cancellationToken).ConfigureAwait(false);

@@ -116,6 +116,8 @@ internal sealed class ProgramCatalog(StoreSession session)
         {
             Canary = record.Canary,
             RolledBackTo = template.RolledBackTo > 0 ? template.RolledBackTo : null,
+            Author = template.Author.Length > 0 ? template.Author : null,
+            Note = template.Note.Length > 0 ? template.Note : null,
             Grants = Grants.FromStored(template.Grants),
         };
     }

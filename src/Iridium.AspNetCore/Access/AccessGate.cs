@@ -32,14 +32,14 @@ internal sealed class AccessGate
     /// Whether the route affects or shows more than one tenant, so that a bound identity cannot use it.
     /// </param>
     /// <param name="routeTenant">The tenant that the path names, if it does.</param>
-    /// <param name="allowsLinks">Whether a browser may open the route by following a link from another site.</param>
+    /// <param name="isLink">Whether a browser opens a page that other sites may link to, and cannot read.</param>
     /// <exception cref="ApiProblem">The request is rejected, and the audit log has an entry for it.</exception>
     public async ValueTask<(Caller Caller, string Tenant)> AdmitAsync(
         HttpContext context,
         IridiumRoles roles,
         bool isClusterWide,
         string? routeTenant = null,
-        bool allowsLinks = false
+        bool isLink = false
     )
     {
         Caller? caller = null;
@@ -48,7 +48,7 @@ internal sealed class AccessGate
         {
             if (
                 RequestOrigin.IsCrossSite(context.Request, _options.AllowedOrigins)
-                && !(allowsLinks && RequestOrigin.IsNavigation(context.Request))
+                && !isLink
             )
                 throw ApiProblem.Forbidden(
                     "Requests from other sites' pages are rejected. "

@@ -25,8 +25,8 @@ internal sealed record DeployRequest(
     Grants? Grants = null
 ) : RolloutRequest
 {
-    public override DeployOptions ToOptions() =>
-        base.ToOptions() with
+    public override DeployOptions ToOptions(string author) =>
+        base.ToOptions(author) with
         {
             IsDurable = IsDurable,
             Arguments = Arguments,
@@ -208,7 +208,7 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
                 Modules = ModulesOf(body.Modules ?? [], files),
                 Files = files,
             },
-            body.ToOptions()
+            body.ToOptions(request.Caller.Name)
         );
     }
 

@@ -23,10 +23,15 @@ internal record RolloutRequest
 
     public int? ExpectedVersion { get; init; }
 
-    public virtual DeployOptions ToOptions()
+    public string? Note { get; init; }
+
+    /// <param name="author">The caller's name. A request cannot choose it.</param>
+    public virtual DeployOptions ToOptions(string author)
     {
         var options = new DeployOptions
         {
+            Author = author,
+            Note = Note,
             CanaryPercent = CanaryPercent,
             Prune = Prune,
             Force = Force,
@@ -98,7 +103,7 @@ internal sealed class RolloutRoutes(InterfaceCache interfaces)
                 "Deploys the previous source as a new version.",
                 ApiHandler.Json<RolloutRequest, Deployment>(
                     (request, body) =>
-                        ChangeAsync(request, handle => handle.RollbackAsync(body.ToOptions(), request.Cancellation))
+                        ChangeAsync(request, handle => handle.RollbackAsync(body.ToOptions(request.Caller.Name), request.Cancellation))
                 )
             )
             {
@@ -179,7 +184,7 @@ internal sealed class RolloutRoutes(InterfaceCache interfaces)
 
     private static async Task PlanRollbackAsync(ApiRequest request)
     {
-        DeployOptions options = (await request.ReadAsync<RolloutRequest>()).ToOptions();
+        DeployOptions options = (await request.ReadAsync<RolloutRequest>()).ToOptions(request.Caller.Name);
         await RespondAsync(request, async (progress, cancellation) =>
             PlanResult.Of(await HandleOf(request).PlanRollbackAsync(options with { Progress = progress }, cancellation))
         );

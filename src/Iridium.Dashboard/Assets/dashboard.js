@@ -2,7 +2,9 @@
 (() => {
   const root = document.documentElement;
   const main = () => document.querySelector('main');
-  root.dataset.theme = localStorage.getItem('iridium-theme') ?? (matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light');
+  // A browser can deny its storage to a frame in another site.
+  const storage = (() => { try { return localStorage; } catch { return null; } })();
+  root.dataset.theme = storage?.getItem('iridium-theme') ?? (matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light');
 
   function parse(html) {
     const page = new DOMParser().parseFromString(html, 'text/html');
@@ -120,7 +122,10 @@
     button?.removeAttribute('aria-busy');
     if (!page) return;
     if ('reload' in form.dataset) return location.reload();
-    if (response.headers.has('Content-Location')) return location.assign(response.headers.get('Content-Location'));
+    if (response.headers.has('Content-Location')) {
+      form.dispatchEvent(new Event('leave'));
+      return location.assign(response.headers.get('Content-Location'));
+    }
     (form.dataset.target ? document.getElementById(form.dataset.target) : form.querySelector('.reply')).replaceChildren(...page.body.childNodes);
     if (main().dataset.live === 'true') await show(location.href);
   }
@@ -132,19 +137,6 @@
   function debounce(action, delay) {
     let timer;
     return (...values) => { clearTimeout(timer); timer = setTimeout(action, delay, ...values); };
-  }
-
-  function startEditor(area) {
-    const check = async () => {
-      const text = area.value, { page } = await post(area.form.dataset.check, area.form);
-      if (!page || text !== area.value) return;
-      for (const { dataset, classList } of page.querySelectorAll('[data-problem]')) area.previousElementSibling.children[dataset.problem - 1]?.classList.add(classList.contains('bad') ? 'wrong' : 'doubtful');
-      document.getElementById('problems').replaceChildren(...page.body.childNodes);
-    };
-    const checkSoon = debounce(check, 300);
-    // A plan is only valid for the source that it was made from.
-    python.edit(area, () => { document.getElementById('plan').replaceChildren(); checkSoon(); });
-    check();
   }
 
   /** A slow page is refreshed less often, so that an open tab never keeps a node busy. */
@@ -181,7 +173,8 @@
       else main().dataset.live = false;
       if (page) more.parentElement.replaceWith(...page.body.childNodes);
     } else if (event.target.closest('[data-theme-toggle]')) {
-      localStorage.setItem('iridium-theme', root.dataset.theme = root.dataset.theme === 'dark' ? 'light' : 'dark');
+      root.dataset.theme = root.dataset.theme === 'dark' ? 'light' : 'dark';
+      storage?.setItem('iridium-theme', root.dataset.theme);
     }
   });
 
@@ -199,7 +192,6 @@
     // The address of a command, such as "the latest failure", becomes that of the place that it led to.
     const place = document.querySelector('[data-place]');
     if (place) history.replaceState(null, '', place.dataset.place);
-    document.querySelectorAll('.editor textarea').forEach(startEditor);
     refreshAfter(2000);
   });
 })();

@@ -47,7 +47,7 @@ internal static class DeploymentsPage
                 )}</div></div>
                 <section class="card">{Table(
                     rows,
-                    H($"Nothing is deployed yet. Choose New deployment, or run <code>iridium deploy cart.py</code>."),
+                    EmptyHint(visit),
                     "Name",
                     "Version",
                     "~Kind",
@@ -132,48 +132,17 @@ internal static class DeploymentsPage
             )
         );
 
-    public static async Task<Html> RollBackAsync(Visit visit)
+    private static Html EmptyHint(Visit visit)
     {
-        var options = new DeployOptions
-        {
-            ExpectedVersion = visit.Count("version"),
-            AllowFailures = visit.Text("allow-failures") == "true",
-        };
-        try
-        {
-            Deployment deployed = await visit
-                .Client.GetDeploymentHandle(visit.Name)
-                .RollbackAsync(options, visit.Cancellation);
-            return Done(H($"Version {deployed.Version} has the source of version {deployed.RolledBackTo}."));
-        }
-        // A plan shows the state of instances.
-        catch (DeploymentRejectedException rejected) when (rejected.Plan is { } plan && visit.Can(IridiumRoles.Read))
-        {
-            visit.SetStatus(StatusCodes.Status409Conflict);
-            string anyway = visit.Link(
-                "rollback",
-                ("name", visit.Name),
-                ("version", options.ExpectedVersion),
-                ("allow-failures", "true")
-            );
-            Html button = Button(
-                anyway,
-                "Roll back despite the failures",
-                "Deploy code that is known to fail?",
-                "danger"
-            );
-            return H(
-                $"{Problem("Nothing was rolled back.")}{PlanView.Render(visit, plan)}{(plan.HasRejections ? None : button)}"
-            );
-        }
+        Html command = When(visit.SeesCluster, $", or run <code>iridium deploy cart.py</code>");
+        return H($"Nothing is deployed yet.{When(visit.Can(IridiumRoles.Deploy), $" Choose New deployment{command}.")}");
     }
 
     private static Html Buttons(Visit visit, Deployment current, PythonInterface code) =>
         H(
             $"""
         {(current.Canary is null ? None : Button(visit.Link("promote", ("name", current.Name)), "Promote", $"Give version {current.Version} to all keys?"))}
-        {(current.Version == 1 ? None : Button(visit.Link("rollback", ("name", current.Name), ("version", current.Version)), "Roll back",
-            "Deploy the previous source as a new version? This does not undo migrations.", "danger"))}
+        {(current.Version == 1 ? None : RollbackActions.PlanButton(visit, current))}
         {When(!code.Modules.IsEmpty, $"""<a class="button primary" href="{visit.Link("editor", ("name", current.Name))}">Edit</a>""")}
         """
         );
@@ -183,12 +152,14 @@ internal static class DeploymentsPage
             status.Current.Canary is null
                 && status.Rejections.IsEmpty
                 && status.Versions.Any(usage => usage.Version < status.Current.Version && usage.Instances > 0),
-            $"""<footer class="muted">A passivated instance is upgraded when its next call or timer activates it.</footer>"""
+            $"""<footer class="muted">An idle instance is upgraded at its next call or timer.</footer>"""
         );
 
     private static Html VersionRow(Visit visit, Deployment version, RolloutStatus status, int shown)
     {
         long instances = status.Versions.FirstOrDefault(usage => usage.Version == version.Version)?.Instances ?? 0;
+        Html author = When(version.Author is not null, $"""<span class="muted">by {version.Author}</span>""");
+        Html note = When(!author.IsEmpty || version.Note is not null, $"""<span class="note">{version.Note} {author}</span>""");
         return H(
             $"""
             <li aria-current="{version.Version == shown}"><a href="{visit.Link(
@@ -204,7 +175,7 @@ internal static class DeploymentsPage
                 version.RolledBackTo is not null,
                 $"""<span class="muted">rollback to v{version.RolledBackTo}</span>"""
             )}</span>
-              {Time(version.DeployedAt)}</a></li>
+              {Time(version.DeployedAt)}{note}</a></li>
             """
         );
     }

@@ -1,16 +1,19 @@
-using System.Text;
 using Iridium.Palladium;
-using Iridium.Palladium.Errors;
-using Iridium.Vm.Image;
 using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
 
 /// <summary>
-/// Edits one file of a deployment, shows the compiler's errors while the user types, then the plan, and deploys it.
+/// The editor of a deployment's files. Its script, <c>editor.js</c>, keeps the draft and adds it to each of the page's
+/// forms, which <see cref="DraftActions"/> answers.
 /// </summary>
 internal static class EditorPage
 {
+    /// <summary>Vendored packages can have hundreds of files, so the others are loaded when they are opened.</summary>
+    private const int MaxTabs = 8;
+
+    private const int MaxSuggestedKeys = 20;
+
     private const string Template = """"
         """A counter. Its variables are its state, and its functions are its messages."""
 
@@ -27,177 +30,134 @@ internal static class EditorPage
     public static async Task<Html> RenderAsync(Visit visit)
     {
         string? name = visit.Text("name");
-        (Deployment? current, ProgramSource? source) = await LoadAsync(visit, name);
-        PythonModule[] modules = source is null ? [] : [new(source.Text, source.File), .. source.Modules.Values];
-        PythonModule? module = modules.FirstOrDefault(one => one.File == visit.Text("file"))
-            ?? modules.FirstOrDefault();
-        (string, object?)[] target = [("name", name), ("file", module?.File), ("version", current?.Version ?? 0)];
-        // A browser drops the line break that follows the textarea's tag.
-        return Layout.Render(
-            visit,
-            name is null ? "New deployment" : $"Edit {name}",
-            "deployments",
-            H(
-                $"""
-            <div class="title"><h1><a class="muted" href="{(current is null ? visit.Link("deployments") : visit.Link("deployment", ("name", name)))}">{name ?? "Deployments"}</a>
-              <span class="muted">/</span> {(current is null ? "New deployment" : $"Edit version {current.Version}")}</h1></div>
-            <form class="columns" method="post" action="{visit.Link("plan", target)}" data-target="plan" data-check="{visit.Link("check", target)}">
-              <div>{Card(module?.File ?? "Source", H($"""
-                <div class="editor"><div class="source" aria-hidden="true"></div>
-                  <textarea name="source" aria-label="Source code" aria-describedby="keys" spellcheck="false" autocapitalize="off" wrap="off" data-line="{visit.Count("line")}">
-                {module?.Text ?? Template}</textarea></div>
-                """), H($"""<span class="muted wide" id="keys">Tab indents. Escape, then Tab, leaves the editor.</span>"""))}</div>
-              <div>{Card("Deploy", H($"""
-                <div class="call">{When(name is null, $"""<label class="grow">Name <input name="deployment" required placeholder="counter" autocomplete="off"></label>""")}
-                  <div class="reply" id="problems" aria-live="polite"></div>
-                  <button id="show-plan" {When(!visit.Can(IridiumRoles.Deploy), $"disabled")}>Show the plan</button>
-                  <div class="reply" id="plan" aria-live="polite"></div></div>
-                """))}
-                {(modules.Length < 2 ? None : Card("Files", H($"""<ul class="list">{Each(modules, one => H(
-                  $"""<li aria-current="{one == module}"><a href="{visit.Link("editor", ("name", name), ("file", one.File))}"><code>{one.File}</code></a></li>"""))}</ul>""")))}</div>
-            </form>
+        (int version, ProgramSource source) =
+            await Draft.LoadOriginalAsync(visit) ?? (0, new ProgramSource(Template, $"{name ?? "main"}.py"));
+        (string, object?)[] target = [("name", name), ("version", version)];
+        string parent = version == 0 ? visit.Link("deployments") : visit.Link("deployment", ("name", name));
+        Html stubs = Each(await visit.Client.GetStubsAsync(visit.Cancellation), stub =>
+            Text("data-stub", stub.File, stub.Text)
+        );
+        Html actions = visit.Can(IridiumRoles.Deploy)
+            ? H($"{DeployCard(visit, target)}{await TrialCardAsync(visit, version, target)}{TestCard(visit, target)}")
+            : Card("Deploy", Empty(H($"You can read these files, but not deploy them.")));
+        Html content = H(
+            $"""
+            <link rel="stylesheet" href="{Assets.Link("editor.css")}">
+            <link rel="stylesheet" href="{Assets.Link("monaco/editor.main.css")}">
+            <div class="title"><h1><a class="muted" href="{parent}">{name ?? "Deployments"}</a>
+              <span class="muted">/</span> {(version == 0 ? "New deployment" : $"Edit version {version}")}</h1></div>
+            <div class="notice info row" id="restored" hidden><span class="grow"></span>
+              <button id="discard">Discard the draft</button></div>
+            <div class="columns"><div>{Workspace(visit, source, target)}</div><div>{actions}</div></div>
+            <dialog id="naming" aria-label="New file"><form method="dialog" class="call">
+              <label class="grow">Path of the new file <input name="path" required autocomplete="off" placeholder="test_prices.py"
+                pattern="([A-Za-z_]\w*/)*[A-Za-z_]\w*\.py" title="A name that can be imported, such as prices.py"></label>
+              <button class="primary">Create</button><button type="button" id="cancel-naming">Cancel</button></form></dialog>
+            {stubs}
+            <script defer src="{Assets.Link("monaco/loader.js")}"></script>
+            <script defer src="{Assets.Link("completion.js")}"></script>
+            <script defer src="{Assets.Link("editor.js")}"></script>
             """
-            )
         );
+        return Layout.Render(visit, name is null ? "New deployment" : $"Edit {name}", "deployments", content);
     }
 
-    public static async Task<Html> CheckAsync(Visit visit)
+    private static Html Workspace(Visit visit, ProgramSource source, (string, object?)[] target)
     {
-        CompilationResult script = await visit.Client.CompileAsync(await EditedSourceAsync(visit), visit.Cancellation);
-        return script.Errors.IsEmpty && script.Warnings.IsEmpty
-            ? H($"""<p class="muted">{Badge("Compiles", "good")} No errors.</p>""")
-            : ProblemsOf(visit, script);
-    }
-
-    public static async Task<Html> PlanAsync(Visit visit)
-    {
-        // A plan shows the state of instances.
-        if (!visit.Can(IridiumRoles.Read))
-            throw new BadHttpRequestException("A plan needs the role read too.", StatusCodes.Status403Forbidden);
-        await CheckNewNameAsync(visit);
-        DeploymentPlan plan = await visit
-            .Client.GetDeploymentHandle(NameOf(visit))
-            .PlanAsync(await EditedSourceAsync(visit), null, visit.Cancellation);
-        string deploy = visit.Link(
-            "deploy",
-            ("name", visit.Text("name")),
-            ("file", visit.Text("file")),
-            ("version", visit.Count("version")),
-            ("allow-failures", plan.HasFailures ? "true" : null)
+        string[] others = [.. Draft.OtherFilesOf(source)];
+        string? opened = Array.Find(others, path => path == visit.Text("file"));
+        IEnumerable<string> own = others.Where(path => path.Split('/') is [_] or ["tests", ..]).Take(MaxTabs - 1);
+        string[] tabs = [.. opened is null ? own : own.Union([opened])];
+        Html rest = Each(others.Except(tabs), path => H($"<option>{path}</option>"));
+        Html picker = When(
+            !rest.IsEmpty,
+            $"""<select id="other-files" aria-label="Open another file"><option value="">More files</option>{rest}</select>"""
         );
-        Html button = plan.HasFailures
-            ? H($"""<button class="danger" formaction="{deploy}">Deploy despite the failures</button>""")
-            : H($"""<button class="primary" formaction="{deploy}">Deploy version {plan.ToVersion}</button>""");
+        Html changes = When(
+            visit.Can(IridiumRoles.Deploy),
+            $"""
+            <button class="small" id="new-file">New file</button><button class="small" id="remove-file" hidden>Remove</button>
+            <button class="small" id="show-changes" aria-pressed="false">Changes</button>
+            """
+        );
+        Html texts = Each(tabs, path => Text("data-file", path, Draft.TextOf(source, path)));
+        string key = $"{visit.Caller.Name} {visit.Caller.Tenant} {visit.Text("name")}";
         return H(
             $"""
-            {PlanView.Render(visit, plan)}
-            {When(plan.ToVersion != plan.FromVersion && !plan.HasRejections, $"""
-              <div class="row end">{When(plan.FromVersion > 0, $"""<label class="check">Canary <input type="number" name="canary" min="1" max="99" placeholder="All"> % of keys</label>""")}
-              {button}</div>
-              """)}
+            <section class="card" id="workspace" aria-label="Files" data-key-of-draft="{key}" data-opened="{opened}"
+              data-line="{visit.Count("line")}" data-editable="{visit.Can(IridiumRoles.Deploy)}"
+              data-page="{visit.Link("editor", target)}" data-check="{visit.Link("check", target)}"
+              data-monaco="{Assets.Link("monaco")}" data-worker="{Assets.MonacoModule("editor.worker")}"
+              data-api="{Assets.MonacoModule("editor.api")}" data-grammar="{Assets.MonacoModule("python")}">
+              <header><div id="tabs" role="group" aria-label="Open files"></div>{picker}{changes}</header>
+              <div class="monaco" id="code"></div><div class="monaco" id="changes" hidden></div>
+              <footer class="muted wide">Ctrl+Space completes. Ctrl+M lets the Tab key leave the editor. F1 lists all commands.</footer>
+              {Text("data-main", source.File, source.Text)}{texts}
+            </section>
             """
         );
     }
 
-    public static async Task<Html> DeployAsync(Visit visit)
+    /// <remarks>A browser drops the line break that follows the tag.</remarks>
+    private static Html Text(string attribute, string path, string text) =>
+        H($"<textarea hidden {attribute}=\"{path}\">\n{text}</textarea>");
+
+    private static Html DeployCard(Visit visit, (string, object?)[] target)
     {
-        int? canary =
-            visit.Field("canary") is not { Length: > 0 } text ? null
-            : int.TryParse(text, null, out int percent) ? percent
-            : throw new BadHttpRequestException("The canary must be a whole percentage. Leave it empty for all keys.");
-        await CheckNewNameAsync(visit);
-        // The expected version keeps an editor that was left open from undoing someone else's deploy.
-        var options = new DeployOptions
-        {
-            ExpectedVersion = visit.Count("version"),
-            CanaryPercent = canary,
-            AllowFailures = visit.Text("allow-failures") == "true",
-        };
-        Deployment deployed = await visit.Client.DeployAsync(
-            NameOf(visit),
-            await EditedSourceAsync(visit),
-            options,
-            visit.Cancellation
+        Html name = When(
+            visit.Text("name") is null,
+            $"""<label class="grow">Name <input name="deployment" required placeholder="counter" autocomplete="off"></label>"""
         );
-        visit.AuditDetail = $"{deployed.Name} version {deployed.Version}";
-        visit.SetLocation(visit.Link("deployment", ("name", deployed.Name)));
-        return None;
-    }
-
-    /// <summary>The source of a new deployment must not be taken for the next version of an existing one.</summary>
-    private static async Task CheckNewNameAsync(Visit visit)
-    {
-        string name = NameOf(visit);
-        bool isNew = visit.Text("name") is null || visit.Count("version") == 0;
-        if (isNew && await visit.Client.GetDeploymentAsync(name, visit.Cancellation) is not null)
-        {
-            throw new DeploymentRejectedException(
-                $"There is a deployment '{name}' already. Choose another name, or open that deployment and choose Edit."
-            );
-        }
-    }
-
-    private static string NameOf(Visit visit) =>
-        visit.Text("name") ?? (visit.Field("deployment") is { Length: > 0 } typed ? typed : "main");
-
-    private static Html ProblemsOf(Visit visit, CompilationResult script)
-    {
-        // Libraries have many warnings, which would bury those about the open file.
-        SourceError[] elsewhere = [.. script.Warnings.Where(warning => !IsInOpenFile(warning))];
-        return H(
-            $"""
-            {Each(script.Errors, error => Notice(error, "bad"))}{Each(script.Warnings.Where(IsInOpenFile), warning =>
-                Notice(warning, "warn")
-            )}
-            {When(
-                elsewhere.Length > 0,
-                $"""<details><summary class="muted">Warnings in other files: {elsewhere.Length}</summary>{Each(elsewhere, warning => Notice(warning, "warn"))}</details>"""
-            )}
-            """
-        );
-
-        bool IsInOpenFile(SourceError error) => error.File == (visit.Text("file") ?? error.File);
-
-        Html Notice(SourceError error, string tone) =>
+        return Card(
+            "Deploy",
             H(
                 $"""
-                <div class="notice {tone}" data-problem="{(
-                    IsInOpenFile(error) ? error.Line : 0
-                )}"><strong>{error.File}:{error.Line}</strong> {error.Kind}: {error.Message}</div>
+                <form class="call" method="post" action="{visit.Link("plan", target)}" data-target="plan" data-draft>
+                  <div class="reply" id="problems" aria-live="polite"></div>{name}
+                  <label class="grow">Note <input name="note" maxlength="{DeployOptions.MaxNoteLength}" placeholder="What changes, and why" autocomplete="off"></label>
+                  <button id="show-plan">Show the plan</button>
+                  <div class="reply" id="plan" aria-live="polite"></div></form>
                 """
-            );
-    }
-
-    private static async Task<(Deployment? Current, ProgramSource? Source)> LoadAsync(Visit visit, string? name) =>
-        name is null || await visit.Client.GetDeploymentAsync(name, visit.Cancellation) is not { } current
-            ? (null, null)
-            : (current, await visit.Client.GetDeploymentHandle(name).GetSourceAsync(null, visit.Cancellation));
-
-    /// <summary>Returns the deployment's current files, with the edited one in place of its original.</summary>
-    private static async Task<ProgramSource> EditedSourceAsync(Visit visit)
-    {
-        string text = visit.Field("source");
-        string? file = visit.Text("file");
-        if ((await LoadAsync(visit, visit.Text("name"))).Source is not { } source)
-            return new ProgramSource(text, $"{NameOf(visit)}.py");
-        return source with
-        {
-            Text = source.File == file ? text : source.Text,
-            Modules = source.Modules.ToDictionary(
-                one => one.Key,
-                one => one.Value.File == file ? one.Value with { Text = text } : one.Value
-            ),
-            Files = new ProgramFiles(source.Files.Bundles.Select(bundle => Replace(bundle, file, text))),
-        };
-    }
-
-    /// <summary>
-    /// A module can also be among the files that a program carries, and both must have the same text.
-    /// </summary>
-    private static FileBundle Replace(FileBundle bundle, string? file, string text) =>
-        bundle.Files.Any(one => one.Key == file)
-            ? FileBundle.Create(
-                bundle.Files.Select(one => one.Key == file ? new(one.Key, Encoding.UTF8.GetBytes(text)) : one)
             )
-            : bundle;
+        );
+    }
+
+    private static async Task<Html> TrialCardAsync(Visit visit, int version, (string, object?)[] target)
+    {
+        List<ProgramDescription> instances =
+            version == 0
+                ? []
+                : await visit
+                    .Client.ListProgramsAsync(new ProgramQuery { Deployment = visit.Name }, visit.Cancellation)
+                    .Take(MaxSuggestedKeys)
+                    .ToListAsync(visit.Cancellation);
+        if (instances.Exists(instance => instance.Kind != ProgramKind.Service))
+            return None;
+        Html keys = Each(instances, instance => H($"""<option value="{instance.Id.Key}"></option>"""));
+        return Card(
+            "Run on a copy",
+            H(
+                $"""
+                <form class="call" method="post" action="{visit.Link("try", target)}" data-target="trial" data-draft>
+                  <label class="grow">Instance key <input name="key" list="keys" placeholder="Any, or a new one" autocomplete="off"></label>
+                  <label class="grow">Function <select name="function" required></select></label><datalist id="keys">{keys}</datalist>
+                  <label class="grow whole">Arguments as JSON, separated by commas <input name="arguments" autocomplete="off" spellcheck="false"></label>
+                  <button>Run</button><div class="reply" id="trial" aria-live="polite"></div></form>
+                """
+            ),
+            H($"""<span class="muted">Nothing is changed or sent</span>""")
+        );
+    }
+
+    private static Html TestCard(Visit visit, (string, object?)[] target) =>
+        Card(
+            "Tests",
+            H(
+                $"""
+                <form class="call" method="post" action="{visit.Link("test", target)}" data-target="tests" data-draft>
+                  <button>Run the tests</button><div class="reply" id="tests" aria-live="polite"></div></form>
+                """
+            ),
+            H($"""<span class="muted">The files <code>test_*.py</code>, in virtual time</span>""")
+        );
 }

@@ -12,34 +12,40 @@ internal static class Layout
         ("notebooks", "Notebooks"),
     ];
 
-    /// <param name="visit">Null if the request was not admitted.</param>
     /// <param name="section">The page of the navigation that this one belongs to; null for none.</param>
     /// <param name="isLive">Whether the script loads the page again every few seconds.</param>
-    public static Html Render(Visit? visit, string title, string? section, Html content, bool isLive = false) =>
+    public static Html Render(Visit visit, string title, string? section, Html content, bool isLive = false) =>
+        Render(visit.Options, visit, title, section, content, isLive);
+
+    /// <param name="visit">Null if the request was not admitted.</param>
+    public static Html Render(
+        IridiumDashboardOptions options,
+        Visit? visit,
+        string title,
+        string? section,
+        Html content,
+        bool isLive = false
+    ) =>
         H(
             $"""
             <!doctype html>
             <html lang="en">
             <head>
               <meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
-              <title>{title} · Iridium</title>
-              <link rel="icon" href="{Assets.Link("icon.svg")}"><link rel="stylesheet" href="{Assets.Link(
-                "dashboard.css"
-            )}">
+              <title>{title} · {NameOf(options)}</title><link rel="icon" href="{LogoOf(options)}">
+              <link rel="stylesheet" href="{Assets.Link("dashboard.css")}">{AccentOf(options)}
               <script src="{Assets.Link("python.js")}"></script><script src="{Assets.Link("dashboard.js")}"></script>
             </head>
             <body>
               <a class="skip" href="#main">Skip to content</a>
               <header class="top">
-                <a class="brand" href="{visit?.Link("") ?? "./"}"><img src="{Assets.Link(
-                "icon.svg"
-            )}" alt="" width="24" height="24">Iridium</a>
+                <a class="brand" href="{visit?.Link("") ?? "./"}"><img src="{LogoOf(options)}" alt="" height="24">{NameOf(options)}</a>
                 {(visit is null ? None : Navigation(visit, section))}
                 <button class="icon" data-theme-toggle aria-label="Switch between the light and dark themes" title="Switch theme">{Parts.Icon(
                 "M12 3a9 9 0 1 0 9 9 7 7 0 0 1-9-9z"
             )}</button>
               </header>
-              <div id="offline" role="status" hidden>The node does not reply. This page shows what it last knew, and keeps trying.</div>
+              <div id="offline" role="status" hidden>The server does not reply. This page shows what it last knew, and keeps trying.</div>
               <main id="main" data-live="{isLive}">{content}</main>
               <dialog id="confirm" aria-labelledby="question"><form method="dialog"><p id="question"></p>
                 <div class="row end"><button value="">Cancel</button><button class="danger solid" value="yes">Confirm</button></div></form></dialog>
@@ -48,6 +54,28 @@ internal static class Layout
             """
         );
 
+    private static string NameOf(IridiumDashboardOptions options) => options.ProductName ?? "Iridium";
+
+    private static string LogoOf(IridiumDashboardOptions options) =>
+        options.Logo?.OriginalString ?? Assets.Link("icon.svg");
+
+    private static Html AccentOf(IridiumDashboardOptions options) =>
+        options.AccentColor is { } color ? H($"""<link rel="stylesheet" href="{Assets.AccentLink(color)}">""") : None;
+
+    /// <summary>The user of one tenant has nothing to choose, and need not know that there are others.</summary>
+    private static Html TenantChoice(Visit visit)
+    {
+        Html tenants = Each(visit.Caller.BoundTenants, tenant => H($"""<option value="{tenant}"></option>"""));
+        return visit.Caller.BoundTenants is [var own]
+            ? H($"""<strong class="tenant">{own}</strong>""")
+            : H(
+                $"""
+                <form class="tenant" action="./"><label><span>Tenant</span> <input name="tenant" value="{visit.Caller.Tenant}" list="tenants"></label></form>
+                <datalist id="tenants">{tenants}</datalist>
+                """
+            );
+    }
+
     private static Html Navigation(Visit visit, string? section) =>
         H(
             $"""
@@ -55,13 +83,7 @@ internal static class Layout
                 H($"""<a href="{visit.Link(one.Page)}" aria-current="{one.Page == section}">{one.Title}</a>""")
             )}</nav>
             {When(visit.IsReadOnly, $"""<span class="badge">Read-only</span>""")}
-            <form class="tenant" action="./"><label><span>Tenant</span> <input name="tenant" value="{visit.Caller.Tenant}" list="tenants" {When(
-                visit.Caller.BoundTenants.Length == 1,
-                $"readonly"
-            )}></label></form>
-            <datalist id="tenants">{Each(visit.Caller.BoundTenants, tenant =>
-                H($"""<option value="{tenant}"></option>""")
-            )}</datalist>
+            {TenantChoice(visit)}
             {When(
                 TokenSignIn.IsSignedIn(visit.Context),
                 $"""<form method="post" action="sign-in" data-reload><button title="{visit.Caller.Name}">Sign out</button></form>"""

@@ -109,9 +109,9 @@ internal static class PlanView
     private static Html Outcome((int Index, string Text) part) =>
         part.Index == 0 ? H($"{part.Text}") : H($"\n<strong>→ {part.Text}</strong>");
 
-    private static Html Row(Html badge, Html content) => H($"""<li>{badge}<div class="grow">{content}</div></li>""");
+    public static Html Row(Html badge, Html content) => H($"""<li>{badge}<div class="grow">{content}</div></li>""");
 
-    /// <summary>The link opens a new tab, because leaving the editor would lose the edit.</summary>
+    /// <summary>The link opens a new tab, so that the plan stays in view.</summary>
     private static Html LinkTo(Visit visit, string program) =>
         H($"""<a target="_blank" href="{visit.Link("program", ("name", program))}">{program}</a>""");
 }

@@ -1,31 +1,88 @@
+using System.Collections.Frozen;
+using System.IO.Compression;
+using Microsoft.Net.Http.Headers;
+
 namespace Iridium.Dashboard.Web;
 
 /// <summary>
-/// Serves the style sheet, the scripts and the icon from the assembly, so that the host needs no static files.
+/// Serves the style sheets, the scripts and the icon from the assembly, so that the host needs no static files.
 /// </summary>
 internal static class Assets
 {
+    private const string AccentFile = "accent.css";
+
     /// <summary>Changes with every build, so that browsers can cache an asset for good.</summary>
     private static readonly string Version = typeof(Assets).Module.ModuleVersionId.ToString("N")[..8];
 
-    public static string Link(string file) => $"assets/{file}?v={Version}";
+    /// <summary>Monaco has several megabytes, so each file is compressed once, when it is first asked for.</summary>
+    private static readonly FrozenDictionary<string, Lazy<byte[]>> Compressed = typeof(Assets)
+        .Assembly.GetManifestResourceNames()
+        .ToFrozenDictionary(file => file, file => new Lazy<byte[]>(() => Compress(file)));
 
-    public static async Task ServeAsync(HttpContext context)
+    /// <remarks>The version is a folder, because Monaco finds its files by relative paths.</remarks>
+    public static string Link(string file) => $"assets/{Version}/{file}";
+
+    public static string AccentLink(string color) => $"{Link(AccentFile)}?color={color[1..]}";
+
+    /// <summary>Returns the name of one of Monaco's scripts without its extension. It ends in a hash.</summary>
+    public static string MonacoModule(string name) =>
+        Path.GetFileNameWithoutExtension(
+            Compressed.Keys.Single(path => path.StartsWith($"monaco/{name}-", StringComparison.Ordinal))
+        );
+
+    public static async Task ServeAsync(HttpContext context, IridiumDashboardOptions options)
     {
-        string file = (string)context.Request.RouteValues["file"]!;
-        await using Stream? content = typeof(Assets).Assembly.GetManifestResourceStream(file);
-        if (content is null)
+        string file = context.Request.RouteValues["file"] as string ?? "";
+        HttpResponse response = context.Response;
+        string? accent = file == AccentFile ? options.AccentColor : null;
+        if (accent is null && !Compressed.ContainsKey(file))
         {
-            context.Response.StatusCode = StatusCodes.Status404NotFound;
+            response.StatusCode = StatusCodes.Status404NotFound;
             return;
         }
-        context.Response.ContentType = Path.GetExtension(file) switch
+        response.ContentType = Path.GetExtension(file) switch
         {
             ".css" => "text/css; charset=utf-8",
             ".js" => "text/javascript; charset=utf-8",
             _ => "image/svg+xml",
         };
-        context.Response.Headers.CacheControl = "private, max-age=31536000, immutable";
-        await content.CopyToAsync(context.Response.Body, context.RequestAborted);
+        response.Headers.CacheControl = "private, max-age=31536000, immutable";
+        response.Headers.Vary = HeaderNames.AcceptEncoding;
+        if (accent is not null)
+            await response.WriteAsync(StylesFor(accent), context.RequestAborted);
+        else if (AcceptsGzip(context.Request))
+        {
+            response.Headers.ContentEncoding = "gzip";
+            await response.Body.WriteAsync(Compressed[file].Value, context.RequestAborted);
+        }
+        else
+        {
+            await using Stream content = Open(file);
+            await content.CopyToAsync(response.Body, context.RequestAborted);
+        }
+    }
+
+    /// <summary>The bounds on lightness keep text at the contrast that WCAG asks for, whatever the color is.</summary>
+    private static string StylesFor(string accent) =>
+        $$"""
+            :root {
+              --solid: oklch(from {{accent}} min(l, .5) c h);
+              --accent: light-dark(oklch(from {{accent}} min(l, .45) c h), oklch(from {{accent}} max(l, .8) min(c, .12) h));
+              --accent-soft: light-dark(oklch(from {{accent}} .96 min(c, .02) h), oklch(from {{accent}} .28 min(c, .05) h));
+            }
+            """;
+
+    private static bool AcceptsGzip(HttpRequest request) =>
+        request.GetTypedHeaders().AcceptEncoding.Any(encoding => encoding.Value == "gzip" && encoding.Quality != 0);
+
+    private static Stream Open(string resource) => typeof(Assets).Assembly.GetManifestResourceStream(resource)!;
+
+    private static byte[] Compress(string resource)
+    {
+        using var compressed = new MemoryStream();
+        using (Stream content = Open(resource))
+        using (var gzip = new GZipStream(compressed, CompressionLevel.Optimal))
+            content.CopyTo(gzip);
+        return compressed.ToArray();
     }
 }

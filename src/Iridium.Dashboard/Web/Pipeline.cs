@@ -60,7 +60,7 @@ internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOption
             if (options.AllowsTokenSignIn)
                 await TokenSignIn.ApplyAsync(context);
             string? tenant = request.Query["tenant"].FirstOrDefault() is { Length: > 0 } named ? named : null;
-            IridiumCaller caller = await _access.AdmitAsync(context, route.Role, tenant, route.IsClusterWide);
+            IridiumCaller caller = await _access.AdmitAsync(context, route.Role, tenant, route.IsClusterWide, allowsFrames: options.FrameOrigins.Count > 0);
             visit = new Visit(context, caller, options, _histories, _reads, _activity, deadline.Token);
             lease = await _limiter.AcquireAsync(caller.Tenant, 1, deadline.Token);
             if (!lease.IsAcquired)
@@ -75,11 +75,12 @@ internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOption
         catch (Exception failure) when (StatusOf(failure) is { } status)
         {
             context.Response.StatusCode = status;
-            Html problem = ProblemOf(failure);
+            Html problem = ProblemOf(failure, seesCluster: visit?.SeesCluster ?? options.ProductName is null);
             body =
                 isPost || route.Path == "variables" ? problem
-                : status == StatusCodes.Status401Unauthorized && options.AllowsTokenSignIn ? TokenSignIn.Render(context)
+                : status == StatusCodes.Status401Unauthorized && options.AllowsTokenSignIn ? TokenSignIn.Render(context, options)
                 : Layout.Render(
+                    options,
                     visit,
                     "Error",
                     null,
@@ -96,20 +97,14 @@ internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOption
         }
         if (visit is not null && route.IsAudited)
             _access.LogChange(context, visit.Caller, visit.AuditDetail);
+        context.Response.Headers.ContentSecurityPolicy = ContentPolicy.Of(options, isEditor: route.Path == "editor");
         using var writing = new CancellationTokenSource(_limits.RequestTimeout);
         await WriteAsync(context.Response, body, writing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>
-    /// Pages show what programs printed and returned. Even if some of it were taken for markup, it could run and load
-    /// nothing.
-    /// </summary>
     private static Task WriteAsync(HttpResponse response, Html body, CancellationToken cancellationToken)
     {
         response.ContentType = "text/html; charset=utf-8";
-        response.Headers.ContentSecurityPolicy =
-            "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
-            + "form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
         (response.Headers.XContentTypeOptions, response.Headers.CacheControl) = ("nosniff", "no-store");
         return response.WriteAsync(body.ToString(), cancellationToken);
     }
@@ -135,11 +130,15 @@ internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOption
             _ => null,
         };
 
-    private static Html ProblemOf(Exception failure) =>
+    private static Html ProblemOf(Exception failure, bool seesCluster) =>
         Parts.Problem(
             failure switch
             {
                 OperationCanceledException => "The request did not complete in time. A change may still take effect.",
+                NodeUnavailableException or StoreUnavailableException when !seesCluster =>
+                    "The service is unavailable at the moment. Try again shortly.",
+                DeploymentRejectedException { Plan: not null } =>
+                    "Nothing was deployed, because the plan has found a problem. Choose Show the plan to see it.",
                 ArgumentException => failure.Message.Split(" (Parameter '")[0],
                 _ => failure.Message,
             },

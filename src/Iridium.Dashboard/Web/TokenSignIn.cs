@@ -37,7 +37,7 @@ internal static class TokenSignIn
     }
 
     /// <summary>Sets the cookie, or removes it if the token is empty. The next page checks the token.</summary>
-    public static async Task SubmitAsync(HttpContext context)
+    public static async Task SubmitAsync(HttpContext context, IridiumDashboardOptions options)
     {
         string token;
         try
@@ -59,14 +59,21 @@ internal static class TokenSignIn
             SameSite = SameSiteMode.Lax,
             Path = null,
         };
+        // A frame in another site gets only such a cookie, which no third site can use. Browsers accept it over HTTPS.
+        if (cookie.Secure && options.FrameOrigins.Any(origin => origin != IridiumDashboardOptions.OwnOrigin))
+        {
+            cookie.SameSite = SameSiteMode.None;
+            cookie.Extensions.Add("Partitioned");
+        }
         if (token.Length == 0)
             context.Response.Cookies.Delete(Cookie, cookie);
         else
             context.Response.Cookies.Append(Cookie, token, cookie);
     }
 
-    public static Html Render(HttpContext context) =>
+    public static Html Render(HttpContext context, IridiumDashboardOptions options) =>
         Layout.Render(
+            options,
             null,
             "Sign in",
             "",
@@ -74,7 +81,7 @@ internal static class TokenSignIn
                 $"""
                 <form class="card centered" method="post" action="sign-in" data-reload>
                   <h1>Sign in</h1>
-                  <p class="muted">Paste a token with the role <code>read</code>. An administrator creates one with <code>iridium token create</code>.</p>
+                  <p class="muted">{HintOf(options)}</p>
                   {(IsSignedIn(context) ? Parts.Problem("The token is invalid, revoked or expired.") : None)}
                   <label>Token <input name="token" type="password" required autofocus autocomplete="off"></label>
                   <button class="primary">Sign in</button>
@@ -82,4 +89,12 @@ internal static class TokenSignIn
                 """
             )
         );
+
+    /// <summary>A product's customers get their tokens from that product.</summary>
+    private static Html HintOf(IridiumDashboardOptions options) =>
+        options.ProductName is { } product
+            ? H($"Paste your access token for {product}.")
+            : H(
+                $"Paste a token with the role <code>read</code>. An administrator creates one with <code>iridium token create</code>."
+            );
 }

@@ -37,6 +37,8 @@ internal sealed class Visit(
 
     public IIridiumTenants Tenants => context.RequestServices.GetRequiredService<IIridiumTenants>();
 
+    public IridiumDashboardOptions Options => options;
+
     public bool IsReadOnly => options.IsReadOnly;
 
     public bool SeesCluster => caller.BoundTenants.IsEmpty;

@@ -44,7 +44,9 @@ internal static partial class DeploymentCommands
                     ("VERSION", VersionOf),
                     ("FILE", row => row.Text("file")),
                     ("DEPLOYED", row => ClientSession.Format(row.Time("deployedAt"))),
-                    ("ROLLBACK TO", row => row.TextOrNull("rolledBackTo") ?? "-")
+                    ("ROLLBACK TO", row => row.TextOrNull("rolledBackTo") ?? "-"),
+                    ("AUTHOR", row => row.TextOrNull("author") ?? "-"),
+                    ("NOTE", row => row.TextOrNull("note") ?? "-")
                 )
         );
         Command delete = JobCommands.DefineStart(

@@ -37,8 +37,13 @@ internal sealed class RolloutCommands
         Description = "Give the version to this share of keys only, until `iridium promote`",
         HelpName = "percent",
     };
+    private readonly Option<string> _note = new("--note")
+    {
+        Description = "One line that says why; `iridium deployments versions` and the dashboard show it",
+        HelpName = "text",
+    };
 
-    private Symbol[] Shared => [_dryRun, _force, _allowFailures, _noPlan, _all, _prune, _canary];
+    private Symbol[] Shared => [_note, _dryRun, _force, _allowFailures, _noPlan, _all, _prune, _canary];
 
     public static string PathOf(string deployment) => $"/deployments/{ApiClient.Segment(deployment)}";
 
@@ -268,6 +273,7 @@ internal sealed class RolloutCommands
             words.GetValue(_prune),
             words.GetValue(_all) ? int.MaxValue : null
         );
+        body["note"] = words.GetValue(_note);
         body["allowFailures"] = words.GetValue(_allowFailures);
         if (!skipsPlan)
         {

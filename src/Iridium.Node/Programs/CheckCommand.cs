@@ -104,7 +104,7 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
             : ProjectFile
                 .AllIn(path)
                 .Where(file => Path.GetExtension(file) is ".py" or ".iasm")
-                .OrderBy(file => !ProjectFile.HasTests(file))
+                .OrderBy(file => !PythonTests.IsTestFile(file))
                 .ThenBy(file => file.AsSpan().Count(Path.DirectorySeparatorChar))
                 .DefaultIfEmpty(path);
 
@@ -129,7 +129,7 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
 
     private IEnumerable<Finding> CheckPython(string path, string named, string text)
     {
-        if (ProjectFile.HasTests(path) || Path.GetFileNameWithoutExtension(path) == PythonTests.ConftestModule)
+        if (PythonTests.IsTestFile(path) || Path.GetFileNameWithoutExtension(path) == PythonTests.ConftestModule)
         {
             PythonTests tests = new ProjectFile(path, named, _imported, Dependencies).CompileTests(text);
             return Of(tests.Errors, tests.Warnings);

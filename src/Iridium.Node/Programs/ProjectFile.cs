@@ -45,14 +45,6 @@ internal sealed class ProjectFile
             };
     }
 
-    public static bool HasTests(string path) =>
-        Path.GetFileName(path) is var name
-        && (
-            FileSystemName.MatchesSimpleExpression("test_*.py", name)
-            || name.EndsWith("_test.py", StringComparison.Ordinal)
-            || name == "tests.py"
-        );
-
     public static bool IsInPackage(string path) => IsPackage(FolderOf(path));
 
     /// <summary>Lists a folder's files recursively, except hidden ones and installed packages.</summary>

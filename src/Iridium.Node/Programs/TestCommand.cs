@@ -62,7 +62,7 @@ internal sealed class TestCommand(TextWriter output, TextWriter errors, bool jso
             foreach (string path in paths)
             {
                 if (Directory.Exists(path))
-                    foreach (string file in ProjectFile.AllIn(path).Where(ProjectFile.HasTests))
+                    foreach (string file in ProjectFile.AllIn(path).Where(PythonTests.IsTestFile))
                         Run(file, path, null, interrupted);
                 else if (path.Split("::", 2) is [var file, var test])
                     Run(file, file, test, interrupted);

@@ -303,7 +303,10 @@ internal sealed class LibraryCheck
             _findings.AddWarning(span, message, hint);
         }
         else if (!IsCalled(import.Scope))
-            return;
+        {
+            if (!isOptional && MayBeCalledByNode)
+                _findings.AddWarning(span, message, hint);
+        }
         else if (isOptional && !import.IsLastResort)
             _findings.AddWarning(span, message, hint);
         else if (!isOptional && CertainlyFails(import, kind))
@@ -324,6 +327,11 @@ internal sealed class LibraryCheck
             kind == SourceErrorKind.ModuleNotFoundError
             || import.Statement is Statement.ImportFrom { Level: 0 } from && IsLibrary(from.Module)
         );
+
+    /// <summary>
+    /// A node calls the functions of a main module that nothing else refers to. Only a node has grants to report.
+    /// </summary>
+    private bool MayBeCalledByNode => _missingGrants is not null && !_findings.IsImported;
 
     private HashSet<object> Unconditional => field ??= new(_module.Tree.Body, ReferenceEqualityComparer.Instance);
 

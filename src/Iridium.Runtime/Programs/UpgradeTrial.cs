@@ -46,6 +46,9 @@ internal sealed class UpgradeTrial(
     /// <summary>The fuel that all copies have used so far.</summary>
     public long Fuel { get; private set; }
 
+    /// <summary>The copy of the present state, once it has been offered the upgrade.</summary>
+    public ProgramRuntime? Copy { get; private set; }
+
     /// <summary>Upgrades a copy of the program as it is now. A plain call that is blocked is undone first.</summary>
     /// <returns>Null if the program is never in a state that can be upgraded, such as a script that computes.</returns>
     public UpgradeOutcome? Upgrade(ReadOnlyMemory<byte>? snapshot, IEnumerable<ReadOnlyMemory<byte>> entries)
@@ -64,6 +67,7 @@ internal sealed class UpgradeTrial(
         if (isInCall)
             copy.Upgrades.ClearInheritedCall();
         UpgradeOutcome? outcome = Upgrade(copy, offer, now);
+        Copy = copy;
         _upgraded = isInCall ? null : copy.Execution.Current!.Machine;
         return outcome;
     }

@@ -50,6 +50,8 @@ internal sealed class VirtualCluster(
     /// <summary>In whole seconds at first, so that the program's floats are exact.</summary>
     public DateTimeOffset Now { get; private set; } = DateTimeOffset.FromUnixTimeSeconds(start.ToUnixTimeSeconds());
 
+    public IEngine Engine { get; init; } = Interpreter.Instance;
+
     private DateTimeOffset? NextWakeUp => _programs.Values.Min(program => program.NextWakeUp);
 
     public void Advance(TimeSpan time)
@@ -265,7 +267,7 @@ internal sealed class VirtualCluster(
             program.Tick(Now);
         (bool isBusy, long before) = (program.CanRun, program.Execution.Fuel);
         if (isBusy)
-            program.RunSlice(Interpreter.Instance, SliceFuel, Now);
+            program.RunSlice(Engine, SliceFuel, Now);
         if ((_fuel += program.Execution.Fuel - before) > limits.Fuel)
             throw new LimitException(
                 nameof(Limits.Fuel),

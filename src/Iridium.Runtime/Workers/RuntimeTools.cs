@@ -32,6 +32,8 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
             Search search => new FilterRunner(search, images, engine, cancellationToken).Run(),
             FindPast find => RestorerOf(find.History).FindPast(find.Point, cancellationToken),
             RestorePast restore => RestorerOf(restore.History).Restore(restore.Snapshot, restore.Change, restore.Now),
+            TryDraft draft => new DraftCall(draft, images, engine).Run(cancellationToken),
+            RunTests tests => new DraftTestRun(tests).Run(engine, cancellationToken),
             OpenHistory open => _histories.Value.Open(open),
             UseHistory use => _histories.Value.Use(use, cancellationToken),
             _ => throw new InvalidOperationException($"A worker does not handle {request.GetType().Name}."),

@@ -6,8 +6,8 @@ using Iridium.Runtime.Programs;
 
 namespace Iridium.Runtime.Workers;
 
-// This file and StepProtocol.cs list everything that crosses between a node and a worker. The node distrusts every
-// answer.
+// The files *Protocol.cs in this folder list everything that crosses between a node and a worker. The node distrusts
+// every answer.
 
 /// <summary>A message from a node.</summary>
 /// <param name="Id">Identifies the <see cref="Answer"/>; 0 for a <see cref="WorkerNotice"/>, which gets none.</param>

@@ -60,6 +60,18 @@ public sealed class BillingTests(BillingApplication application) : IClassFixture
         );
     }
 
+    [Fact]
+    public async Task The_portal_embeds_the_dashboard_under_the_name_of_the_product()
+    {
+        using HttpClient merchant = await SignUpAsync("portal");
+
+        HttpResponseMessage console = await merchant.GetAsync("/console/deployments");
+
+        Assert.Contains("""<iframe src="/console/" """, await merchant.GetStringAsync("/"));
+        Assert.EndsWith("frame-ancestors 'self'", console.Headers.GetValues("Content-Security-Policy").Single());
+        Assert.Matches("(?s)Billing rules</title>.*subscription", await console.Content.ReadAsStringAsync());
+    }
+
     private async Task<HttpClient> SignUpAsync(string name)
     {
         IssuedToken admin = await application

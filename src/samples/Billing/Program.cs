@@ -29,6 +29,7 @@ builder.Services.AddHealthChecks().AddIridium();
 var app = builder.Build();
 app.MapIridiumApi("/iridium");
 app.MapIridiumDashboard("/dashboard", new IridiumDashboardOptions { AllowsTokenSignIn = true });
+app.MapPortal();
 app.MapHealthChecks("/health");
 
 // begin-snippet: billing-sign-up

@@ -323,7 +323,7 @@ public sealed class DashboardAccessTests(DashboardHost host)
         (HttpMethod Method, string Path)[] routes =
         [
             .. host.RoutesUnder("tokens")
-                .Where(route => route.Path is not ("tokens/sign-in" or "tokens/assets/{file}")),
+                .Where(route => route.Path is not ("tokens/sign-in" or "tokens/assets/{version}/{**file}")),
         ];
         Assert.True(routes.Length > 20);
         using HttpClient client = Client();

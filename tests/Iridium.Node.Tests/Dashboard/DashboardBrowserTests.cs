@@ -158,12 +158,13 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
     private static async Task FixBugAsync(DashboardTab tab, string address)
     {
         await tab.FollowAsync("a", "Edit the code");
+        await tab.ShowsAsync("#problems", "No errors");
         await tab.Page.EvaluateFunctionAsync(
-            "() => { const area = document.querySelector('textarea'); area.selectionStart = area.selectionEnd "
-                + "= area.value.indexOf('discount))') + 8; }"
+            "() => { const [view] = monaco.editor.getEditors(); view.focus(); "
+                + "view.setPosition(view.getModel().getPositionAt(view.getValue().indexOf('discount))') + 8)); }"
         );
         await tab.Page.Keyboard.TypeAsync("s");
-        await tab.ShowsAsync(".line.doubtful", "discounts");
+        await tab.ShowsAsync("#problems", "discounts");
         await tab.Page.Keyboard.PressAsync("Backspace");
         await tab.Page.Keyboard.TypeAsync(" /");
         await tab.ShowsAsync("#problems", "SyntaxError");

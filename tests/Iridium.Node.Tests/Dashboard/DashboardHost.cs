@@ -14,7 +14,7 @@ namespace Iridium.Node.Tests.Dashboard;
 
 /// <summary>
 /// An application behind a path base, with Blazor's services and endpoints and a login of its own. It mounts the
-/// dashboard three times: under its login, read-only, and with Iridium's tokens. It is a fixture.
+/// dashboard four times: under its login, read-only, with Iridium's tokens, and as a part of a product. It is a fixture.
 /// </summary>
 public sealed class DashboardHost : IAsyncLifetime
 {
@@ -46,6 +46,8 @@ public sealed class DashboardHost : IAsyncLifetime
     private WebApplication _application = null!;
 
     public Uri Address { get; private set; } = null!;
+
+    public IEndpointRouteBuilder Endpoints => _application;
 
     public IServiceProvider Services => _application.Services;
 
@@ -94,14 +96,14 @@ public sealed class DashboardHost : IAsyncLifetime
         _application
             .MapRazorComponents<Microsoft.AspNetCore.Components.Web.HeadOutlet>()
             .AddInteractiveServerRenderMode();
-        _application.MapGet("/login", (string role) =>
+        _application.MapGet("/login", (string role, string tenant = "acme") =>
             Results.SignIn(
                 new ClaimsPrincipal(
                     new ClaimsIdentity(
                         [
                             new(ClaimTypes.Name, "ada"),
                             new(IridiumAuthorization.RoleClaim, role),
-                            new(IridiumAuthorization.TenantClaim, "acme"),
+                            new(IridiumAuthorization.TenantClaim, tenant),
                         ],
                         "Cookies"
                     )
@@ -113,6 +115,7 @@ public sealed class DashboardHost : IAsyncLifetime
             .MapIridiumDashboard("/view", new IridiumDashboardOptions { IsReadOnly = true })
             .RequireAuthorization();
         _application.MapIridiumDashboard("/tokens", new IridiumDashboardOptions { AllowsTokenSignIn = true });
+        MapProduct();
         await _application.StartAsync();
         Address = new Uri($"{_application.Urls.Single()}/base/");
 
@@ -129,6 +132,26 @@ public sealed class DashboardHost : IAsyncLifetime
     {
         await _application.StopAsync();
         await _application.DisposeAsync();
+    }
+
+    /// <summary>The color is too light for text, so the dashboard has to darken it.</summary>
+    private void MapProduct()
+    {
+        var options = new IridiumDashboardOptions
+        {
+            FrameOrigins = [IridiumDashboardOptions.OwnOrigin, "https://app.example.com"],
+            ProductName = "Acme rules",
+            Logo = new Uri("/base/logo.svg", UriKind.Relative),
+            AccentColor = "#2fd6a0",
+        };
+        _application.MapIridiumDashboard("/product", options).RequireAuthorization();
+        const string Logo = """
+            <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 2 2"><circle cx="1" cy="1" r="1" fill="#2fd6a0"/></svg>
+            """;
+        _application.MapGet("/logo.svg", () => Results.Content(Logo, "image/svg+xml"));
+        _application.MapGet("/portal", () =>
+            Results.Content("""<iframe src="product/"></iframe><iframe src="ops/ui/"></iframe>""", "text/html")
+        );
     }
 }
 

@@ -89,6 +89,10 @@ internal sealed class DashboardTab(IBrowser browser, IPage page) : IAsyncDisposa
         }
     }
 
+    /// <summary>Saves a picture of what would not outlast the resizing in <see cref="ReviewAsync"/>.</summary>
+    public Task CaptureAsync(string name) =>
+        Screenshots is null ? Task.CompletedTask : page.ScreenshotAsync(Path.Combine(Screenshots, $"{name}.png"));
+
     public void AssertNoProblems() => Assert.True(_problems.IsEmpty, string.Join('\n', _problems));
 
     public ValueTask DisposeAsync() => browser.DisposeAsync();

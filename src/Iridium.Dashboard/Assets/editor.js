@@ -1,0 +1,243 @@
+// The editor page. It keeps the draft in Monaco's models, and adds it to each form that is marked data-draft.
+(async () => {
+  const element = id => document.getElementById(id);
+  const settings = element('workspace').dataset, isEditable = settings.editable === 'true';
+  const nameField = document.querySelector('[name=deployment]'), mainText = document.querySelector('[data-main]');
+  const version = new URL(settings.page, location).searchParams.get('version');
+  const storageKey = `iridium-draft ${location.pathname} ${settings.keyOfDraft}`;
+
+  // Monaco's own entry point would load all its languages, so its parts are put together here.
+  self.MonacoEnvironment = { getWorker: () => new Worker(`${settings.monaco}/${settings.worker}.js`) };
+  require.config({ paths: { vs: settings.monaco } });
+  const [monaco, grammar] = await new Promise((resolve, reject) =>
+    require([`vs/${settings.api}`, `vs/${settings.grammar}`], (...parts) => resolve(parts), reject));
+  self.monaco = monaco;
+  monaco.languages.register({ id: 'python' });
+  monaco.languages.setLanguageConfiguration('python', grammar.conf);
+  monaco.languages.setMonarchTokensProvider('python', grammar.language);
+
+  /** The open files by their paths. That of the main module is empty. A new file has no original. */
+  const files = new Map(), removed = new Set();
+  let current, changesView, hasDeployed = false;
+
+  const options = {
+    automaticLayout: true, readOnly: !isEditable, minimap: { enabled: false }, scrollBeyondLastLine: false, fixedOverflowWidgets: true,
+    fontFamily: getComputedStyle(document.documentElement).getPropertyValue('--mono'), fontSize: 13, lineHeight: 22, padding: { top: 8 },
+    lineNumbersMinChars: 4, stickyScroll: { enabled: false }, scrollbar: { alwaysConsumeMouseWheel: false }, overviewRulerBorder: false,
+    acceptSuggestionOnEnter: 'smart', editContext: false, ariaLabel: 'Source code',
+  };
+
+  /** Monaco takes only hexadecimal colors, so the page's are painted and read back. */
+  function colorOf(variable) {
+    const probe = document.body.appendChild(document.createElement('canvas')), canvas = probe.getContext('2d');
+    probe.style.color = `var(--${variable})`;
+    canvas.fillStyle = getComputedStyle(probe).color;
+    canvas.fillRect(0, 0, 1, 1);
+    probe.remove();
+    return `#${[...canvas.getImageData(0, 0, 1, 1).data.slice(0, 3)].map(part => part.toString(16).padStart(2, '0')).join('')}`;
+  }
+
+  function applyTheme() {
+    const tokens = { '': 'text', delimiter: 'text', keyword: 'accent', string: 'good', number: 'warn', comment: 'muted', tag: 'blue' };
+    const colors = {
+      'editor.background': 'card', 'editor.foreground': 'text', 'editor.lineHighlightBackground': 'soft', 'editor.lineHighlightBorder': 'soft',
+      'editorLineNumber.foreground': 'muted', 'editorLineNumber.activeForeground': 'text', 'editorLineNumber.dimmedForeground': 'muted',
+      'editorWidget.background': 'card', 'editorWidget.border': 'border', 'focusBorder': 'accent', 'list.highlightForeground': 'accent',
+      'list.activeSelectionBackground': 'accent-soft', 'list.activeSelectionForeground': 'text', 'list.focusHighlightForeground': 'accent',
+      'list.activeSelectionIconForeground': 'text', 'editorError.foreground': 'bad', 'editorWarning.foreground': 'warn',
+      'diffEditor.insertedLineBackground': 'good-soft', 'diffEditor.removedLineBackground': 'bad-soft',
+    };
+    monaco.editor.defineTheme('dashboard', {
+      base: document.documentElement.dataset.theme === 'dark' ? 'vs-dark' : 'vs',
+      inherit: false,
+      rules: Object.entries(tokens).map(([token, variable]) => ({ token, foreground: colorOf(variable) })),
+      colors: Object.fromEntries(Object.entries(colors).map(([name, variable]) => [name, colorOf(variable)])),
+    });
+    monaco.editor.setTheme('dashboard');
+  }
+
+  const labelOf = path => path || (nameField?.value ? `${nameField.value}.py` : mainText.dataset.main);
+  const isChanged = file => file.model.getValue() !== file.original;
+
+  function add(path, original) {
+    const model = monaco.editor.createModel(original ?? '', 'python');
+    model.updateOptions({ insertSpaces: true, tabSize: 4, bracketColorizationOptions: { enabled: false } });
+    model.onDidChangeContent(onChange);
+    files.set(path, { path, model, original });
+    return files.get(path);
+  }
+
+  /** Returns a file, which is loaded if the version has it, and created otherwise. */
+  async function load(path) {
+    if (files.has(path)) return files.get(path);
+    const response = await fetch(`${settings.page}&file=${encodeURIComponent(path)}`);
+    const page = new DOMParser().parseFromString(await response.text(), 'text/html');
+    if (!page.querySelector('[data-main]')) throw new Error(`${path} could not be loaded.`);
+    return files.get(path) ?? add(path, [...page.querySelectorAll('[data-file]')].find(text => text.dataset.file === path)?.value ?? null);
+  }
+
+  function show(file, lineNumber, column) {
+    if (current) current.view = editor.saveViewState();
+    current = file;
+    editor.setModel(file.model);
+    editor.restoreViewState(file.view);
+    if (changesView) showChanges();
+    drawTabs();
+    if (!lineNumber) return;
+    const view = element('changes').hidden ? editor : changesView.getModifiedEditor();
+    view.setPosition({ lineNumber, column });
+    view.revealLineInCenter(lineNumber);
+    view.focus();
+  }
+
+  function showChanges() {
+    current.originalModel ??= monaco.editor.createModel(current.original ?? '', 'python');
+    changesView.setModel({ original: current.originalModel, modified: current.model });
+  }
+
+  function drawTabs() {
+    const hadFocus = element('tabs').contains(document.activeElement);
+    element('tabs').replaceChildren(...[...files.values()].map(file => {
+      const tab = Object.assign(document.createElement('button'), { textContent: labelOf(file.path), ariaCurrent: `${file === current}` });
+      if (isChanged(file)) Object.assign(tab, { className: 'changed', title: 'Changed' });
+      tab.addEventListener('click', () => show(file));
+      return tab;
+    }));
+    if (hadFocus) element('tabs').querySelector('[aria-current=true]').focus();
+    if (isEditable) element('remove-file').hidden = current.path === '';
+  }
+
+  const changedFiles = () => [...files.values()].filter(isChanged);
+  const hasDraft = () => !hasDeployed && (removed.size > 0 || changedFiles().length > 0);
+
+  function addDraft(form) {
+    for (const { path, model } of changedFiles().filter(file => file.path)) form.set(`file:${path}`, model.getValue());
+    for (const path of removed) form.append('removed', path);
+    if (version === '0' || isChanged(files.get(''))) form.set('source', files.get('').model.getValue());
+    if (nameField) form.set('deployment', nameField.value);
+    return form;
+  }
+
+  /** The draft is kept for as long as the tab is open. A browser can deny that, which leaves the warning. */
+  function keepDraft() {
+    const draft = { version, name: nameField?.value, removed: [...removed], texts: changedFiles().map(file => [file.path, file.model.getValue()]) };
+    try {
+      if (hasDraft()) sessionStorage.setItem(storageKey, JSON.stringify(draft));
+      else sessionStorage.removeItem(storageKey);
+    } catch { }
+  }
+
+  function readKeptDraft() {
+    try { return JSON.parse(sessionStorage.getItem(storageKey)); } catch { return null; }
+  }
+
+  async function restore(draft) {
+    if (nameField) nameField.value = draft.name;
+    for (const [path, text] of draft.texts) (await load(path)).model.setValue(text);
+    draft.removed.forEach(remove);
+    element('restored').hidden = !hasDraft();
+    element('restored').firstElementChild.textContent = draft.version === version
+      ? 'This is the draft that you left. It is not deployed.'
+      : `This is the draft that you made of version ${draft.version}. Choose Changes to see whether it would undo anything in version ${version}.`;
+  }
+
+  function remove(path) {
+    const file = files.get(path);
+    if (file?.original !== null) removed.add(path);
+    files.delete(path);
+    if (file === current) show(files.get(''));
+    onChange();
+  }
+
+  let checkTimer, latestCheck = 0;
+
+  function onChange() {
+    // A plan, a trial and the tests say nothing about another source.
+    for (const id of ['plan', 'trial', 'tests']) element(id)?.replaceChildren();
+    drawTabs();
+    keepDraft();
+    latestCheck++;
+    clearTimeout(checkTimer);
+    checkTimer = setTimeout(check, 300);
+  }
+
+  async function check() {
+    const ticket = latestCheck;
+    listFunctions();
+    const request = { method: 'POST', headers: { 'Iridium-Dashboard': '1' }, body: addDraft(new URLSearchParams()) };
+    const html = await fetch(settings.check, request).then(response => response.text(), () => null);
+    element('offline').hidden = html !== null;
+    if (html === null || ticket !== latestCheck) return;
+    element('problems').replaceChildren(...new DOMParser().parseFromString(html, 'text/html').body.childNodes);
+    const problems = [...document.querySelectorAll('[data-problem]')];
+    for (const { path, model } of files.values()) {
+      monaco.editor.setModelMarkers(model, 'compiler', problems.filter(problem => problem.dataset.problem === path).map(markerOf));
+    }
+  }
+
+  const markerOf = ({ dataset: { line, column, length }, classList, lastElementChild }) => ({
+    startLineNumber: +line, endLineNumber: +line, startColumn: +column, endColumn: +column + +length,
+    message: lastElementChild.textContent, severity: monaco.MarkerSeverity[classList.contains('bad') ? 'Error' : 'Warning'],
+  });
+
+  function listFunctions() {
+    const list = document.querySelector('[name=function]'), chosen = list?.value;
+    if (!list) return;
+    const functions = [...completion.definitionsOf(files.get('').model.getValue()).values()].filter(one => one.kind === 'Function' && one.name[0] !== '_');
+    list.replaceChildren(...functions.map(one => new Option(one.name, one.name, false, one.name === chosen)));
+    list.onchange = () => { list.form.elements.arguments.placeholder = functions[list.selectedIndex]?.parameters.join(', ') ?? ''; };
+    list.onchange();
+  }
+
+  function startEditing() {
+    for (const form of document.querySelectorAll('form[data-draft]')) {
+      form.addEventListener('formdata', ({ formData }) => addDraft(formData));
+      form.addEventListener('leave', () => { hasDeployed = true; keepDraft(); });
+    }
+    addEventListener('beforeunload', event => { if (hasDraft()) event.preventDefault(); });
+    nameField?.addEventListener('input', onChange);
+    element('discard').onclick = () => { hasDeployed = true; keepDraft(); location.reload(); };
+    element('remove-file').onclick = () => remove(current.path);
+    element('new-file').onclick = () => { element('naming').firstElementChild.reset(); element('naming').showModal(); };
+    element('cancel-naming').onclick = () => element('naming').close();
+    element('naming').onsubmit = async ({ target }) => {
+      const path = target.elements.path.value, file = await load(path === labelOf('') ? '' : path);
+      removed.delete(path);
+      show(file, 1, 1);
+      onChange();
+    };
+    element('show-changes').onclick = ({ target }) => {
+      const isShown = element('changes').hidden;
+      element('changes').hidden = !isShown;
+      element('code').hidden = isShown;
+      target.ariaPressed = `${isShown}`;
+      changesView ??= monaco.editor.createDiffEditor(element('changes'), {
+        ...options, renderSideBySideInlineBreakpoint: 1000, renderOverviewRuler: false, originalAriaLabel: 'Deployed code', modifiedAriaLabel: 'Draft',
+      });
+      showChanges();
+    };
+    element('problems').onclick = async ({ target }) => {
+      const { problem, line, column } = target.closest('button')?.parentElement.dataset ?? {};
+      if (line) show(await load(problem), +line, +column);
+    };
+    check();
+  }
+
+  applyTheme();
+  new MutationObserver(applyTheme).observe(document.documentElement, { attributeFilter: ['data-theme'] });
+  const editor = monaco.editor.create(element('code'), { ...options, model: null });
+  const stubs = [...document.querySelectorAll('[data-stub]')].map(text => [text.dataset.stub, text.value]);
+  completion.register(monaco, () => new Map([...stubs, ...[...files.values()].map(file => [labelOf(file.path), file.model.getValue()])]));
+  add('', mainText.value);
+  for (const text of document.querySelectorAll('[data-file]')) add(text.dataset.file, text.value);
+  show(files.get(settings.opened), +settings.line, Number.MAX_SAFE_INTEGER);
+  element('other-files')?.addEventListener('change', async ({ target }) => {
+    const path = target.value;
+    target.value = '';
+    show(await load(path));
+    if (removed.delete(path)) onChange();
+  });
+  const kept = isEditable && readKeptDraft();
+  if (kept) await restore(kept);
+  if (isEditable) startEditing();
+})();

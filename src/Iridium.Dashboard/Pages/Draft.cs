@@ -1,0 +1,108 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using Iridium.Palladium;
+using Iridium.Vm.Image;
+
+namespace Iridium.Dashboard.Pages;
+
+/// <summary>
+/// The source that the editor has made of a version. A form has only the differences: <c>source</c> for the main
+/// module, <c>file:PATH</c> for each other file that is changed or new, and <c>removed</c>.
+/// </summary>
+internal static partial class Draft
+{
+    private const string FilePrefix = "file:";
+
+    [GeneratedRegex(@"\A([A-Za-z_]\w{0,99}/){0,9}[A-Za-z_]\w{0,99}\.py\z")]
+    private static partial Regex ModulePath { get; }
+
+    public static string NameOf(Visit visit) =>
+        visit.Text("name") ?? (visit.Field("deployment") is { Length: > 0 } typed ? typed : "main");
+
+    /// <summary>Returns the version that the editor was opened on; null for a new deployment.</summary>
+    public static async Task<(int Version, ProgramSource Source)?> LoadOriginalAsync(Visit visit)
+    {
+        if (visit.Text("name") is not { } name)
+            return null;
+        int version = visit.Count("version")
+            ?? (await visit.Client.GetDeploymentAsync(name, visit.Cancellation))?.Version
+            ?? 0;
+        if (version == 0)
+            return null;
+        ProgramSource source = await visit.Client.GetDeploymentHandle(name).GetSourceAsync(version, visit.Cancellation)
+            ?? throw new BadHttpRequestException($"'{name}' is not a Python program, so it cannot be edited here.");
+        return (version, source);
+    }
+
+    /// <summary>Returns the paths of the Python files other than the main module.</summary>
+    public static IEnumerable<string> OtherFilesOf(ProgramSource source) =>
+        source
+            .Modules.Values.Select(module => module.File)
+            .Union(source.Files.Paths)
+            .Where(path => path != source.File && path.EndsWith(".py", StringComparison.Ordinal))
+            .Order(StringComparer.Ordinal);
+
+    public static string TextOf(ProgramSource source, string path) =>
+        source.Modules.Values.FirstOrDefault(module => module.File == path)?.Text
+        ?? (source.Files.TryRead(path, out ReadOnlyMemory<byte> bytes) ? Encoding.UTF8.GetString(bytes.Span) : "");
+
+    public static async Task<ProgramSource> ReadAsync(Visit visit)
+    {
+        ProgramSource original =
+            (await LoadOriginalAsync(visit))?.Source ?? new ProgramSource("", $"{NameOf(visit)}.py");
+        IFormCollection form = visit.Context.Request.Form;
+        Dictionary<string, string> texts = form
+            .Keys.Where(key => key.StartsWith(FilePrefix, StringComparison.Ordinal))
+            .ToDictionary(key => key[FilePrefix.Length..], visit.Field);
+        string[] added = [.. texts.Keys.Except(OtherFilesOf(original))];
+        if (Array.Find(added, path => path == original.File || !ModulePath.IsMatch(path)) is { } invalid)
+            throw new BadHttpRequestException(
+                $"A new file cannot be named '{invalid}'. Choose a name that can be imported and that the main module "
+                    + "does not have, such as prices.py or tests/test_order.py."
+            );
+        if (form.ContainsKey("source"))
+            texts[original.File] = visit.Field("source");
+        return Apply(original, texts, added, [.. form["removed"].OfType<string>()]);
+    }
+
+    /// <summary>
+    /// A module can also be among the files that a program carries, and both must have the same text. New files are
+    /// carried, so that a version keeps its tests although nothing imports them.
+    /// </summary>
+    private static ProgramSource Apply(
+        ProgramSource original,
+        Dictionary<string, string> texts,
+        string[] added,
+        HashSet<string> removed
+    )
+    {
+        IEnumerable<FileBundle> bundles = original
+            .Files.Bundles.Select(Change)
+            .Append(FileBundle.Create(added.Select(Encode)))
+            .Where(bundle => !bundle.Files.IsEmpty);
+        return original with
+        {
+            Text = texts.GetValueOrDefault(original.File, original.Text),
+            Modules = original
+                .Modules.Where(one => !removed.Contains(one.Value.File))
+                .ToDictionary(
+                    one => one.Key,
+                    one => one.Value with { Text = texts.GetValueOrDefault(one.Value.File, one.Value.Text) }
+                ),
+            Files = new ProgramFiles(bundles),
+        };
+
+        KeyValuePair<string, ReadOnlyMemory<byte>> Encode(string path) =>
+            new(path, Encoding.UTF8.GetBytes(texts[path]));
+
+        // An untouched bundle keeps its hash, so that the versions share its stored copy.
+        FileBundle Change(FileBundle bundle) =>
+            bundle.Files.Any(file => texts.ContainsKey(file.Key) || removed.Contains(file.Key))
+                ? FileBundle.Create(
+                    bundle
+                        .Files.Where(file => !removed.Contains(file.Key))
+                        .Select(file => texts.ContainsKey(file.Key) ? Encode(file.Key) : file)
+                )
+                : bundle;
+    }
+}

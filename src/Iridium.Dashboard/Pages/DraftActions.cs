@@ -1,0 +1,200 @@
+using System.Text.Json;
+using Iridium.Palladium;
+using Iridium.Palladium.Errors;
+using static Iridium.Dashboard.Pages.Parts;
+
+namespace Iridium.Dashboard.Pages;
+
+/// <summary>What the editor's forms do with a <see cref="Draft"/>: check, run, test, plan and deploy it.</summary>
+internal static class DraftActions
+{
+    private const int MaxShownTests = 100;
+
+    public static async Task<Html> CheckAsync(Visit visit)
+    {
+        ProgramSource source = await Draft.ReadAsync(visit);
+        CompilationResult result = await HandleOf(visit).CompileAsync(source, visit.Cancellation);
+        if (result.Errors.IsEmpty && result.Warnings.IsEmpty)
+            return H($"""<p class="muted">{Badge("Compiles", "good")} No errors.</p>""");
+        // Libraries have many warnings, which would bury those about the user's own files.
+        ILookup<bool, SourceError> warnings = result.Warnings.ToLookup(warning =>
+            !warning.File.Contains('/') || visit.Context.Request.Form.ContainsKey($"file:{warning.File}")
+        );
+        Html elsewhere = Each(warnings[false], warning => Notice(warning, "warn"));
+        Html folded = When(
+            !elsewhere.IsEmpty,
+            $"""<details><summary class="muted">Warnings in packages: {warnings[false].Count()}</summary>{elsewhere}</details>"""
+        );
+        Html errors = Each(result.Errors, error => Notice(error, "bad"));
+        return H($"{errors}{Each(warnings[true], warning => Notice(warning, "warn"))}{folded}");
+
+        // The script knows the main module by an empty path, because a new deployment's changes with its name.
+        Html Notice(SourceError error, string tone) =>
+            H(
+                $"""
+                <div class="notice {tone}" data-problem="{(error.File == source.File ? "" : error.File)}"
+                  data-line="{error.Line}" data-column="{error.Column}" data-length="{error.Length}">
+                  <button type="button">{error.File}:{error.Line}</button>
+                  <span>{error.Kind}: {error.Message}{When(error.Hint is not null, $"; {error.Hint}")}</span></div>
+                """
+            );
+    }
+
+    public static async Task<Html> TryAsync(Visit visit)
+    {
+        RequireRead(visit, "Running a draft");
+        JsonElement arguments = ParseArguments(visit.Field("arguments"));
+        CallTrial trial = await HandleOf(visit)
+            .TryCallAsync(
+                await Draft.ReadAsync(visit),
+                visit.Field("key"),
+                visit.Field("function"),
+                arguments,
+                visit.Cancellation
+            );
+        string subject = trial.IsNewInstance ? "On a new instance" : "On the copy";
+        Html outcome = trial switch
+        {
+            { Error: { } error } => Problem(error, trial.Traceback),
+            { Result: { } result } => Done(H($"<strong>{subject}, the call returns</strong><pre>{result}</pre>")),
+            _ => H($"""<div class="notice">{subject}, the call waits here for an answer, a timer or another call.</div>"""),
+        };
+        Html requests = Each(trial.Requests, request => PlanView.Row(Badge("Not sent", "warn"), H($"<pre>{request}</pre>")));
+        Html changes = Each(trial.Variables.Where(variable => variable.Before != variable.After), Change);
+        Html output = When(trial.Output.Length > 0, $"{PlanView.Row(Badge("Printed", ""), H($"<pre>{trial.Output}</pre>"))}");
+        return H($"""{outcome}<ul class="plan">{requests}{changes}{output}</ul>""");
+
+        static Html Change(TrialVariable variable) =>
+            PlanView.Row(
+                variable.Before is null ? Badge("New", "good") : Badge("Changed", "info"),
+                H($"<pre>{variable.Name} = {When(variable.Before is not null, $"{variable.Before} → ")}<strong>{variable.After}</strong></pre>")
+            );
+    }
+
+    public static async Task<Html> TestAsync(Visit visit)
+    {
+        RequireRead(visit, "Running tests");
+        IReadOnlyList<TestOutcome> outcomes = await HandleOf(visit)
+            .RunTestsAsync(await Draft.ReadAsync(visit), visit.Cancellation);
+        if (outcomes.Count == 0)
+            return H(
+                $"""
+                <div class="notice">There are no tests. Choose New file, and name it <code>test_{Draft.NameOf(visit)}.py</code>.
+                  A test is a function whose name begins with <code>test_</code>.</div>
+                """
+            );
+        int passed = outcomes.Count(outcome => outcome.HasPassed);
+        int failed = outcomes.Count(outcome => outcome.HasFailed);
+        int skipped = outcomes.Count - passed - failed;
+        Html rows = Each(outcomes.OrderBy(outcome => !outcome.HasFailed).Take(MaxShownTests), Test);
+        return H(
+            $"""
+            <div class="notice {(failed > 0 ? "bad" : "good")}"><strong>{passed:N0} passed, {failed:N0} failed{When(skipped > 0, $", {skipped:N0} skipped")}.</strong></div>
+            <ul class="plan">{rows}</ul>
+            """
+        );
+
+        static Html Test(TestOutcome outcome)
+        {
+            Html badge =
+                outcome.HasFailed ? Badge("Failed", "bad")
+                : outcome.HasPassed ? Badge("Passed", "good")
+                : Badge("Skipped", "");
+            Html failure = When(
+                outcome.HasFailed,
+                $"""<pre class="error">{outcome.Traceback ?? outcome.Message}</pre><pre>{outcome.Output}</pre>"""
+            );
+            return PlanView.Row(badge, H($"""<code>{outcome.Name}</code> <span class="muted">{outcome.Skipped}</span>{failure}"""));
+        }
+    }
+
+    public static async Task<Html> PlanAsync(Visit visit)
+    {
+        RequireRead(visit, "A plan");
+        await CheckNewNameAsync(visit);
+        var options = new DeployOptions { ExpectedVersion = visit.Count("version") };
+        DeploymentPlan plan = await HandleOf(visit).PlanAsync(await Draft.ReadAsync(visit), options, visit.Cancellation);
+        string deploy = visit.Link(
+            "deploy",
+            ("name", visit.Text("name")),
+            ("version", visit.Count("version")),
+            ("allow-failures", plan.HasFailures ? "true" : null)
+        );
+        Html button = plan.HasFailures
+            ? H($"""<button class="danger" formaction="{deploy}">Deploy despite the failures</button>""")
+            : H($"""<button class="primary" formaction="{deploy}">Deploy version {plan.ToVersion}</button>""");
+        Html canary = When(
+            plan.FromVersion > 0,
+            $"""<label class="check">Canary <input type="number" name="canary" min="1" max="99" placeholder="All"> % of keys</label>"""
+        );
+        bool canDeploy = plan.ToVersion != plan.FromVersion && !plan.HasRejections;
+        return H($"""{PlanView.Render(visit, plan)}{When(canDeploy, $"""<div class="row end">{canary}{button}</div>""")}""");
+    }
+
+    public static async Task<Html> DeployAsync(Visit visit)
+    {
+        int? canary =
+            visit.Field("canary") is not { Length: > 0 } text ? null
+            : int.TryParse(text, null, out int percent) ? percent
+            : throw new BadHttpRequestException("The canary must be a whole percentage. Leave it empty for all keys.");
+        await CheckNewNameAsync(visit);
+        Deployment deployed = await visit.Client.DeployAsync(
+            Draft.NameOf(visit),
+            await Draft.ReadAsync(visit),
+            OptionsOf(visit) with
+            {
+                CanaryPercent = canary,
+            },
+            visit.Cancellation
+        );
+        visit.AuditDetail = $"{deployed.Name} version {deployed.Version}";
+        visit.SetLocation(visit.Link("deployment", ("name", deployed.Name)));
+        return None;
+    }
+
+    /// <summary>The expected version keeps a page that was left open from undoing someone else's deploy.</summary>
+    public static DeployOptions OptionsOf(Visit visit) =>
+        new()
+        {
+            ExpectedVersion = visit.Count("version"),
+            AllowFailures = visit.Text("allow-failures") == "true",
+            Author = visit.Caller.Name,
+            Note = visit.Field("note").Trim(),
+        };
+
+    /// <summary>Plans and trials show the state of instances, and tests can show the source.</summary>
+    public static void RequireRead(Visit visit, string action)
+    {
+        if (!visit.Can(IridiumRoles.Read))
+            throw new BadHttpRequestException($"{action} needs the role read too.", StatusCodes.Status403Forbidden);
+    }
+
+    private static IDeploymentHandle HandleOf(Visit visit) => visit.Client.GetDeploymentHandle(Draft.NameOf(visit));
+
+    private static JsonElement ParseArguments(string text)
+    {
+        try
+        {
+            return JsonElement.Parse($"[{text}]");
+        }
+        catch (JsonException)
+        {
+            throw new BadHttpRequestException(
+                """The arguments are not JSON values separated by commas, such as "tea", 2, true."""
+            );
+        }
+    }
+
+    /// <summary>The source of a new deployment must not be taken for the next version of an existing one.</summary>
+    private static async Task CheckNewNameAsync(Visit visit)
+    {
+        string name = Draft.NameOf(visit);
+        bool isNew = visit.Text("name") is null || visit.Count("version") == 0;
+        if (isNew && await visit.Client.GetDeploymentAsync(name, visit.Cancellation) is not null)
+        {
+            throw new DeploymentRejectedException(
+                $"There is a deployment '{name}' already. Choose another name, or open that deployment and choose Edit."
+            );
+        }
+    }
+}

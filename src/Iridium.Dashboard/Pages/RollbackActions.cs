@@ -1,0 +1,69 @@
+using static Iridium.Dashboard.Pages.Parts;
+
+namespace Iridium.Dashboard.Pages;
+
+/// <summary>Rolls a deployment back in two steps, like a deploy: its plan first, and then the change.</summary>
+internal static class RollbackActions
+{
+    public static Html PlanButton(Visit visit, Deployment current)
+    {
+        string link = visit.Link("rollback-plan", ("name", current.Name), ("version", current.Version));
+        return H($"""<form method="post" action="{link}" data-target="result"><button>Roll back…</button></form>""");
+    }
+
+    public static async Task<Html> PlanAsync(Visit visit)
+    {
+        DraftActions.RequireRead(visit, "A plan");
+        DeploymentPlan plan = await visit
+            .Client.GetDeploymentHandle(visit.Name)
+            .PlanRollbackAsync(DraftActions.OptionsOf(visit), visit.Cancellation);
+        return await RenderAsync(visit, plan);
+    }
+
+    public static async Task<Html> RollBackAsync(Visit visit)
+    {
+        try
+        {
+            Deployment deployed = await visit
+                .Client.GetDeploymentHandle(visit.Name)
+                .RollbackAsync(DraftActions.OptionsOf(visit), visit.Cancellation);
+            visit.AuditDetail = $"{deployed.Name} version {deployed.Version}";
+            return Done(H($"Version {deployed.Version} has the source of version {deployed.RolledBackTo}."));
+        }
+        // The instances have changed since the plan was shown. A plan shows their state.
+        catch (DeploymentRejectedException rejected) when (rejected.Plan is { } plan && visit.Can(IridiumRoles.Read))
+        {
+            visit.SetStatus(StatusCodes.Status409Conflict);
+            return H($"{Problem("Nothing was rolled back.")}{await RenderAsync(visit, plan)}");
+        }
+    }
+
+    private static async Task<Html> RenderAsync(Visit visit, DeploymentPlan plan)
+    {
+        Deployment? current = await visit.Client.GetDeploymentAsync(visit.Name, visit.Cancellation);
+        int earlier = current?.Canary?.StableVersion ?? plan.FromVersion - 1;
+        string link = visit.Link(
+            "rollback",
+            ("name", visit.Name),
+            ("version", plan.FromVersion),
+            ("allow-failures", plan.HasFailures ? "true" : null)
+        );
+        Html confirmation = When(
+            !plan.HasRejections,
+            $"""
+            <label class="grow">Note <input name="note" maxlength="{DeployOptions.MaxNoteLength}" placeholder="Why" autocomplete="off"></label>
+            <button class="danger">{(plan.HasFailures ? "Roll back despite the failures" : $"Roll back to version {earlier}")}</button>
+            """
+        );
+        return Card(
+            $"Plan: deploy the source of version {earlier} as version {plan.ToVersion}",
+            H(
+                $"""
+                <form class="call" method="post" action="{link}" data-target="result">
+                  <div class="reply">{PlanView.Render(visit, plan)}</div>{confirmation}</form>
+                """
+            ),
+            H($"""<span class="muted">A rollback does not undo migrations</span>""")
+        );
+    }
+}
