@@ -24,7 +24,7 @@
     automaticLayout: true, readOnly: !isEditable, minimap: { enabled: false }, scrollBeyondLastLine: false, fixedOverflowWidgets: true,
     fontFamily: getComputedStyle(document.documentElement).getPropertyValue('--mono'), fontSize: 13, lineHeight: 22, padding: { top: 8 },
     lineNumbersMinChars: 4, stickyScroll: { enabled: false }, scrollbar: { alwaysConsumeMouseWheel: false }, overviewRulerBorder: false,
-    acceptSuggestionOnEnter: 'smart', editContext: false, ariaLabel: 'Source code',
+    hideCursorInOverviewRuler: true, acceptSuggestionOnEnter: 'smart', editContext: false, ariaLabel: 'Source code',
   };
 
   /** Monaco takes only hexadecimal colors, so the page's are painted and read back. */
@@ -45,6 +45,7 @@
       'editorWidget.background': 'card', 'editorWidget.border': 'border', 'focusBorder': 'accent', 'list.highlightForeground': 'accent',
       'list.activeSelectionBackground': 'accent-soft', 'list.activeSelectionForeground': 'text', 'list.focusHighlightForeground': 'accent',
       'list.activeSelectionIconForeground': 'text', 'editorError.foreground': 'bad', 'editorWarning.foreground': 'warn',
+      'editorBracketHighlight.foreground1': 'text', 'editorBracketHighlight.foreground2': 'text', 'editorBracketHighlight.foreground3': 'text',
       'diffEditor.insertedLineBackground': 'good-soft', 'diffEditor.removedLineBackground': 'bad-soft',
     };
     monaco.editor.defineTheme('dashboard', {
@@ -61,7 +62,7 @@
 
   function add(path, original) {
     const model = monaco.editor.createModel(original ?? '', 'python');
-    model.updateOptions({ insertSpaces: true, tabSize: 4, bracketColorizationOptions: { enabled: false } });
+    model.updateOptions({ insertSpaces: true, tabSize: 4 });
     model.onDidChangeContent(onChange);
     files.set(path, { path, model, original });
     return files.get(path);

@@ -57,7 +57,7 @@ internal static class DraftActions
         {
             { Error: { } error } => Problem(error, trial.Traceback),
             { Result: { } result } => Done(H($"<strong>{subject}, the call returns</strong><pre>{result}</pre>")),
-            _ => H($"""<div class="notice">{subject}, the call waits here for an answer, a timer or another call.</div>"""),
+            _ => H($"""<div class="notice">{subject}, the call gets this far, and then waits.</div>"""),
         };
         Html requests = Each(trial.Requests, request => PlanView.Row(Badge("Not sent", "warn"), H($"<pre>{request}</pre>")));
         Html changes = Each(trial.Variables.Where(variable => variable.Before != variable.After), Change);

@@ -52,14 +52,14 @@ internal static class RollbackActions
             !plan.HasRejections,
             $"""
             <label class="grow">Note <input name="note" maxlength="{DeployOptions.MaxNoteLength}" placeholder="Why" autocomplete="off"></label>
-            <button class="danger">{(plan.HasFailures ? "Roll back despite the failures" : $"Roll back to version {earlier}")}</button>
+            <button class="danger" formaction="{link}">{(plan.HasFailures ? "Roll back despite the failures" : $"Roll back to version {earlier}")}</button>
             """
         );
         return Card(
             $"Plan: deploy the source of version {earlier} as version {plan.ToVersion}",
             H(
                 $"""
-                <form class="call" method="post" action="{link}" data-target="result">
+                <form class="call" method="post" data-target="result">
                   <div class="reply">{PlanView.Render(visit, plan)}</div>{confirmation}</form>
                 """
             ),

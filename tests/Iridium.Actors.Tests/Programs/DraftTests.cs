@@ -75,7 +75,7 @@ public sealed class DraftTests : IDisposable
             def test_endless(): counter.spin()
             """;
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
-            options.Isolation.Default = TenantIsolation.Dedicated
+            options.Isolation.Default = "dedicated"
         );
         await node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxFuelPerCall = 20_000_000 });
         ProgramSource source = TestNode.Source(

@@ -126,7 +126,8 @@ public sealed class EditorBrowserTests(DashboardHost host) : IClassFixture<Dashb
         await tab.ClickAsync("#new-file");
         await tab.Page.Keyboard.TypeAsync("test_blog.py\n");
         await tab.ShowsAsync("#tabs [aria-current=true]", "test_blog.py");
-        await tab.Page.Keyboard.SendCharacterAsync(
+        await tab.Page.EvaluateFunctionAsync(
+            "text => monaco.editor.getEditors()[0].setValue(text)",
             "import blog, host\ndef test_first():\n    host.publish = len\n    assert blog.post('a') == 1\n"
                 + "def test_second():\n    assert blog.posts == ['a']\n"
         );
