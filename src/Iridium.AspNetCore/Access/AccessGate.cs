@@ -46,10 +46,7 @@ internal sealed class AccessGate
         string? tenant = null;
         try
         {
-            if (
-                RequestOrigin.IsCrossSite(context.Request, _options.AllowedOrigins)
-                && !isLink
-            )
+            if (RequestOrigin.IsCrossSite(context.Request, _options.AllowedOrigins) && !isLink)
                 throw ApiProblem.Forbidden(
                     "Requests from other sites' pages are rejected. "
                         + "Add the origin to IridiumApiOptions.AllowedOrigins to allow it."

@@ -103,7 +103,9 @@ internal sealed class RolloutRoutes(InterfaceCache interfaces)
                 "Deploys the previous source as a new version.",
                 ApiHandler.Json<RolloutRequest, Deployment>(
                     (request, body) =>
-                        ChangeAsync(request, handle => handle.RollbackAsync(body.ToOptions(request.Caller.Name), request.Cancellation))
+                        ChangeAsync(request, handle =>
+                            handle.RollbackAsync(body.ToOptions(request.Caller.Name), request.Cancellation)
+                        )
                 )
             )
             {

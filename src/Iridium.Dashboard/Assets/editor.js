@@ -212,9 +212,9 @@
       element('changes').hidden = !isShown;
       element('code').hidden = isShown;
       target.ariaPressed = `${isShown}`;
-      changesView ??= monaco.editor.createDiffEditor(element('changes'), {
-        ...options, renderSideBySideInlineBreakpoint: 1000, renderOverviewRuler: false, originalAriaLabel: 'Deployed code', modifiedAriaLabel: 'Draft',
-      });
+      changesView ??= monaco.editor.createDiffEditor(element('changes'), { ...options, renderOverviewRuler: false, lineDecorationsWidth: 20 });
+      // Monaco clears the labels of a diff's two sides whenever its layout changes.
+      for (const side of element('changes').querySelectorAll('textarea')) side.setAttribute('aria-labelledby', 'show-changes');
       showChanges();
     };
     element('problems').onclick = async ({ target }) => {

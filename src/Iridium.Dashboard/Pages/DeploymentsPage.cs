@@ -135,16 +135,29 @@ internal static class DeploymentsPage
     private static Html EmptyHint(Visit visit)
     {
         Html command = When(visit.SeesCluster, $", or run <code>iridium deploy cart.py</code>");
-        return H($"Nothing is deployed yet.{When(visit.Can(IridiumRoles.Deploy), $" Choose New deployment{command}.")}");
+        return H(
+            $"Nothing is deployed yet.{When(visit.Can(IridiumRoles.Deploy), $" Choose New deployment{command}.")}"
+        );
     }
 
     private static Html Buttons(Visit visit, Deployment current, PythonInterface code) =>
         H(
             $"""
-        {(current.Canary is null ? None : Button(visit.Link("promote", ("name", current.Name)), "Promote", $"Give version {current.Version} to all keys?"))}
-        {(current.Version == 1 ? None : RollbackActions.PlanButton(visit, current))}
-        {When(!code.Modules.IsEmpty, $"""<a class="button primary" href="{visit.Link("editor", ("name", current.Name))}">Edit</a>""")}
-        """
+            {(
+                current.Canary is null
+                    ? None
+                    : Button(
+                        visit.Link("promote", ("name", current.Name)),
+                        "Promote",
+                        $"Give version {current.Version} to all keys?"
+                    )
+            )}
+            {(current.Version == 1 ? None : RollbackActions.PlanButton(visit, current))}
+            {When(
+                !code.Modules.IsEmpty,
+                $"""<a class="button primary" href="{visit.Link("editor", ("name", current.Name))}">Edit</a>"""
+            )}
+            """
         );
 
     private static Html LagNote(RolloutStatus status) =>
@@ -159,7 +172,10 @@ internal static class DeploymentsPage
     {
         long instances = status.Versions.FirstOrDefault(usage => usage.Version == version.Version)?.Instances ?? 0;
         Html author = When(version.Author is not null, $"""<span class="muted">by {version.Author}</span>""");
-        Html note = When(!author.IsEmpty || version.Note is not null, $"""<span class="note">{version.Note} {author}</span>""");
+        Html note = When(
+            !author.IsEmpty || version.Note is not null,
+            $"""<span class="note">{version.Note} {author}</span>"""
+        );
         return H(
             $"""
             <li aria-current="{version.Version == shown}"><a href="{visit.Link(

@@ -48,8 +48,8 @@ internal static partial class Draft
 
     public static async Task<ProgramSource> ReadAsync(Visit visit)
     {
-        ProgramSource original =
-            (await LoadOriginalAsync(visit))?.Source ?? new ProgramSource("", $"{NameOf(visit)}.py");
+        ProgramSource original = (await LoadOriginalAsync(visit))?.Source
+            ?? new ProgramSource("", $"{NameOf(visit)}.py");
         IFormCollection form = visit.Context.Request.Form;
         Dictionary<string, string> texts = form
             .Keys.Where(key => key.StartsWith(FilePrefix, StringComparison.Ordinal))

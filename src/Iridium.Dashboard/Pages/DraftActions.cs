@@ -59,15 +59,22 @@ internal static class DraftActions
             { Result: { } result } => Done(H($"<strong>{subject}, the call returns</strong><pre>{result}</pre>")),
             _ => H($"""<div class="notice">{subject}, the call gets this far, and then waits.</div>"""),
         };
-        Html requests = Each(trial.Requests, request => PlanView.Row(Badge("Not sent", "warn"), H($"<pre>{request}</pre>")));
+        Html requests = Each(trial.Requests, request =>
+            PlanView.Row(Badge("Not sent", "warn"), H($"<pre>{request}</pre>"))
+        );
         Html changes = Each(trial.Variables.Where(variable => variable.Before != variable.After), Change);
-        Html output = When(trial.Output.Length > 0, $"{PlanView.Row(Badge("Printed", ""), H($"<pre>{trial.Output}</pre>"))}");
+        Html output = When(
+            trial.Output.Length > 0,
+            $"{PlanView.Row(Badge("Printed", ""), H($"<pre>{trial.Output}</pre>"))}"
+        );
         return H($"""{outcome}<ul class="plan">{requests}{changes}{output}</ul>""");
 
         static Html Change(TrialVariable variable) =>
             PlanView.Row(
                 variable.Before is null ? Badge("New", "good") : Badge("Changed", "info"),
-                H($"<pre>{variable.Name} = {When(variable.Before is not null, $"{variable.Before} → ")}<strong>{variable.After}</strong></pre>")
+                H(
+                    $"<pre>{variable.Name} = {When(variable.Before is not null, $"{variable.Before} → ")}<strong>{variable.After}</strong></pre>"
+                )
             );
     }
 
@@ -79,7 +86,9 @@ internal static class DraftActions
         if (outcomes.Count == 0)
             return H(
                 $"""
-                <div class="notice">There are no tests. Choose New file, and name it <code>test_{Draft.NameOf(visit)}.py</code>.
+                <div class="notice">There are no tests. Choose New file, and name it <code>test_{Draft.NameOf(
+                    visit
+                )}.py</code>.
                   A test is a function whose name begins with <code>test_</code>.</div>
                 """
             );
@@ -89,7 +98,10 @@ internal static class DraftActions
         Html rows = Each(outcomes.OrderBy(outcome => !outcome.HasFailed).Take(MaxShownTests), Test);
         return H(
             $"""
-            <div class="notice {(failed > 0 ? "bad" : "good")}"><strong>{passed:N0} passed, {failed:N0} failed{When(skipped > 0, $", {skipped:N0} skipped")}.</strong></div>
+            <div class="notice {(failed > 0 ? "bad" : "good")}"><strong>{passed:N0} passed, {failed:N0} failed{When(
+                skipped > 0,
+                $", {skipped:N0} skipped"
+            )}.</strong></div>
             <ul class="plan">{rows}</ul>
             """
         );
@@ -104,7 +116,10 @@ internal static class DraftActions
                 outcome.HasFailed,
                 $"""<pre class="error">{outcome.Traceback ?? outcome.Message}</pre><pre>{outcome.Output}</pre>"""
             );
-            return PlanView.Row(badge, H($"""<code>{outcome.Name}</code> <span class="muted">{outcome.Skipped}</span>{failure}"""));
+            return PlanView.Row(
+                badge,
+                H($"""<code>{outcome.Name}</code> <span class="muted">{outcome.Skipped}</span>{failure}""")
+            );
         }
     }
 
@@ -113,7 +128,8 @@ internal static class DraftActions
         RequireRead(visit, "A plan");
         await CheckNewNameAsync(visit);
         var options = new DeployOptions { ExpectedVersion = visit.Count("version") };
-        DeploymentPlan plan = await HandleOf(visit).PlanAsync(await Draft.ReadAsync(visit), options, visit.Cancellation);
+        DeploymentPlan plan = await HandleOf(visit)
+            .PlanAsync(await Draft.ReadAsync(visit), options, visit.Cancellation);
         string deploy = visit.Link(
             "deploy",
             ("name", visit.Text("name")),
@@ -128,7 +144,9 @@ internal static class DraftActions
             $"""<label class="check">Canary <input type="number" name="canary" min="1" max="99" placeholder="All"> % of keys</label>"""
         );
         bool canDeploy = plan.ToVersion != plan.FromVersion && !plan.HasRejections;
-        return H($"""{PlanView.Render(visit, plan)}{When(canDeploy, $"""<div class="row end">{canary}{button}</div>""")}""");
+        return H(
+            $"""{PlanView.Render(visit, plan)}{When(canDeploy, $"""<div class="row end">{canary}{button}</div>""")}"""
+        );
     }
 
     public static async Task<Html> DeployAsync(Visit visit)

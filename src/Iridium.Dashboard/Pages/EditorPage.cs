@@ -30,8 +30,8 @@ internal static class EditorPage
     public static async Task<Html> RenderAsync(Visit visit)
     {
         string? name = visit.Text("name");
-        (int version, ProgramSource source) =
-            await Draft.LoadOriginalAsync(visit) ?? (0, new ProgramSource(Template, $"{name ?? "main"}.py"));
+        (int version, ProgramSource source) = await Draft.LoadOriginalAsync(visit)
+            ?? (0, new ProgramSource(Template, $"{name ?? "main"}.py"));
         (string, object?)[] target = [("name", name), ("version", version)];
         string parent = version == 0 ? visit.Link("deployments") : visit.Link("deployment", ("name", name));
         Html stubs = Each(await visit.Client.GetStubsAsync(visit.Cancellation), stub =>

@@ -107,7 +107,11 @@ internal static class OverviewPage
         return Card(
             "Deployments",
             rows.IsEmpty
-                ? Empty(H($"Nothing is deployed yet. Start with <code>iridium deploy cart.py</code>."))
+                ? Empty(
+                    H(
+                        $"Nothing is deployed yet.{When(visit.SeesCluster, $" Start with <code>iridium deploy cart.py</code>.")}"
+                    )
+                )
                 : H($"""<ul class="list">{rows}</ul>"""),
             first.Count > ShownDeployments
                 ? H($"""<a class="button small" href="{visit.Link("deployments")}">Show all</a>""")

@@ -125,7 +125,7 @@ internal static class ProgramsPage
             "Name",
             "Status",
             "~Version",
-            "~Node",
+            visit.SeesCluster ? "~Node" : "~Location",
             "#Calls",
             "~Next timer",
             "~Last failure"

@@ -52,7 +52,9 @@ internal static class RollbackActions
             !plan.HasRejections,
             $"""
             <label class="grow">Note <input name="note" maxlength="{DeployOptions.MaxNoteLength}" placeholder="Why" autocomplete="off"></label>
-            <button class="danger" formaction="{link}">{(plan.HasFailures ? "Roll back despite the failures" : $"Roll back to version {earlier}")}</button>
+            <button class="danger" formaction="{link}">{(
+                plan.HasFailures ? "Roll back despite the failures" : $"Roll back to version {earlier}"
+            )}</button>
             """
         );
         return Card(

@@ -60,7 +60,13 @@ internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOption
             if (options.AllowsTokenSignIn)
                 await TokenSignIn.ApplyAsync(context);
             string? tenant = request.Query["tenant"].FirstOrDefault() is { Length: > 0 } named ? named : null;
-            IridiumCaller caller = await _access.AdmitAsync(context, route.Role, tenant, route.IsClusterWide, allowsFrames: options.FrameOrigins.Count > 0);
+            IridiumCaller caller = await _access.AdmitAsync(
+                context,
+                route.Role,
+                tenant,
+                route.IsClusterWide,
+                allowsFrames: options.FrameOrigins.Count > 0
+            );
             visit = new Visit(context, caller, options, _histories, _reads, _activity, deadline.Token);
             lease = await _limiter.AcquireAsync(caller.Tenant, 1, deadline.Token);
             if (!lease.IsAcquired)
@@ -78,7 +84,8 @@ internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOption
             Html problem = ProblemOf(failure, seesCluster: visit?.SeesCluster ?? options.ProductName is null);
             body =
                 isPost || route.Path == "variables" ? problem
-                : status == StatusCodes.Status401Unauthorized && options.AllowsTokenSignIn ? TokenSignIn.Render(context, options)
+                : status == StatusCodes.Status401Unauthorized && options.AllowsTokenSignIn
+                    ? TokenSignIn.Render(context, options)
                 : Layout.Render(
                     options,
                     visit,

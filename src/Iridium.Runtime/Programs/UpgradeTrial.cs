@@ -46,6 +46,9 @@ internal sealed class UpgradeTrial(
     /// <summary>The fuel that all copies have used so far.</summary>
     public long Fuel { get; private set; }
 
+    /// <summary>Whether the copies report what they print. By default all of it counts as stored already.</summary>
+    public bool KeepsOutput { get; init; }
+
     /// <summary>The copy of the present state, once it has been offered the upgrade.</summary>
     public ProgramRuntime? Copy { get; private set; }
 
@@ -253,7 +256,8 @@ internal sealed class UpgradeTrial(
 
     private ProgramRuntime Replay(ReadOnlyMemory<byte>? snapshot, IEnumerable<ReadOnlyMemory<byte>> entries)
     {
-        ProgramRuntime copy = ProgramRuntime.Recover(context, snapshot, 0, entries, storedOutputEnd: long.MaxValue / 2);
+        long storedOutputEnd = KeepsOutput ? 0 : long.MaxValue / 2;
+        ProgramRuntime copy = ProgramRuntime.Recover(context, snapshot, 0, entries, storedOutputEnd);
         while (copy.IsRecovering)
             Run(copy, () => copy.RunCopy(engine, SliceFuel));
         return copy;

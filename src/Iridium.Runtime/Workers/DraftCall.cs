@@ -35,7 +35,13 @@ internal sealed class DraftCall(TryDraft request, ImageCache images, IEngine eng
         {
             trial = new CallTrial { Error = $"The call was stopped after {meter.Fuel:N0} instructions." };
         }
-        return new DraftTried(meter.Fuel + (_upgrade?.Fuel ?? 0), trial with { IsNewInstance = request.History is null });
+        return new DraftTried(
+            meter.Fuel + (_upgrade?.Fuel ?? 0),
+            trial with
+            {
+                IsNewInstance = request.History is null,
+            }
+        );
     }
 
     private static string Shorten(string text) => text.Length > MaxText ? $"{text[..MaxText]}…" : text;
@@ -60,7 +66,10 @@ internal sealed class DraftCall(TryDraft request, ImageCache images, IEngine eng
         }
         if (new HistorySpans(history.Stored).Latest is not { } latest)
             return new CallTrial { Error = "The instance's state is not in the store." };
-        _upgrade = new UpgradeTrial(images.ContextOf(history), offer, engine, request.Now, cancellationToken);
+        _upgrade = new UpgradeTrial(images.ContextOf(history), offer, engine, request.Now, cancellationToken)
+        {
+            KeepsOutput = true,
+        };
         UpgradeOutcome? outcome = _upgrade.Upgrade(latest.Snapshot, latest.Entries);
         if (outcome is null)
             return new CallTrial { Error = "The instance is not waiting at a point where it can be upgraded." };

@@ -110,7 +110,10 @@ public sealed class DraftTests : IDisposable
 
         CompilationResult result = await node.Client.GetDeploymentHandle("shop").CompileAsync(source);
 
-        Assert.Equal((2, "No module named 'payments'"), (Assert.Single(result.Warnings).Line, result.Warnings[0].Message));
+        Assert.Equal(
+            (2, "No module named 'payments'"),
+            (Assert.Single(result.Warnings).Line, result.Warnings[0].Message)
+        );
     }
 
     [Fact]

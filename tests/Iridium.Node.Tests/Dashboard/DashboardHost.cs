@@ -14,7 +14,8 @@ namespace Iridium.Node.Tests.Dashboard;
 
 /// <summary>
 /// An application behind a path base, with Blazor's services and endpoints and a login of its own. It mounts the
-/// dashboard four times: under its login, read-only, with Iridium's tokens, and as a part of a product. It is a fixture.
+/// dashboard four times: under its login, read-only, with Iridium's tokens, and as a part of a product. It is a
+/// fixture.
 /// </summary>
 public sealed class DashboardHost : IAsyncLifetime
 {

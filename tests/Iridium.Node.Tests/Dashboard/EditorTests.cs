@@ -65,7 +65,10 @@ public sealed class EditorTests(DashboardHost host)
     {
         using HttpClient client = await LogInAsync("deploy");
 
-        Assert.Equal(HttpStatusCode.Forbidden, (await client.PostAsync($"ops/ui/{action}?name=notes", Form())).StatusCode);
+        Assert.Equal(
+            HttpStatusCode.Forbidden,
+            (await client.PostAsync($"ops/ui/{action}?name=notes", Form())).StatusCode
+        );
     }
 
     [Fact]
@@ -104,7 +107,8 @@ public sealed class EditorTests(DashboardHost host)
         {
             string html = await (await client.GetAsync(address)).Content.ReadAsStringAsync();
             string text = Regex.Replace(html, "(?s)<textarea.*?</textarea>|<[^>]*>", " ");
-            const string Jargon = @"(?i).{0,30}\b(iridium(?!\.notebook)|nodes?|cluster|shard|akka|passivat\w+|activat\w+)\b.{0,30}";
+            const string Jargon =
+                @"(?i).{0,30}\b(iridium(?!\.notebook)|nodes?|cluster|shard|akka|passivat\w+|activat\w+)\b.{0,30}";
             found.UnionWith(Regex.Matches(text, Jargon).Select(match => $"{address}: {match.Value}"));
         }
 
