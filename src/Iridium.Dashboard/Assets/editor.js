@@ -94,6 +94,8 @@
   function showChanges() {
     current.originalModel ??= monaco.editor.createModel(current.original ?? '', 'python');
     changesView.setModel({ original: current.originalModel, modified: current.model });
+    // Monaco clears the labels of a diff's two sides whenever its layout changes.
+    for (const side of element('changes').querySelectorAll('textarea')) side.setAttribute('aria-labelledby', 'show-changes');
   }
 
   function drawTabs() {
@@ -213,8 +215,6 @@
       element('code').hidden = isShown;
       target.ariaPressed = `${isShown}`;
       changesView ??= monaco.editor.createDiffEditor(element('changes'), { ...options, renderOverviewRuler: false, lineDecorationsWidth: 20 });
-      // Monaco clears the labels of a diff's two sides whenever its layout changes.
-      for (const side of element('changes').querySelectorAll('textarea')) side.setAttribute('aria-labelledby', 'show-changes');
       showChanges();
     };
     element('problems').onclick = async ({ target }) => {
