@@ -64,7 +64,7 @@ public interface IDeploymentHandle
     /// <exception cref="ProgramEndedException">The instance has ended.</exception>
     /// <exception cref="ProgramRejectedException">The deployment is a script.</exception>
     /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
-    Task<CallTrial> TryCallAsync(
+    Task<DraftResult> TryCallAsync(
         ProgramSource source,
         string key,
         string function,

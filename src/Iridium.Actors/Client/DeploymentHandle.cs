@@ -117,7 +117,7 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
     public Task<CompilationResult> CompileAsync(ProgramSource source, CancellationToken cancellationToken = default) =>
         new IridiumClient(tenant, context).CompileAsync(name, source, null, cancellationToken);
 
-    public Task<CallTrial> TryCallAsync(
+    public Task<DraftResult> TryCallAsync(
         ProgramSource source,
         string key,
         string function,

@@ -12,7 +12,7 @@ internal sealed class DraftRunner(string tenant, string name, ClientContext cont
     /// <summary>The heaps that an upgrade holds at once: the copy, the merged one and the upgraded one.</summary>
     private const int CopiesPerTrial = 3;
 
-    public async Task<CallTrial> TryCallAsync(
+    public async Task<DraftResult> TryCallAsync(
         ProgramSource source,
         string key,
         string function,

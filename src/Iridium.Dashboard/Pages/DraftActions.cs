@@ -44,7 +44,7 @@ internal static class DraftActions
     {
         RequireRead(visit, "Running a draft");
         JsonElement arguments = ParseArguments(visit.Field("arguments"));
-        CallTrial trial = await HandleOf(visit)
+        DraftResult trial = await HandleOf(visit)
             .TryCallAsync(
                 await Draft.ReadAsync(visit),
                 visit.Field("key"),
@@ -69,7 +69,7 @@ internal static class DraftActions
         );
         return H($"""{outcome}<ul class="plan">{requests}{changes}{output}</ul>""");
 
-        static Html Change(TrialVariable variable) =>
+        static Html Change(DraftVariable variable) =>
             PlanView.Row(
                 variable.Before is null ? Badge("New", "good") : Badge("Changed", "info"),
                 H(

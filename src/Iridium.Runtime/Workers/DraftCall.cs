@@ -26,14 +26,14 @@ internal sealed class DraftCall(TryDraft request, ImageCache images, IEngine eng
     public DraftTried Run(CancellationToken cancellationToken)
     {
         using var meter = new MeteredEngine(engine, MaxFuel, cancellationToken);
-        CallTrial trial;
+        DraftResult trial;
         try
         {
             trial = Try(meter, cancellationToken);
         }
         catch (OperationCanceledException)
         {
-            trial = new CallTrial { Error = $"The call was stopped after {meter.Fuel:N0} instructions." };
+            trial = new DraftResult { Error = $"The call was stopped after {meter.Fuel:N0} instructions." };
         }
         return new DraftTried(
             meter.Fuel + (_upgrade?.Fuel ?? 0),
@@ -53,7 +53,7 @@ internal sealed class DraftCall(TryDraft request, ImageCache images, IEngine eng
 
     private static DataPreview PreviewOf(ProgramRuntime copy) => new(copy.Execution.Current!.Machine);
 
-    private CallTrial Try(MeteredEngine meter, CancellationToken cancellationToken)
+    private DraftResult Try(MeteredEngine meter, CancellationToken cancellationToken)
     {
         UpgradeOffer offer = images.Load(request.Offer);
         if (request.History is not { } history)
@@ -65,16 +65,16 @@ internal sealed class DraftCall(TryDraft request, ImageCache images, IEngine eng
             return Call(created, meter);
         }
         if (new HistorySpans(history.Stored).Latest is not { } latest)
-            return new CallTrial { Error = "The instance's state is not in the store." };
+            return new DraftResult { Error = "The instance's state is not in the store." };
         _upgrade = new UpgradeTrial(images.ContextOf(history), offer, engine, request.Now, cancellationToken)
         {
             KeepsOutput = true,
         };
         UpgradeOutcome? outcome = _upgrade.Upgrade(latest.Snapshot, latest.Entries);
         if (outcome is null)
-            return new CallTrial { Error = "The instance is not waiting at a point where it can be upgraded." };
+            return new DraftResult { Error = "The instance is not waiting at a point where it can be upgraded." };
         if (outcome.Rejection is { } reason)
-            return new CallTrial { Error = "The instance rejects this code.", Traceback = Shorten(reason) };
+            return new DraftResult { Error = "The instance rejects this code.", Traceback = Shorten(reason) };
         Settle(_upgrade.Copy!, meter);
         // What the instance had in flight is not the work of this call.
         _output.Clear();
@@ -82,7 +82,7 @@ internal sealed class DraftCall(TryDraft request, ImageCache images, IEngine eng
         return Call(_upgrade.Copy!, meter);
     }
 
-    private CallTrial Call(ProgramRuntime copy, MeteredEngine meter)
+    private DraftResult Call(ProgramRuntime copy, MeteredEngine meter)
     {
         ImmutableArray<ProgramVariable> before = VariablesOf(copy);
         var call = new Request(request.Id, new Invoke(request.Function, request.Arguments, CallMode.Call))
@@ -94,7 +94,7 @@ internal sealed class DraftCall(TryDraft request, ImageCache images, IEngine eng
         copy.Handle(new Requester(call, this), request.Now);
         Settle(copy, meter);
         var failure = _response as Failed;
-        return new CallTrial
+        return new DraftResult
         {
             Result = _response is Returned returned ? PreviewOf(copy).Value(returned.Value) : null,
             Error = failure is null ? null : Shorten(failure.Message),
@@ -104,7 +104,7 @@ internal sealed class DraftCall(TryDraft request, ImageCache images, IEngine eng
             Variables =
             [
                 .. VariablesOf(copy)
-                    .Select(now => new TrialVariable(
+                    .Select(now => new DraftVariable(
                         now.Name,
                         before.FirstOrDefault(was => was.Name == now.Name)?.Value,
                         now.Value

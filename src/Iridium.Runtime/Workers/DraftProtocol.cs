@@ -18,7 +18,7 @@ internal sealed record TryDraft(
     DateTimeOffset Now
 ) : WorkerRequest;
 
-internal sealed record DraftTried(long Fuel, CallTrial Trial) : WorkerResponse;
+internal sealed record DraftTried(long Fuel, DraftResult Trial) : WorkerResponse;
 
 /// <summary>Runs the tests among a program's files. The answer is <see cref="TestsRun"/>.</summary>
 /// <param name="Limits">The tenant's limits for a program, which apply to each test.</param>

@@ -32,11 +32,11 @@ public sealed class DraftTests : IDisposable
         IProgramHandle counter = await node.DeployAsync("counter", Counter, isDurable);
         await counter.Call("add", 5);
 
-        CallTrial copy = await TryAsync(node, Counter.Replace("* 1", "* 10"), "", "add", "[2]");
-        CallTrial created = await TryAsync(node, Counter.Replace("* 1", "* 10"), "new", "add", "[2]");
+        DraftResult copy = await TryAsync(node, Counter.Replace("* 1", "* 10"), "", "add", "[2]");
+        DraftResult created = await TryAsync(node, Counter.Replace("* 1", "* 10"), "new", "add", "[2]");
 
         Assert.Equal(("25", "added\n", false), (copy.Result, copy.Output, copy.IsNewInstance));
-        Assert.Contains(new TrialVariable("total", "5", "25"), copy.Variables);
+        Assert.Contains(new DraftVariable("total", "5", "25"), copy.Variables);
         Assert.Equal(("20", true), (created.Result, created.IsNewInstance));
         Assert.Equal(6, await counter.Call<int>("add", 1));
         Assert.Equal(1, await node.Client.CountProgramsAsync());
@@ -50,8 +50,8 @@ public sealed class DraftTests : IDisposable
         await node.DeployAsync("audit", "def note(text): pass");
         await (await node.DeployAsync("counter", Counter)).Call("add", 5);
 
-        CallTrial waiting = await TryAsync(node, Counter, "", "pay");
-        CallTrial failed = await TryAsync(node, Counter.Replace("* 1", "// 0"), "", "add", "[1]");
+        DraftResult waiting = await TryAsync(node, Counter, "", "pay");
+        DraftResult failed = await TryAsync(node, Counter.Replace("* 1", "// 0"), "", "add", "[1]");
 
         Assert.Equal<string>(["audit.note('paying')", "bank.charge(5)"], waiting.Requests);
         Assert.Equal((null, null), (waiting.Result, waiting.Error));
@@ -136,7 +136,7 @@ public sealed class DraftTests : IDisposable
             node.Client.DeployAsync("rates", new ProgramSource(text, "rates.py"), options);
     }
 
-    private static Task<CallTrial> TryAsync(
+    private static Task<DraftResult> TryAsync(
         TestNode node,
         string source,
         string key,

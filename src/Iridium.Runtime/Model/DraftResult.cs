@@ -7,7 +7,7 @@ namespace Iridium.Actors;
 /// untrusted code.
 /// </summary>
 /// <remarks>If it has neither a result nor an error, the call waits for a request, a timer or another call.</remarks>
-public sealed record CallTrial
+public sealed record DraftResult
 {
     /// <summary>Whether the instance does not exist, so that the call ran on a new one.</summary>
     public bool IsNewInstance { get; init; }
@@ -31,11 +31,11 @@ public sealed record CallTrial
     public ImmutableArray<string> Requests { get; init; } = [];
 
     /// <summary>The variables of the main module after the call.</summary>
-    public ImmutableArray<TrialVariable> Variables { get; init; } = [];
+    public ImmutableArray<DraftVariable> Variables { get; init; } = [];
 }
 
-/// <summary>A variable before and after a <see cref="CallTrial"/>, as Python would print it.</summary>
+/// <summary>A variable before and after a <see cref="DraftResult"/>, as Python would print it.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="Before">Its value before the call; <see langword="null"/> if the call created it.</param>
 /// <param name="After">Its value after the call.</param>
-public sealed record TrialVariable(string Name, string? Before, string After);
+public sealed record DraftVariable(string Name, string? Before, string After);
