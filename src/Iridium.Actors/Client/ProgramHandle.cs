@@ -408,15 +408,15 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         catch (Exception ended) when (ended is TimeoutException or OperationCanceledException)
         {
             string function = request.Body is Invoke { Function.Length: > 0 } invoke ? $"{invoke.Function}() of " : "";
+            bool isAbandoned = true;
             if (request.IsOrdered)
-            {
-                node.Outbox.Detach(request);
-                _ = context.AdmissionOf(id.Tenant).AbandonAsync(request, bytes);
-            }
+                isAbandoned = await TryDetachAsync(node, request, bytes).ConfigureAwait(false);
             else
                 node.Outbox.Withdraw(request);
             if (ended is OperationCanceledException)
                 throw;
+            if (!isAbandoned)
+                return await request.Response.ConfigureAwait(false);
             string waited =
                 $"{function}'{id}' did not reply within {timeout.TotalSeconds:0.###} "
                 + $"s{(request.BusyReason is { } reason ? $": {reason.TrimEnd('.')}" : "")}.";
@@ -431,6 +431,21 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
                 _ => new IridiumTimeoutException($"{waited} The outcome is unknown: the line may still be delivered."),
             };
         }
+    }
+
+    /// <summary>Stops waiting for a request. It is still delivered, and its recipient keeps its result.</summary>
+    /// <returns>False if the response has come first. The recipient may then have forgotten it.</returns>
+    private async Task<bool> TryDetachAsync(NodeServices node, PendingRequest request, int bytes)
+    {
+        var detachment = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        request.Detachment = detachment;
+        node.Outbox.Detach(request);
+        _ = context.AdmissionOf(id.Tenant).AbandonAsync(request, bytes);
+        // The outbox of a node that has stopped does neither.
+        Task settled = Task.WhenAny(detachment.Task, request.Response).WaitAsync(TimeSpan.FromSeconds(5), context.Time);
+        await settled.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        bool isAnswered = request.IsCompleted;
+        return !isAnswered || detachment.Task.IsCompleted;
     }
 
     private async Task<Cluster.Peer> RequireNodeAsync(

@@ -238,6 +238,8 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
 
     public void OnDetach(PendingRequest request)
     {
+        if (!request.IsCompleted)
+            request.Detachment?.SetResult();
         if (request.Original is { } original)
         {
             original.Dismiss(request);

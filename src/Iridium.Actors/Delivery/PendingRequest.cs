@@ -65,6 +65,11 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
     /// <summary>Whether the caller of a call with an idempotency key has stopped waiting.</summary>
     public bool IsDetached { get; set; }
 
+    /// <summary>
+    /// Set by a caller that stops waiting. It completes if the outbox learns of that before the final response.
+    /// </summary>
+    public TaskCompletionSource? Detachment { get; set; }
+
     /// <summary>Whether the latest transmission has had a reply.</summary>
     public bool HasReply { get; set; }
 

@@ -60,9 +60,7 @@ internal sealed class ActivationMachine
     /// </summary>
     private static readonly TimeSpan ClaimDelay = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>
-    /// Passivation withdraws a program's calls, so it stays at least this long for their callees to be activated.
-    /// </summary>
+    /// <summary>How long a program stays at least while <see cref="IsInExchange"/>.</summary>
     private static readonly TimeSpan DeliveryTime = TimeSpan.FromSeconds(2);
 
     /// <summary>After this time, no copy of a caller's request is still on its way.</summary>
@@ -170,6 +168,19 @@ internal sealed class ActivationMachine
     /// <summary>Whether everything that the program has done is committed and has been released.</summary>
     private bool IsSettled => _program is { NeedsCommit: false } && _step is null && _gate.IsOpen && _inputs.IsEmpty;
 
+    /// <summary>
+    /// Whether the program has something to do. A queued request counts although it still waits for the store, because
+    /// its sender may have been passivated since, and would repeat it only much later.
+    /// </summary>
+    private bool HasWork =>
+        _program is not { IsIdle: true, HasQueries: false } || !_requests.IsEmpty || _callers.HasDelivered;
+
+    /// <summary>
+    /// Whether a response to the program, or a repeated request, is due soon. Passivation would make that exchange
+    /// start again, so it would never end if the program left at once each time.
+    /// </summary>
+    private bool IsInExchange => _host.HasCallsInFlight || _callers.ExpectsRepetition;
+
     /// <param name="isAdmitted">
     /// Whether the node has room for the program. Otherwise it starts with <see cref="OnSettingsChanged"/>.
     /// </param>
@@ -234,6 +245,9 @@ internal sealed class ActivationMachine
         _callers.Add(requester.Address!);
         if (request.Body is not ReadUpdates)
             _usedAt = _host.Milliseconds;
+        bool isFromDurableProgram = request.Generation is not null;
+        if (_phase == Phase.Starting && isFromDurableProgram)
+            _host.ExpediteAdmission();
         // A repeated call may be what crashed another node. It must not run before the catalog shows that this program
         // is active.
         bool mayBeRepeated = request is { Attempt: > 1, Body: Invoke } or { Body: BatchRequest };
@@ -948,8 +962,7 @@ internal sealed class ActivationMachine
     {
         ProgramState program = _program!;
         bool isPinned = !IsDurable || !_row.IsClaimed || !program.IsLive || program.IsCallingHost;
-        // Passivation withdraws the calls in flight. If it came at once each time, none would ever be delivered.
-        bool isIdle = program is { IsIdle: true, HasQueries: false } && _step is null && !_host.HasCallsInFlight;
+        bool isIdle = !HasWork && _step is null && !IsInExchange;
         MemoryBudget.Activity activity =
             isPinned ? MemoryBudget.Activity.Pinned
             : isIdle ? MemoryBudget.Activity.Idle
@@ -996,7 +1009,7 @@ internal sealed class ActivationMachine
         if (_phase == Phase.Passivating)
             return;
         TimeSpan after = _node.Options.Node.PassivateAfter;
-        if (_host.HasCallsInFlight && after < DeliveryTime)
+        if (IsInExchange && after < DeliveryTime)
             after = DeliveryTime;
         var idle = TimeSpan.FromMilliseconds(_host.Milliseconds - _usedAt);
         _row.FlushUsage();
@@ -1011,11 +1024,7 @@ internal sealed class ActivationMachine
 
     private bool MayLeave()
     {
-        if (
-            !IsNamed
-            || _callers.HasDelivered
-            || _program is not { IsLive: true, IsIdle: true, HasQueries: false } program
-        )
+        if (!IsNamed || HasWork || _program is not { IsLive: true } program)
             return false;
         bool needsNoMemory = IsDurable || program is { End: not null, NextWakeUp: null };
         // The scheduler would activate a program again at once for a timer that is nearly due.

@@ -16,6 +16,9 @@ internal sealed class Correspondence(Activation activation, IActivationHost host
     /// <summary>Whether the step in flight has requests, which the worker may hand back.</summary>
     public bool HasDelivered => _delivered.Count > 0;
 
+    /// <summary>Whether the worker's latest response has told its requester to try again.</summary>
+    public bool ExpectsRepetition { get; private set; }
+
     /// <summary>The size of the stored results that those requests have with them.</summary>
     public long DeliveredResultBytes { get; private set; }
 
@@ -49,6 +52,7 @@ internal sealed class Correspondence(Activation activation, IActivationHost host
     {
         if (_requesters.Resolve(respond) is not { } to)
             return;
+        ExpectsRepetition = respond.Response is Busy or Resend;
         IResponse response = respond.Response switch
         {
             Done when to.IsUpgrade => new Descriptions([activation.Description]),

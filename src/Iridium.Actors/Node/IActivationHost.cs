@@ -98,6 +98,9 @@ internal interface IActivationHost
     /// <returns>False if they have grown, and the node now holds too much for the tenant.</returns>
     bool TryHold(long bytes);
 
+    /// <summary>Says that another program waits for this one, which may not have been admitted yet.</summary>
+    void ExpediteAdmission();
+
     /// <summary>Says that the program cannot be passivated to make room.</summary>
     void DeclinePassivation();
 

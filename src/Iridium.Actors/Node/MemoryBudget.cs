@@ -111,6 +111,9 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         internal bool IsWaiting { get; set; }
 
         internal bool IsLeaving { get; set; }
+
+        /// <summary>Whether another program has called it while it waited for admission.</summary>
+        internal bool IsCallee { get; set; }
     }
 
     public long BudgetBytes => budgetBytes;
@@ -171,6 +174,31 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
             }
             reservation.Wanted = Math.Max(bytes, BaseBytes) + reservation.ImageBytes;
             return Grant(reservation) || Wait(reservation);
+        }
+    }
+
+    /// <summary>
+    /// Puts a program that waits for admission ahead of its tenant's others, because one has called it.
+    /// </summary>
+    /// <remarks>
+    /// A call is answered only while both programs are in memory. In the order of arrival, the caller would have left
+    /// each time before its callee's turn came. The programs of other tenants keep their positions.
+    /// </remarks>
+    public void Expedite(Reservation callee)
+    {
+        lock (_lock)
+        {
+            int last = callee.Wanted > 0 ? _waiting.IndexOf(callee) : -1;
+            if (last < 0)
+                return;
+            callee.IsCallee = true;
+            Reservation moved = callee;
+            for (int index = 0; index <= last; index++)
+            {
+                if (_waiting[index].Tenant == callee.Tenant)
+                    (_waiting[index], moved) = (moved, _waiting[index]);
+            }
+            _waiting.RemoveAll(waiting => waiting == callee && TryWake(waiting));
         }
     }
 
@@ -249,15 +277,17 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         lock (_lock)
         {
             MakeRoom(_node, 0);
-            _waiting.RemoveAll(waiting =>
-            {
-                if (waiting.IsLeaving || !Grant(waiting))
-                    return false;
-                waiting.IsWaiting = false;
-                waiting.Notify(Notice.Granted);
-                return true;
-            });
+            _waiting.RemoveAll(TryWake);
         }
+    }
+
+    private bool TryWake(Reservation waiting)
+    {
+        if (waiting.IsLeaving || !Grant(waiting))
+            return false;
+        waiting.IsWaiting = false;
+        waiting.Notify(Notice.Granted);
+        return true;
     }
 
     private void ChargeImage(Reservation reservation, long change)
@@ -305,15 +335,17 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
 
     /// <remarks>
     /// One tenant's programs can hold every place, by being pinned or slow to leave. A tenant with few active programs
-    /// may therefore exceed the number.
+    /// may therefore exceed the number. So may a callee, by half as much, because its callers can hold every place.
     /// </remarks>
-    private bool HasPlaceFor(Reservation reservation) =>
-        _admitted.Count < maxPrograms
-        || (
-            reservation.IsDurable
-            && reservation.Tenant.Programs <= maxPrograms / 100
-            && _admitted.Count - maxPrograms <= maxPrograms / 4
-        );
+    private bool HasPlaceFor(Reservation reservation)
+    {
+        int excess = _admitted.Count - maxPrograms;
+        if (excess < 0)
+            return true;
+        bool isOfSmallTenant = reservation.Tenant.Programs <= maxPrograms / 100;
+        return reservation.IsDurable
+            && ((isOfSmallTenant && excess <= maxPrograms / 4) || (reservation.IsCallee && excess <= maxPrograms / 8));
+    }
 
     /// <summary>Returns what an admission would add to the node's account; see <see cref="ChargeNode"/>.</summary>
     private static long WantedOfNode(Reservation reservation) =>

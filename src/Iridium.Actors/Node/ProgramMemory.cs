@@ -28,6 +28,9 @@ internal sealed class ProgramMemory(Activation activation, MemoryBudget budget, 
         return budget.TryAdmit(_reservation, MemoryBudget.BaseBytes + 2 * activation.Record.State.MemoryBytes);
     }
 
+    /// <inheritdoc cref="MemoryBudget.Expedite"/>
+    public void Expedite() => budget.Expedite(_reservation);
+
     /// <inheritdoc cref="MemoryBudget.MayRun"/>
     public bool MayRun() => budget.MayRun(_reservation);
 

@@ -256,6 +256,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     bool IActivationHost.TryHold(long bytes) => _parts.Memory.TryHold(bytes);
 
+    void IActivationHost.ExpediteAdmission() => _parts.Memory.Expedite();
+
     void IActivationHost.DeclinePassivation() => _parts.Memory.Decline();
 
     void IActivationHost.EndProbation() => _parts.Storage.EndProbation();

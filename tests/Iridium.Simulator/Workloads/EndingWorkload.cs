@@ -34,23 +34,14 @@ internal sealed class EndingWorkload(Simulation world, Clients clients) : Worklo
     private async Task TakeAsync()
     {
         string item = World.Items.Next();
-        while (true)
+        try
         {
-            try
-            {
-                string result = await Clients.CallOnceAsync<string>(Session, "take", item);
-                Check(result == item, Session, $"A call gets its own result, but {item} has got {result}.");
-                return;
-            }
-            // The instance was ending, so the call goes to the next one, unless it was cancelled after its start.
-            catch (ProgramEndedException) when (!World.Host.Has("taken", item))
-            {
-                await World.DelayAsync(0.01, 1);
-            }
-            catch (ProgramEndedException)
-            {
-                return;
-            }
+            string result = await Clients.CallOnceAsync<string>(Session, "take", item);
+            Check(result == item, Session, $"A call gets its own result, but {item} has got {result}.");
+        }
+        catch (ProgramEndedException)
+        {
+            // The instance was ending. The item is not used again, because another attempt may still be on its way.
         }
     }
 }
