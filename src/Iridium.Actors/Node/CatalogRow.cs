@@ -50,12 +50,14 @@ internal sealed class CatalogRow(
     private FailureTally? _failures;
     private long _upgradeFuel;
     private bool _hasFailedSinceSnapshot;
+    private bool _isStateChanged;
+    private bool _hasNewLabels;
 
     /// <summary>Whether the catalog names this activation as the owner.</summary>
     public bool IsClaimed { get; private set; }
 
     /// <summary>Whether the row has changed in a way that is worth a commit of its own.</summary>
-    public bool IsChanged { get; private set; }
+    public bool IsChanged => _isStateChanged || _hasNewLabels;
 
     /// <summary>The program's waiting tasks, which the row keeps while it is passivated.</summary>
     public ImmutableArray<ProgramTask> Tasks { get; set; } = activation.Published.Tasks;
@@ -112,7 +114,7 @@ internal sealed class CatalogRow(
             activation.Tenant.Activity.AddCalls(calls, now);
         Telemetry.RecordFuel(activation.Id.Tenant, fuel);
         // A workflow can set a label and then only wait, which needs no commit otherwise.
-        IsChanged |= IsNamed && program.IsLive && program.Labels != _state.Labels;
+        _hasNewLabels |= IsNamed && program.IsLive && program.Labels != _state.Labels;
         return fuel;
     }
 
@@ -134,10 +136,11 @@ internal sealed class CatalogRow(
 
     /// <summary>Makes the next commit record the usage, for a program that may otherwise never commit.</summary>
     public void FlushUsage() =>
-        IsChanged |= _meteredCalls != _state.Calls || _meteredFuel != _state.Fuel || _failures is { IsEmpty: false };
+        _isStateChanged |=
+            _meteredCalls != _state.Calls || _meteredFuel != _state.Fuel || _failures is { IsEmpty: false };
 
     /// <summary>Has the next step commit, even if nothing has changed.</summary>
-    public void RequireWrite() => IsChanged = true;
+    public void RequireWrite() => _isStateChanged = true;
 
     public void Note(StepNotice.Failed failed, DateTimeOffset now)
     {
@@ -170,7 +173,8 @@ internal sealed class CatalogRow(
             return;
         activation.Tenant.Activity.AddFailure(activation.Id, raised.Failure, now);
         // An in-memory program commits rarely, and the first failure of its activation should not wait for that.
-        IsChanged |= IsNamed && (_state.LastFailure is null || (_failures is null && !activation.Template.IsDurable));
+        _isStateChanged |=
+            IsNamed && (_state.LastFailure is null || (_failures is null && !activation.Template.IsDurable));
         Tally(raised.Failure, now);
         _state = _state with { LastFailure = raised.Failure };
     }
@@ -255,18 +259,30 @@ internal sealed class CatalogRow(
         bool hasJustEnded = program.End is not null && _state.Status != program.Status;
         bool hasStartedAgain = program.End is null && _state.Status >= ProgramStatus.Completed;
         bool isRowDue =
-            IsChanged
+            _isStateChanged
             || !IsClaimed
             || hasJustEnded
             || hasStartedAgain
             || milliseconds - _stateWrittenAt > StateInterval;
-        if (!isRowDue && !isPassivated && taken.Snapshot is null)
+        bool writesState = isRowDue || isPassivated || taken.Snapshot is not null;
+        bool changesLabels = IsNamed && program.Labels != _state.Labels;
+        _hasNewLabels = false;
+        if (!writesState && !changesLabels)
             return commit;
         long usedCalls = _meteredCalls - _state.Calls;
         long usedFuel = _meteredFuel - _state.Fuel;
         activation.Tenant.AddUnrecorded(-usedCalls, -usedFuel);
-        if (program.Labels != _state.Labels)
-            commit = commit with { PreviousLabels = _state.Labels };
+        if (changesLabels)
+            commit = commit with
+            {
+                Labels = new LabelChange(_state.Labels, program.Labels, _meteredCalls, _meteredFuel),
+            };
+        // New labels alone do not rewrite the row and its indexes; see the benchmark `fleet --filter label`.
+        if (!writesState)
+        {
+            _state = _state with { Labels = program.Labels, Calls = _meteredCalls, Fuel = _meteredFuel };
+            return commit with { UsedCalls = usedCalls, UsedFuel = usedFuel };
+        }
         _state = isPassivated ? Passivated(ActiveState(program), program, now) : ActiveState(program);
         commit = commit with
         {
@@ -275,7 +291,7 @@ internal sealed class CatalogRow(
             UsedCalls = usedCalls,
             UsedFuel = usedFuel + _upgradeFuel,
         };
-        IsChanged = false;
+        _isStateChanged = false;
         _stateWrittenAt = milliseconds;
         _originBlobs = null;
         _upgradeFuel = 0;
@@ -337,7 +353,7 @@ internal sealed class CatalogRow(
     private void Change(CatalogState state)
     {
         _state = state;
-        IsChanged = true;
+        _isStateChanged = true;
     }
 
     private CatalogState ActiveState(ProgramState program) =>

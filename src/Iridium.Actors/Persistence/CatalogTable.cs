@@ -80,6 +80,16 @@ internal static class CatalogTable
             [.. StateArguments(commit, dismissed: long.MaxValue), commit.State!.ReservedUntil]
         );
 
+    /// <summary>Writes the labels of a commit that has no checkpoint.</summary>
+    public static void SetLabels(SqlTransaction transaction, long instance, LabelChange labels) =>
+        transaction.Add(
+            "UPDATE iridium_program SET labels = $2, calls = $3, fuel = $4 WHERE instance = $1",
+            instance,
+            ColumnCodec.Encode(labels.After),
+            labels.Calls,
+            labels.Fuel
+        );
+
     /// <summary>Dismisses the failures that a row had when it was read. Later ones stay open.</summary>
     public static Task DismissAsync(SqlDatabase database, ProgramRecord program) =>
         database.WriteAsync("dismiss", transaction => ValueTask.FromResult(Dismiss(transaction, program)));

@@ -190,8 +190,10 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             OutputTable.Append(transaction, pending.Instance, commit.Output, options.MaxOutputCharacters);
         foreach (StoredResult result in commit.Results)
             ResultTable.Put(transaction, pending.Instance, result);
-        if (commit.PreviousLabels is { } previous)
-            LabelTable.Replace(transaction, pending.Instance, previous, commit.State!.Labels);
+        if (commit.Labels is { } labels)
+            LabelTable.Replace(transaction, pending.Instance, labels.Before, labels.After);
+        if (commit is { Labels: not null, State: null })
+            CatalogTable.SetLabels(transaction, pending.Instance, commit.Labels);
         foreach (FailureOccurrence failure in commit.Failures)
             FailureInbox.Append(transaction, pending.Instance, failure);
         if (commit.SettledHostCalls.Count > 0)

@@ -72,7 +72,7 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
         Commit.State is not null || IsLargeAppend || Commit.UsedCalls != 0 || Commit.UsedFuel != 0;
 
     /// <summary>Whether its guard is all that it writes, so that nothing depends on the guard's success.</summary>
-    public bool IsOnlyGuard => !HasAttachments && !ChangesTenant;
+    public bool IsOnlyGuard => !HasAttachments && !ChangesTenant && Commit.Labels is null;
 
     /// <summary>Whether it creates a program of a tenant that has a limit of programs.</summary>
     public bool IsLimited => Commit is { Kind: CommitKind.Create, MaxPrograms: < long.MaxValue };

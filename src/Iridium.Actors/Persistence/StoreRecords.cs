@@ -211,8 +211,8 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     /// <summary>Whether all of the program's rows in that table are deleted, because its state is replaced.</summary>
     public bool DeletesPendingCalls { get; init; }
 
-    /// <summary>The labels that the row has, if <see cref="State"/> changes them; otherwise null.</summary>
-    public string? PreviousLabels { get; init; }
+    /// <summary>Null unless the commit changes the labels. It needs no <see cref="State"/> for that.</summary>
+    public LabelChange? Labels { get; init; }
 
     /// <summary>The failures since the previous commit, for their groups.</summary>
     public IReadOnlyList<FailureOccurrence> Failures { get; init; } = [];
@@ -232,6 +232,13 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     /// <summary>The fuel to add to the tenant's usage.</summary>
     public long UsedFuel { get; init; }
 }
+
+/// <summary>A program's labels before and after a commit, in the form of <c>ProgramLabels</c>.</summary>
+/// <remarks>
+/// The row gets the program's counts with its labels. Its new fuel fences any writer that has read the old labels; see
+/// <see cref="ProgramCommit.PreviousFuel"/>.
+/// </remarks>
+internal sealed record LabelChange(string Before, string After, long Calls, long Fuel);
 
 internal enum CommitKind
 {
