@@ -1,3 +1,4 @@
+using Iridium.Actors.Persistence;
 using Iridium.Simulator.World;
 
 namespace Iridium.Simulator;
@@ -174,7 +175,8 @@ internal sealed class Nemesis(Simulation world)
             return;
         world.Log.Write("fault", description);
         begin();
-        await world.DelayAsync(0.2, 20);
+        // Nodes take over from each other only if a fault outlasts a lease.
+        await world.DelayAsync(Random.Pick(0.2, 0.2, LeasePolicy.Duration.TotalSeconds + 1), 20);
         world.Log.Write("fault", fault == Fault.StoreRewind ? "the store goes back in time" : $"ends: {description}");
         end();
         _exclusive.Remove(fault);

@@ -29,10 +29,7 @@ internal sealed class Settings(Random random, Fault[]? faults = null)
 
     public int CommitLanes { get; } = random.Pick(1, 4);
 
-    public Fault[] Faults { get; } =
-        faults is [_, ..]
-            ? faults
-            : [.. Enum.GetValues<Fault>().Where(fault => random.Chance(fault == Fault.PoisonousCall ? 0.1 : 0.4))];
+    public Fault[] Faults { get; } = faults is [_, ..] ? faults : ChooseFaults(random);
 
     /// <summary>Whether one node stays without the store until the others have finished all work.</summary>
     public bool LeavesNodeCutOff => _mayLeaveNodeCutOff && Nodes > 1;
@@ -62,4 +59,13 @@ internal sealed class Settings(Random random, Fault[]? faults = null)
     public override string ToString() =>
         $"{Nodes} nodes, {_maxActivePrograms} active programs each, passivated after "
         + $"{_passivateAfter.TotalSeconds:0.##} s; {Duration.TotalSeconds:0} s of faults: {string.Join(", ", Faults)}";
+
+    /// <summary>
+    /// Half of the seeds have few kinds, because a crash or a rewind excuses what other faults must not do.
+    /// </summary>
+    private static Fault[] ChooseFaults(Random random)
+    {
+        double share = random.Pick(0.15, 0.4);
+        return [.. Enum.GetValues<Fault>().Where(one => random.Chance(one == Fault.PoisonousCall ? share / 4 : share))];
+    }
 }

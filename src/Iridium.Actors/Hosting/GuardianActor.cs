@@ -40,7 +40,14 @@ internal sealed class GuardianActor : ReceiveActor
     /// Restarting a child would drop the programs or requests of every tenant because of one message, so it resumes.
     /// </remarks>
     protected override SupervisorStrategy SupervisorStrategy() =>
-        new OneForOneStrategy(failure => failure is ActorInitializationException ? Directive.Stop : Directive.Resume);
+        new OneForOneStrategy(failure =>
+        {
+            if (failure is ActorInitializationException)
+                return Directive.Stop;
+            // Akka.NET logs a resumption only as a warning without the stack trace, but the cause is always a bug.
+            _node.Logger.OperationFailed(failure, "Handling a message in one of the node's actors");
+            return Directive.Resume;
+        });
 
     protected override void PreStart()
     {

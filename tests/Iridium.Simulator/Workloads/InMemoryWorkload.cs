@@ -19,18 +19,22 @@ internal sealed class InMemoryWorkload(Simulation world, Clients clients) : Work
     /// <summary>The node of each program that has answered.</summary>
     private readonly Dictionary<ProgramId, SimulatedNode> _homes = [];
 
-    private int _key;
+    /// <summary>
+    /// The key of each of several programs, which spread over the nodes. It changes when one is lost.
+    /// </summary>
+    private readonly int[] _keys = [0, 1000, 2000];
 
     public override Task SetUpAsync() =>
         Clients.DeployAsync(ProgramId.DefaultTenant, "cache", Source, new DeployOptions { IsDurable = false });
 
-    public override Task RunAsync() => WhileBusyAsync(2, AddAsync);
+    public override Task RunAsync() => WhileBusyAsync(1, AddAsync);
 
     public override Task CheckAsync() => Task.CompletedTask;
 
     private async Task AddAsync()
     {
-        int key = _key;
+        int index = Random.Next(_keys.Length);
+        int key = _keys[index];
         ProgramId cache = ProgramId.Create(ProgramId.DefaultTenant, "cache", $"{key}");
         string item = World.Items.Next();
         bool? isNew = await Clients.RetryAsync<bool?>(cache.Name, $"add({item})", async node =>
@@ -57,7 +61,7 @@ internal sealed class InMemoryWorkload(Simulation world, Clients clients) : Work
             $"Each call takes effect once, but {item} has twice."
         );
         if (isNew is null)
-            _key = Math.Max(_key, key + 1);
+            _keys[index] = Math.Max(_keys[index], key + 1);
         long owner = World.Store.Read("SELECT owner FROM iridium_program WHERE name = $1", cache.Name);
         if (isNew is not null && World.AllNodes.Find(node => node.Id == owner) is { } home)
             _homes.TryAdd(cache, home);
