@@ -244,7 +244,7 @@ public sealed partial class PythonProgram
                 reply = HostResultData.OfNumber(_calls.HostCallCount + 1);
                 break;
             case LoopRequest.Cancel cancel when _host.Time is VirtualEnvironment environment:
-                reply = HostResultData.OfObject(environment.CancelCall(cancel.Number).TotalSeconds);
+                environment.CancelCall(cancel.Number);
                 break;
             case LoopRequest.WasAbsorbed asked:
                 reply = HostResultData.OfObject(Tasks.PeekReply(asked.Number) is { HasAbsorbedCancellation: true });

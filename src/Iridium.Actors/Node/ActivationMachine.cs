@@ -70,6 +70,11 @@ internal sealed class ActivationMachine
     public const int MinCheckedCallers = 32;
 
     /// <summary>
+    /// What the tenant pays for the event of a timer that is due. An occurrence that is skipped runs no instruction.
+    /// </summary>
+    private const int TimerFuel = 1000;
+
+    /// <summary>
     /// The characters that may wait for a commit, where neither the rate limit nor a subscriber can slow the program.
     /// </summary>
     private const int MaxHeldOutput = 64 << 10;
@@ -650,6 +655,7 @@ internal sealed class ActivationMachine
                 // A tenant's rate of fuel is checked between steps.
                 Slices = _activation.Tenant.FuelRate is null ? SlicesPerStep : 1,
                 FiresTimers = !_activation.Tenant.IsSuspended,
+                HoldsSchedules = pace != Pace.Running && _host.FindLimit() is not null,
                 Commit =
                     !mayCommit ? CommitRule.Never
                     : wantsCommit ? CommitRule.Always
@@ -819,6 +825,10 @@ internal sealed class ActivationMachine
                 _row.WentLive(reached);
                 CheckCallers();
                 break;
+            case StepNotice.TimerFired:
+                _row.Bill(TimerFuel);
+                _host.SpendFuel(TimerFuel);
+                break;
             case StepNotice.Failed failed:
                 _row.Note(failed, _host.Now);
                 break;
@@ -931,7 +941,10 @@ internal sealed class ActivationMachine
     {
         ProgramState program = _program!;
         ProgramDescription known = _activation.Published;
-        Pause? pause = program.CanRun ? _pause : null;
+        Pause? pause =
+            program.CanRun ? _pause
+            : program.NextWakeUp <= _host.Now ? _host.FindLimit()
+            : null;
         ProgramStatus status = pause?.Status ?? (program.IsLive ? program.Status : ProgramStatus.Running);
         string? detail = pause?.Detail ?? (program.IsLive ? program.Detail : "replaying its journal");
         _activation.Count(program.Fuel, program.Calls, program.Pending);
@@ -976,7 +989,11 @@ internal sealed class ActivationMachine
     {
         ProgramState program = _program!;
         if (_step is null && !_activation.Tenant.IsSuspended && program.NextWakeUp is { } due)
-            _timers.SetAlarm(due);
+        {
+            // A schedule stays due while a limit holds it back.
+            TimeSpan? heldFor = due <= _host.Now ? _host.FindLimit()?.Retry : null;
+            _timers.SetAlarm((_host.Now + heldFor) ?? due);
+        }
         if (program.HasUnstoredOutput)
             _timers.NoteUnstoredOutput();
         if (program.CanRun && _pause?.Retry is { } delay)

@@ -48,7 +48,7 @@ internal sealed class CatalogRow(
     private long _stateWrittenAt;
     private IReadOnlyList<ReadOnlyMemory<byte>>? _originBlobs;
     private FailureTally? _failures;
-    private long _upgradeFuel;
+    private long _extraFuel;
     private bool _hasFailedSinceSnapshot;
     private bool _isStateChanged;
     private bool _hasNewLabels;
@@ -116,6 +116,13 @@ internal sealed class CatalogRow(
         // A workflow can set a label and then only wait, which needs no commit otherwise.
         _hasNewLabels |= IsNamed && program.IsLive && program.Labels != _state.Labels;
         return fuel;
+    }
+
+    /// <summary>Adds fuel to the tenant's usage that is not part of the program's own count.</summary>
+    public void Bill(long fuel)
+    {
+        _extraFuel += fuel;
+        Telemetry.RecordFuel(activation.Id.Tenant, fuel);
     }
 
     /// <summary>Records the end of the replay.</summary>
@@ -200,8 +207,7 @@ internal sealed class CatalogRow(
                 Rejection = upgraded.Rejection,
             }
         );
-        _upgradeFuel += upgraded.Fuel;
-        Telemetry.RecordFuel(activation.Id.Tenant, upgraded.Fuel);
+        Bill(upgraded.Fuel);
         if (upgraded.Rejection is { } reason)
         {
             string escaped = Log.Escape(reason);
@@ -289,12 +295,12 @@ internal sealed class CatalogRow(
             State = _state,
             OriginBlobs = _originBlobs,
             UsedCalls = usedCalls,
-            UsedFuel = usedFuel + _upgradeFuel,
+            UsedFuel = usedFuel + _extraFuel,
         };
         _isStateChanged = false;
         _stateWrittenAt = milliseconds;
         _originBlobs = null;
-        _upgradeFuel = 0;
+        _extraFuel = 0;
         return commit;
     }
 

@@ -138,7 +138,12 @@ internal static class ProgramCommands
                     : null
             ),
             ("Node", program.TextOrNull("node")),
-            ("Calls", $"{program.Number("calls"):N0} completed, {program.Number("pending"):N0} pending"),
+            // Only an active program knows its pending calls.
+            (
+                "Calls",
+                $"{program.Number("calls"):N0} completed"
+                    + (program.TextOrNull("node") is null ? "" : $", {program.Number("pending"):N0} pending")
+            ),
             ("Fuel", $"{program.Number("fuel"):N0}"),
             ("Created", ClientSession.Format(program.Time("createdAt"))),
             ("Next timer", program.Time("nextWakeUp") is { } due ? ClientSession.Format(due) : null),

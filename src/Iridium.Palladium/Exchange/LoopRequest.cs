@@ -41,7 +41,9 @@ internal abstract record LoopRequest : HostCallRequest
     /// <summary>No task awaits the host call any longer.</summary>
     public sealed record Abandon(long Number) : LoopRequest;
 
-    /// <summary>Cancels a call to another program. The reply is how many seconds to wait for its end.</summary>
+    /// <summary>
+    /// Cancels a call to another program. It still completes, also if its callee does not end in time.
+    /// </summary>
     public sealed record Cancel(long Number) : LoopRequest;
 
     /// <summary>The reply is <see cref="HostResultData.HasAbsorbedCancellation"/> of a completed host call.</summary>

@@ -40,8 +40,8 @@ internal abstract class VirtualEnvironment : TimeProvider
     /// <param name="done">Receives its outcome.</param>
     public abstract void StartCall(long number, LoopRequest.StartCall call, Action<HostResultData> done);
 
-    /// <returns>How long to wait for the call's end.</returns>
-    public abstract TimeSpan CancelCall(long number);
+    /// <summary>Cancels such a call. It still gets an outcome, also if its callee does not end in time.</summary>
+    public abstract void CancelCall(long number);
 
     /// <summary>Runs the other programs until a condition holds, or a time has passed.</summary>
     /// <param name="isDone">The condition.</param>

@@ -247,6 +247,16 @@ internal sealed class HostCallBroker(
         Emit(Schedule.PostCancellation(call.Program, call.Function, Pending.Message));
     }
 
+    /// <inheritdoc cref="Operations.Inquire"/>
+    public void Inquire(long number) => Emit(Operations.Inquire(number));
+
+    public void NoteDelivered(long message, RecordedLimits limits)
+    {
+        if (Schedule.FindUndelivered(message) is { Cancels: not 0 } cancellation)
+            Operations.BeginGracePeriod(cancellation.Cancels, TimeSpan.FromMilliseconds(limits.CallTimeout));
+        Schedule.Delivered(message);
+    }
+
     /// <summary>The program that the blocked code has called.</summary>
     public string Callee => ((HostCallRequest.Call)_request!).Program;
 
@@ -266,7 +276,7 @@ internal sealed class HostCallBroker(
             );
         if (result.RetryDue > 0)
         {
-            // An upgrade that sets a timer gives a script's call a new number, under which it has now asked again.
+            // A restore gives the call a new number, under which it has now asked again.
             if (Pending.Deferred > 0 && Pending.Deferred != result.Number)
                 Settlements.Add(Pending.Deferred);
             Pending = new PendingHostCall
@@ -274,6 +284,7 @@ internal sealed class HostCallBroker(
                 Deadline = result.RetryDue,
                 FailedAttempts = Pending.FailedAttempts + (result.IsDeferred ? 0 : 1),
                 Deferred = result.IsDeferred ? result.Number : 0,
+                NumbersUsed = Pending.NumbersUsed,
             };
             return;
         }
@@ -304,11 +315,30 @@ internal sealed class HostCallBroker(
                     Mode = (int)CallMode.OneWay,
                 }
             );
+        long numbersUsed = Pending.NumbersUsed;
         Cancel();
         log.Observer?.HostCallCompleted(result);
         log.Step([], machine.Fuel);
         machine.EndWait(context.Template.ProgramKind);
         machine.Calls.CompleteHostCall(result.ToData());
+        machine.Calls.HostCallCount += numbersUsed;
+    }
+
+    /// <summary>The highest number that a host call, a timer or a deferred request has had.</summary>
+    public long LatestNumber(ProgramMachine machine) =>
+        machine.HostCalls + (Pending is null ? 0 : 1 + Pending.NumbersUsed);
+
+    /// <summary>
+    /// Notes the numbers that an upgrade has used. The call that a script is blocked on keeps its own, because its
+    /// idempotency key and its approval depend on that.
+    /// </summary>
+    /// <returns>The machine's new count of host calls.</returns>
+    public long UseNumbersUpTo(long latest, ProgramMachine machine)
+    {
+        if (Pending is null)
+            return latest;
+        Pending.NumbersUsed = latest - (machine.HostCalls + 1);
+        return machine.HostCalls;
     }
 
     /// <summary>Clears the pending call, because it has completed or the code that made it was dropped.</summary>
@@ -321,15 +351,22 @@ internal sealed class HostCallBroker(
         (Pending, _request) = (null, null);
     }
 
-    public void Fire(long number, ProgramMachine? machine)
+    /// <summary>Removes a timer that is due, and sets a schedule's timer again.</summary>
+    public ScheduledCall TakeDue(long number)
     {
         ScheduledCall timer = Schedule.RemoveTimer(number)
             ?? throw log.Diverged("it does not set a timer that had fired");
         Timers.Repeat(timer);
-        if (timer.Call.Sender == 0)
-            timer.Call.Cause = Causes.ToBytes(Causes.OfTimer(timer));
         if (log.IsLive)
             log.Observer?.TimerFired(TimeSpan.FromMicroseconds(log.Clock.Monotonic - timer.Due));
+        return timer;
+    }
+
+    public void Fire(long number, ProgramMachine? machine)
+    {
+        ScheduledCall timer = TakeDue(number);
+        if (timer.Call.Sender == 0)
+            timer.Call.Cause = Causes.ToBytes(Causes.OfTimer(timer));
         // The event loop's timers and these take turns in the order of their times.
         if (timer.Call.Sender == 0 && timer.Program.Length == 0)
             timer.Call.Due = timer.Due;
@@ -470,7 +507,7 @@ internal sealed class HostCallBroker(
             case LoopRequest.Cancel cancel:
                 if (Operations.Cancel(cancel.Number) is { } cancellation)
                     Emit(cancellation);
-                return HostResultData.OfObject(limits.CallTimeout / 1000.0);
+                break;
             case LoopRequest.WasAbsorbed asked:
                 return HostResultData.OfObject(Operations.WasAbsorbed(asked.Number));
             case LoopRequest.Wait when Operations.NextResult is { } result:
@@ -759,6 +796,7 @@ internal sealed class HostCallBroker(
         {
             Cause = Causes.FromBytes(message.Call.Cause),
             Cancels = message.Call.Cancels,
+            IsInquiry = message.Call.IsInquiry,
             Schedule = message.Call.Schedule,
             Overlap = (Overlap)message.Call.Overlap,
             TraceParent = message.Call.TraceParent is "" ? null : message.Call.TraceParent,

@@ -24,6 +24,7 @@ internal sealed class Operations
     private readonly Dictionary<long, Operation> _byMessage = [];
     private readonly Dictionary<string, SortedSet<long>> _messagesTo = [];
     private readonly SortedSet<(long Due, long Number)> _retries = [];
+    private readonly SortedSet<(long At, long Number)> _overdue = [];
     private readonly LinkedList<HostResult> _results = [];
     private readonly List<HostResult> _taken = [];
     private long _argumentBytes;
@@ -67,6 +68,9 @@ internal sealed class Operations
 
     /// <summary>When the earliest retry is due, on the monotonic clock.</summary>
     public long? NextRetry => _retries.Count == 0 ? null : _retries.Min.Due;
+
+    /// <summary>The cancelled call to another program that is the first to be overdue.</summary>
+    public Operation? NextOverdue => _overdue.Count == 0 ? null : _inFlight[_overdue.Min.Number];
 
     public Operation? Find(long number) => _inFlight.GetValueOrDefault(number);
 
@@ -277,6 +281,26 @@ internal sealed class Operations
         return message;
     }
 
+    /// <summary>Starts the time that a callee has to end, once it has accepted the cancellation of its call.</summary>
+    /// <param name="message">The number of the call's message.</param>
+    public void BeginGracePeriod(long message, TimeSpan length)
+    {
+        if (FindByMessage(message) is { OverdueAt: 0 } call)
+            SetOverdue(call, _log.Clock.After(length));
+    }
+
+    /// <summary>
+    /// Asks the callee of an overdue call whether that is still running. Time alone must not end the wait: an outage
+    /// can delay a result, and a lock that the call has acquired would be lost with it.
+    /// </summary>
+    /// <returns>The message to emit.</returns>
+    public ScheduledCall Inquire(long number)
+    {
+        Operation call = Find(number) ?? throw _log.Diverged("it does not make a call that it had cancelled");
+        SetOverdue(call, 0);
+        return _schedule.PostCancellation(call.Program, call.Function, call.Message, isInquiry: true);
+    }
+
     /// <summary>
     /// Stops waiting. A host function is told to cancel. Another program's call continues, unless it has been
     /// cancelled.
@@ -350,6 +374,7 @@ internal sealed class Operations
             _retries.Add((operation.RetryDue, operation.Number));
         if (operation.Message == 0)
             return;
+        SetOverdue(operation, operation.OverdueAt);
         _byMessage.Add(operation.Message, operation);
         if (!_messagesTo.TryGetValue(operation.Program, out SortedSet<long>? messages))
             _messagesTo.Add(operation.Program, messages = []);
@@ -365,6 +390,7 @@ internal sealed class Operations
         SetRetry(operation, 0);
         if (!_byMessage.Remove(operation.Message))
             return;
+        SetOverdue(operation, 0);
         SortedSet<long> messages = _messagesTo[operation.Program];
         if (messages.Remove(operation.Message) && messages.Count == 0)
             _messagesTo.Remove(operation.Program);
@@ -375,6 +401,14 @@ internal sealed class Operations
         _retries.Remove((operation.RetryDue, operation.Number));
         if ((operation.RetryDue = due) > 0)
             _retries.Add((due, operation.Number));
+    }
+
+    private void SetOverdue(Operation call, long at)
+    {
+        _overdue.Remove((call.OverdueAt, call.Number));
+        call.OverdueAt = at;
+        if (at > 0)
+            _overdue.Add((at, call.Number));
     }
 
     private void AddResult(HostResult result, bool isFirst = false)

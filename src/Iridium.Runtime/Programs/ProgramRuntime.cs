@@ -207,12 +207,27 @@ internal sealed class ProgramRuntime
         set => _executor.Service.IsCautious = value && _context.Template.IsDurable;
     }
 
-    private ScheduledCall? NextTimer => _host.NextTimer;
+    /// <summary>
+    /// Whether schedules wait, because a limit keeps the program from running. They would write events all the while.
+    /// </summary>
+    public bool HoldsSchedules { get; set; }
 
-    private long NextDeadline =>
+    private ScheduledCall? DueTimer =>
+        _host.NextTimer is { } timer
+        && timer.Due <= _log.Clock.Monotonic
+        && !(HoldsSchedules && timer.Recurrence is not null)
+            ? timer
+            : null;
+
+    private long NextDeadline => Math.Min(_host.NextTimer?.Due ?? long.MaxValue, NextDeadlineWithoutTimers);
+
+    private long NextDeadlineWithoutTimers =>
         Math.Min(
             Math.Min(
-                Math.Min(NextTimer?.Due ?? long.MaxValue, _executor.EndingDeadline ?? long.MaxValue),
+                Math.Min(
+                    _host.Operations.NextOverdue?.OverdueAt ?? long.MaxValue,
+                    _executor.EndingDeadline ?? long.MaxValue
+                ),
                 Math.Min(_host.Deadline ?? long.MaxValue, _executor.RestartDue ?? long.MaxValue)
             ),
             Math.Min(_host.Operations.NextRetry ?? long.MaxValue, _executor.LoopDeadline ?? long.MaxValue)
@@ -398,10 +413,12 @@ internal sealed class ProgramRuntime
     public void Tick(DateTimeOffset now)
     {
         _log.Advance(now);
-        if (NextDeadline <= _log.Clock.Monotonic)
+        if (DueTimer is not null || NextDeadlineWithoutTimers <= _log.Clock.Monotonic)
             _log.RecordTime();
-        while (NextTimer is { } timer && timer.Due <= _log.Clock.Monotonic)
+        while (DueTimer is { } timer)
             Record(_host.Timers.EventFor(timer));
+        while (_host.Operations.NextOverdue is { } call && call.OverdueAt <= _log.Clock.Monotonic)
+            Record(new ProgramEvent { CancellationOverdue = call.Number });
         _executor.EnforceEndingDeadline();
         // A script can be upgraded only while it waits, so its sleep must not end first.
         if (Upgrades.IsDue && _context.Template.ProgramKind == ProgramKind.Script)
@@ -470,8 +487,16 @@ internal sealed class ProgramRuntime
             _log.Advance(now);
             CompleteOperation(operation, HostCallBroker.ToResult(response, operation.Program));
         }
-        if (!_host.Schedule.IsUndelivered(number))
+        if (_host.Schedule.FindUndelivered(number) is not { } message)
             return;
+        if (_host.Operations.FindByMessage(message.Cancels) is { } cancelled)
+        {
+            // The callee's time to end counts from here.
+            _log.Advance(now);
+            _log.RecordTime();
+            if (message.IsInquiry && response is not Done)
+                GiveUp(cancelled);
+        }
         Record(new ProgramEvent { MessageDelivered = number });
         Tick(now);
     }
@@ -658,16 +683,31 @@ internal sealed class ProgramRuntime
     /// False while the program rejects calls. The message's number is then not recorded, because it would make earlier
     /// calls look accepted.
     /// </param>
-    private Accepted CancelForCaller(Request request, Invoke cancellation, bool isInOrder)
+    private IResponse CancelForCaller(Request request, Invoke cancellation, bool isInOrder)
     {
-        if (!_requests.IsNew(request, cancellation, stored: null))
-            return new Accepted();
-        var cancel = new CancelCall(CallKey.Of(request.Sender, cancellation.Cancels, null).ToString());
-        if (_requests.OnCancel(cancel, stored: null, _executor).Event is { } withdrawn)
-            Record(withdrawn);
-        if (isInOrder)
+        var key = CallKey.Of(request.Sender, cancellation.Cancels, null);
+        bool isNew = _requests.IsNew(request, cancellation, stored: null);
+        if (isNew && !cancellation.IsInquiry)
+        {
+            if (_requests.OnCancel(new CancelCall(key.ToString()), stored: null, _executor).Event is { } withdrawn)
+                Record(withdrawn);
+        }
+        if (isNew && isInOrder)
             Record(_requests.EventForMessage(request, cancellation));
-        return new Accepted();
+        return cancellation.IsInquiry && !OutlastsCancellation(key) ? new Done() : new Accepted();
+    }
+
+    /// <summary>
+    /// Whether a cancelled call is still running. It does not count as such while the program has yet to run up to the
+    /// cancellation, as after an outage.
+    /// </summary>
+    private bool OutlastsCancellation(CallKey key) =>
+        _inbox.FindPending(key) is { } call && !(_inbox.IsCancellationRequested(call) && _executor.CanRun);
+
+    private void GiveUp(Operation cancelled)
+    {
+        CompleteOperation(cancelled, HostResultData.Cancelled);
+        _gate.Emit(new ProgramEffect.Abandon(cancelled.Message, IsWithdrawn: true));
     }
 
     private IResponse AcceptCall(BatchRequest batch)
@@ -781,16 +821,16 @@ internal sealed class ProgramRuntime
                 _inbox.RequestCancellation(CallKey.Parse(happened.CancellationRequested));
                 break;
             case { HasOccurrenceSkipped: true }:
-                _host.Timers.Repeat(
-                    _host.Schedule.RemoveTimer(happened.OccurrenceSkipped)
-                        ?? throw _log.Diverged("it does not set a schedule that had fired")
-                );
+                _host.TakeDue(happened.OccurrenceSkipped);
                 break;
             case { HasTimerFired: true }:
                 _host.Fire(happened.TimerFired, _executor.Current);
                 break;
             case { HasMessageDelivered: true }:
-                _host.Schedule.Delivered(happened.MessageDelivered);
+                _host.NoteDelivered(happened.MessageDelivered, Limits);
+                break;
+            case { HasCancellationOverdue: true }:
+                _host.Inquire(happened.CancellationOverdue);
                 break;
             case { Exited: { } exit }:
                 _executor.Exit(exit);

@@ -155,7 +155,8 @@ internal sealed class ProgramUpgrades(
             _outcome = StartOn(offer.Target);
             return true;
         }
-        var staging = new UpgradeHost(context, target, log.Clock, host.Schedule, inbox, executor)
+        long latestNumber = host.LatestNumber(executor.Current!);
+        var staging = new UpgradeHost(context, target, log.Clock, host.Schedule, inbox, executor, latestNumber)
         {
             Watches = offer.Watches,
             Queued =
@@ -219,7 +220,8 @@ internal sealed class ProgramUpgrades(
         string sourceHash = module.Length == 0 ? "" : Convert.ToHexString(target.Image.SourceHash(module).Span);
         Template template = context.Template.UpgradedTo(target.Template, linked?.Item1, sourceHash);
         ChangeVersion(template, image, upgraded.Report.Migrations);
-        executor.Replace(upgraded.Machine, staging.HostCalls, staging.RandomNumbers);
+        long hostCalls = host.UseNumbersUpTo(staging.HostCalls, executor.Current!);
+        executor.Replace(upgraded.Machine, hostCalls, staging.RandomNumbers);
         staging.ApplyTimers();
         _deferred.AddRange(staging.Deferred);
         foreach (DeferredRequest request in staging.Deferred)

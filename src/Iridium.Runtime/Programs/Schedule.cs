@@ -51,6 +51,8 @@ internal sealed class Schedule
 
     public bool IsUndelivered(long number) => _outgoing.ContainsKey(number);
 
+    public Call? FindUndelivered(long number) => _outgoing.GetValueOrDefault(number)?.Call;
+
     /// <summary>Counts the occurrences of a schedule that another program has not accepted yet.</summary>
     public int CountUndelivered(long schedule) => _undeliveredBySchedule.GetValueOrDefault(schedule);
 
@@ -118,7 +120,7 @@ internal sealed class Schedule
     /// <summary>
     /// Posts the cancellation of the call that has a number; see <see cref="Protocol.Invoke.Cancels"/>.
     /// </summary>
-    public ScheduledCall PostCancellation(string program, string function, long call) =>
+    public ScheduledCall PostCancellation(string program, string function, long call, bool isInquiry = false) =>
         Post(
             program,
             new Call
@@ -126,6 +128,7 @@ internal sealed class Schedule
                 Function = function,
                 Mode = (int)Protocol.CallMode.OneWay,
                 Cancels = call,
+                IsInquiry = isInquiry,
             }
         );
 

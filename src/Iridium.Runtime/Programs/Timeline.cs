@@ -1,5 +1,6 @@
 using Iridium.Palladium;
 using Iridium.Palladium.Debugging;
+using Iridium.Palladium.Exchange;
 using Iridium.Vm.Execution;
 
 namespace Iridium.Runtime.Programs;
@@ -290,9 +291,14 @@ internal sealed class Timeline(
                     }
                     : ended with
                     {
-                        Failure = new ProgramFailure(default, "", result.Type, $"{result.Type}: {result.Message}", ""),
+                        Failure = FailureOf(result),
                     }
             );
+
+        private static ProgramFailure FailureOf(HostResult result) =>
+            result.Type == HostResultData.Cancelled.Type
+                ? new ProgramFailure(default, "", CallResult.Cancelled, CallResult.Cancelled, "")
+                : new ProgramFailure(default, "", result.Type, $"{result.Type}: {result.Message}", "");
 
         public void LineRead(string? line)
         {

@@ -15,7 +15,8 @@ internal sealed class UpgradeHost(
     ProgramClock clock,
     Schedule schedule,
     Inbox inbox,
-    Executor executor
+    Executor executor,
+    long hostCalls
 ) : IUpgradeHost
 {
     private const int MaxDeferred = 1000;
@@ -37,7 +38,7 @@ internal sealed class UpgradeHost(
     /// <summary>
     /// The program's count of host calls, from which timers and deferred requests take their numbers.
     /// </summary>
-    public long HostCalls { get; private set; } = executor.Current!.HostCalls;
+    public long HostCalls { get; private set; } = hostCalls;
 
     public long RandomNumbers => _random.Position;
 

@@ -117,6 +117,13 @@ internal sealed record Invoke(string Function, byte[] Arguments, CallMode Mode) 
     /// </summary>
     public long Cancels { get; init; }
 
+    /// <summary>
+    /// Whether the call in <see cref="Cancels"/> was cancelled earlier, and the sender only asks whether to stop
+    /// waiting for it. The response is <see cref="Accepted"/> if so, and <see cref="Done"/> if the call's result may be
+    /// on its way.
+    /// </summary>
+    public bool IsInquiry { get; init; }
+
     /// <summary>The number of the sender's schedule whose occurrence this is; otherwise 0.</summary>
     public long Schedule { get; init; }
 

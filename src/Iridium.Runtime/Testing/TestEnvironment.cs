@@ -17,7 +17,7 @@ internal sealed class TestEnvironment : VirtualEnvironment
     private readonly ProgramClock _clock = new(null);
     private readonly Schedule _schedule;
     private readonly ProgramTimers _timers;
-    private readonly Dictionary<long, (string Program, string Function)> _calls = [];
+    private readonly Dictionary<long, (LoopRequest.StartCall Call, Action<HostResultData> Done)> _calls = [];
     private Call _due = new();
     private long _numbers;
 
@@ -50,22 +50,18 @@ internal sealed class TestEnvironment : VirtualEnvironment
 
     public override void StartCall(long number, LoopRequest.StartCall call, Action<HostResultData> done)
     {
-        _calls[number] = (call.Program, call.Function);
-        _cluster.Invoke(call.Program, new Invoke(call.Function, call.Arguments, CallMode.Call), Complete, number);
-
-        void Complete(HostResultData outcome)
-        {
-            _calls.Remove(number);
-            done(outcome);
-        }
+        _calls[number] = (call, done);
+        var invoke = new Invoke(call.Function, call.Arguments, CallMode.Call);
+        _cluster.Invoke(call.Program, invoke, outcome => Complete(number, outcome), number);
     }
 
-    public override TimeSpan CancelCall(long number)
+    /// <remarks>A test has no outages, so time alone can end the wait.</remarks>
+    public override void CancelCall(long number)
     {
-        if (_calls.TryGetValue(number, out (string Program, string Function) call))
-            _cluster.Invoke(call.Program, new Invoke(call.Function, [], CallMode.OneWay) { Cancels = number }, _ =>
-            { });
-        return RuntimeOptions.DefaultCallTimeout;
+        if (_calls.GetValueOrDefault(number).Call is not { } call)
+            return;
+        _cluster.Invoke(call.Program, new Invoke(call.Function, [], CallMode.OneWay) { Cancels = number }, _ => { });
+        _cluster.SetAlarm(RuntimeOptions.DefaultCallTimeout, () => Complete(number, HostResultData.Cancelled));
     }
 
     public override HostResultData Perform(string function, ProgramCalls test)
@@ -81,6 +77,12 @@ internal sealed class TestEnvironment : VirtualEnvironment
             ),
             _ => Perform(test.ReadHostCall(int.MaxValue)),
         };
+    }
+
+    private void Complete(long number, HostResultData outcome)
+    {
+        if (_calls.Remove(number, out (LoopRequest.StartCall Call, Action<HostResultData> Done) waiting))
+            waiting.Done(outcome);
     }
 
     private HostResultData Perform(HostCallRequest request)

@@ -43,6 +43,8 @@ internal sealed class VirtualCluster(
     /// </summary>
     private readonly List<Action> _retries = [];
 
+    private readonly PriorityQueue<Action, DateTimeOffset> _alarms = new();
+
     private long _requests;
     private long _answers;
     private long _fuel;
@@ -52,7 +54,12 @@ internal sealed class VirtualCluster(
 
     public IEngine Engine { get; init; } = Interpreter.Instance;
 
-    private DateTimeOffset? NextWakeUp => _programs.Values.Min(program => program.NextWakeUp);
+    private DateTimeOffset? NextAlarm => _alarms.TryPeek(out _, out DateTimeOffset due) ? due : null;
+
+    private DateTimeOffset? NextWakeUp =>
+        _programs.Values.Select(program => program.NextWakeUp).Append(NextAlarm).Min();
+
+    public void SetAlarm(TimeSpan delay, Action ring) => _alarms.Enqueue(ring, After(delay));
 
     public void Advance(TimeSpan time)
     {
@@ -221,6 +228,8 @@ internal sealed class VirtualCluster(
         if (time > Now)
             Now = time;
         Settle();
+        while (NextAlarm <= Now)
+            _alarms.Dequeue()();
         for (long answers = -1; _retries.Count > 0 && answers != _answers; )
         {
             answers = _answers;

@@ -64,6 +64,7 @@ internal sealed class HostedProgram
     {
         _observer.IsTracing = step.IsTracing;
         _runtime.IsCautious = step.IsCautious;
+        _runtime.HoldsSchedules = step.HoldsSchedules;
         _newLimits = step.Limits ?? _newLimits;
         _newOffer = step.Offer ?? _newOffer;
         if (step.IsCommitted)

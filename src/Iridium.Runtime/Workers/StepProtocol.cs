@@ -42,6 +42,9 @@ internal sealed record Step(long Program, DateTimeOffset Now) : WorkerRequest
 
     public bool FiresTimers { get; init; }
 
+    /// <inheritdoc cref="ProgramRuntime.HoldsSchedules"/>
+    public bool HoldsSchedules { get; init; }
+
     /// <inheritdoc cref="ProgramRuntime.IsCautious"/>
     public bool IsCautious { get; init; }
 

@@ -243,20 +243,32 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
         Assert.Equal(["refund 1"], _effects);
     }
 
-    [Fact]
-    public async Task A_script_keeps_its_pending_call_across_an_upgrade()
+    [Theory, InlineData("def added(): pass"), InlineData("@iridium.migration\ndef remind(old): remind_later()")]
+    public async Task A_script_keeps_its_pending_call_across_upgrades(string added)
     {
-        const string Script = "import host\nif __name__ == '__main__': print(host.refund('A1', 4))\n";
-        await StartAsync();
+        const string Script = """
+            import host, iridium
+            def remind_later(): iridium.send(iridium.instance("shop").ping, after=3600)
+            if __name__ == '__main__':
+                print(host.refund('A1', 4))
+                for _ in range(3): remind_later()
+                print(len(iridium.timers()))
+
+            """;
+        await DeployAsync();
         var options = new SpawnOptions { Name = "script" };
         IProgramHandle script = await _node.SpawnAsync(Script, options);
         PendingCall pending = Assert.Single(await Pending.WaitAsync("script").WaitAsync(TestNode.Patience));
 
-        await _node.SpawnAsync($"{Script}def added(): pass\n", options);
+        await _node.SpawnAsync($"{Script}{added}\n", options);
         await TestNode.Until(script, described => described.Version == 2);
+        await _node.SpawnAsync($"{Script}{added}\n{added.Replace("remind(", "again(")}\n", options);
+        await TestNode.Until(script, described => described.Version == 3);
         await Pending.CompleteAsync(pending.Id);
 
-        Assert.Equal("refunded 4\n", await script.OutputAsync());
+        int timers = added.StartsWith('@') ? 5 : 3;
+        Assert.Equal($"refunded 4\n{timers}\n", await script.OutputAsync());
+        Assert.Single(_notified);
     }
 
     [Fact]

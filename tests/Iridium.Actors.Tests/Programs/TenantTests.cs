@@ -390,6 +390,33 @@ public sealed class TenantTests : IDisposable
     }
 
     [Fact]
+    public async Task Skipped_occurrences_cost_fuel_and_stop_at_the_tenants_limit()
+    {
+        const string Source = """
+            import asyncio
+            from iridium import schedule
+            async def wait(): await asyncio.Event().wait()
+            def begin(): schedule(wait, every=0.001)
+            """;
+        await using TestNode node = await TestNode.StartAsync(_store.Location);
+        IProgramHandle ticker = await node.DeployAsync("ticker", Source, tenant: "acme");
+        await ticker.Call("begin");
+
+        await TestNode.Until(async () => (await node.Tenants.GetAsync("acme"))!.Usage.Fuel > 200_000);
+        await node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxFuelPerSecond = 1 });
+        await TestNode.Until(async () =>
+        {
+            await ticker.SendAsync("begin", []);
+            return (await ticker.DescribeAsync()).Status == ProgramStatus.Throttled;
+        });
+        DateTimeOffset? due = (await ticker.DescribeAsync()).NextWakeUp;
+        for (int step = 0; step < 20; step++)
+            await ticker.SendAsync("begin", []);
+
+        Assert.Equal(due, (await TestNode.Until(ticker, one => one.Pending > 20)).NextWakeUp);
+    }
+
+    [Fact]
     public async Task A_throttled_program_continues_when_its_limit_is_raised()
     {
         // The check for idleness would wake the program too.

@@ -120,9 +120,31 @@ public sealed class VirtualTimeTests
             """
         );
 
-    private static void AssertPass(int count, string source)
+    [Fact]
+    public void A_test_stops_waiting_for_a_callee_that_ignores_its_cancellation() =>
+        AssertPass(
+            1,
+            """
+            import asyncio, time, pytest, other
+            from iridium import call, instance
+            async def test_gives_up():
+                began = time.time()
+                with pytest.raises(TimeoutError): await asyncio.wait_for(call(instance("other").stubborn), 1)
+                assert round(time.time() - began) == 31
+            """,
+            other: """
+            import asyncio
+            async def stubborn():
+                try: await asyncio.sleep(3600)
+                finally: await asyncio.sleep(3600)
+            """
+        );
+
+    private static void AssertPass(int count, string source, string other = "")
     {
-        PythonTests tests = PythonTests.Compile(source, find: name => Sample(name));
+        PythonTests tests = PythonTests.Compile(source, find: name =>
+            name == "other" ? new PythonModule(other, "other.py") : Sample(name)
+        );
         Assert.Empty(tests.Errors);
         TestOutcome[] outcomes = [.. tests.Run(host: PythonHost.Default.WithVirtualTime())];
         Assert.All(outcomes, outcome => Assert.True(outcome.HasPassed, outcome.Traceback ?? outcome.Message));

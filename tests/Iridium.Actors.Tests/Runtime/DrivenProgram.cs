@@ -63,6 +63,9 @@ internal sealed class DrivenProgram
     /// <summary>Called after each step.</summary>
     public Action<ProgramRuntime>? Observer { get; set; }
 
+    /// <summary>Whether it takes no steps until <see cref="Restart"/>.</summary>
+    public bool IsDown { get; set; }
+
     /// <summary>The number that the driver has given to its latest step.</summary>
     public int LastStep { get; private set; }
 
@@ -70,6 +73,7 @@ internal sealed class DrivenProgram
     public Action? NextStep =>
         Runtime switch
         {
+            _ when IsDown => null,
             { IsRecovering: true } => RunSlice,
             { IsLive: false } => Activate,
             _ when Runtime.NeedsCommit || Runtime.UnstoredOutput > 0 || WantsSnapshot() => Commit,
@@ -129,6 +133,7 @@ internal sealed class DrivenProgram
     public void Restart(bool skipsCall = false)
     {
         Runtime = Journal.Recover(Context);
+        IsDown = false;
         _skipsCall = skipsCall;
         _inputs.Clear();
         _postponed.Clear();

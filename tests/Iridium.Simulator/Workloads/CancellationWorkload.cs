@@ -49,12 +49,11 @@ internal sealed class CancellationWorkload(Simulation world, Clients clients) : 
         """;
 
     private const string Trip = """
-        import asyncio, host, time
+        import asyncio, host
         from iridium import Ended, call, instance, send
         async def _outcome(seat, item, seconds, timeout):
-            began = time.monotonic()
             try: return "got-" + await asyncio.wait_for(call(seat.book, item, seconds), timeout)
-            except TimeoutError: return "cancelled" if time.monotonic() - began < timeout + 29 else "gave-up"
+            except TimeoutError: return "cancelled"
             except (Ended, RuntimeError): return "gave-up"
         async def run(item, seconds, timeout):
             seat = instance("seat", item.strip("<>"))

@@ -24,17 +24,16 @@ internal sealed class MutexWorkload(Simulation world, Clients clients) : Workloa
         """;
 
     private const string User = """
-        import asyncio, host, time
+        import asyncio, host
         from iridium import call, instance
         async def work(item, patience):
-            mutex, began = instance("mutex"), time.monotonic()
+            mutex = instance("mutex")
             try:
                 await asyncio.wait_for(call(mutex.acquire, item), patience)
                 await asyncio.sleep(patience / 2)
                 await call(mutex.release, item)
             except TimeoutError:
-                if time.monotonic() - began >= patience + 29:
-                    await call(host.report, "unanswered", item)
+                pass
             finally:
                 await call(host.report, "worked", item)
         """;
@@ -61,9 +60,6 @@ internal sealed class MutexWorkload(Simulation world, Clients clients) : Workloa
     {
         // A rewind can take back a release, and the quarantine of the mutex makes one fail.
         if (World.HasQuarantined || !_started.TrueForAll(one => World.Items.IsSafe(one.Item)))
-            return;
-        // A cancelled task waits for its callee for at most call-timeout.
-        if (_started.Exists(one => World.Host.Has("unanswered", one.Item)))
             return;
         string[] log = await Clients.CallOnceAsync<string[]>(MutexId, "state");
         Check(

@@ -81,16 +81,22 @@ def abort():
 async def until(predicate):
     if not callable(predicate):
         raise TypeError(f"until() takes a function, as in until(lambda: approved), not a {type(predicate).__name__}")
+    has_waited = False
     while not (result := predicate()):
         loop = _loop.get_running_loop()
         future = loop.create_future()
         loop._conditions = loop._conditions or {}
         loop._conditions[future] = predicate, _current.variables
-        loop._is_checked = False
+        # A task that was woken in vain has changed nothing. Another check would wake it again if that exceeds a limit.
+        loop._is_checked = has_waited
+        has_waited = True
         try:
             await future
         finally:
             loop._conditions.pop(future, None)
+    if type(result).__name__ == "coroutine":
+        result.close()
+        raise TypeError("until() takes a plain function, as in until(lambda: approved), and cannot await a condition")
     return result
 
 
@@ -98,8 +104,6 @@ async def until(predicate):
 
 class _Reply(_loop.Future):
     """The outcome of a call to another program. Cancelling it cancels that call, and it is done when that has ended."""
-
-    _timer = None                              # ends the wait for a callee that has been cancelled
 
     def __init__(self, number):
         super().__init__()
@@ -116,16 +120,12 @@ class _Reply(_loop.Future):
 
     def _ask(self):
         if not self.done():
-            seconds = cancel_call(self._number)
-            self._timer = self._timer or self._loop._add_timer(self._loop.time() + seconds, self._give_up, (), None)
-
-    def _give_up(self):
-        if not self.done():
-            error, self._late = self._late, None
-            self._end("cancelled", None, error)
+            cancel_call(self._number)
 
 
 async def call(function, args, kwargs):
+    if not callable(function):
+        raise TypeError(f"call() takes a function and its arguments, as in call(f, 1), not a {type(function).__name__}")
     result = await to_thread(function, *args, **kwargs)
     return await result if type(result).__name__ == "coroutine" else result
 
@@ -145,14 +145,7 @@ async def to_thread(func, /, *args, **kwargs):
     number = start(func, args, kwargs, False)
     if number is None:
         return func(*args, **kwargs)           # there are no threads, so the program's own functions run here
-    if type(func).__name__ != "ProgramFunction":
-        return await result_of(number)
-    reply = _Reply(number)
-    try:
-        return await result_of(number, reply)
-    finally:
-        if reply._timer:
-            reply._timer.cancel()
+    return await result_of(number, _Reply(number) if type(func).__name__ == "ProgramFunction" else None)
 
 
 async def result_of(number, future=None):
