@@ -3,6 +3,7 @@ using Iridium.Actors;
 using Microsoft.Extensions.AI;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace Iridium.AI;
 
@@ -10,6 +11,7 @@ namespace Iridium.AI;
 /// A node in this process that keeps its notebooks in a SQLite file, for an application that has no host of its own. An
 /// application that has one calls <c>AddIridium()</c> and <c>AddNotebookTools()</c> instead.
 /// </summary>
+/// <remarks>Unless you add a logger, Iridium's warnings, such as the exceptions of tools, go to standard error.</remarks>
 public sealed class CodeModeHost : IAsyncDisposable
 {
     private readonly IHost _host;
@@ -44,6 +46,12 @@ public sealed class CodeModeHost : IAsyncDisposable
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddSingleton<IHostLifetime, EmbeddedLifetime>();
         configure(builder.Services.AddIridium());
+        if (!builder.Services.Any(service => service.ServiceType == typeof(ILoggerProvider)))
+        {
+            builder
+                .Logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace)
+                .AddFilter((category, level) => level >= LogLevel.Warning && IsOwn(category));
+        }
         builder.Services.AddAkka("iridium", akka =>
             akka.AddHocon("akka.stdout-loglevel = off", HoconAddMode.Prepend)
                 .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
@@ -70,6 +78,8 @@ public sealed class CodeModeHost : IAsyncDisposable
         await _host.StopAsync().ConfigureAwait(false);
         await ((IAsyncDisposable)_host).DisposeAsync().ConfigureAwait(false);
     }
+
+    private static bool IsOwn(string? category) => category?.StartsWith("Iridium", StringComparison.Ordinal) == true;
 
     /// <summary>The default lifetime would take Ctrl+C and SIGTERM from the application.</summary>
     private sealed class EmbeddedLifetime : IHostLifetime

@@ -41,7 +41,7 @@ public sealed record CellResult(CallId CallId, CellStatus Status)
 
     /// <summary>
     /// The calls that wait for approval. Decide them with <see cref="IIridiumPendingCalls"/>, and then wait
-    /// again.
+    /// again. There are at most 100, and a later wait returns further ones.
     /// </summary>
     public IReadOnlyList<PendingCall> Pending { get; init; } = [];
 
@@ -69,10 +69,18 @@ public sealed record CellResult(CallId CallId, CellStatus Status)
         if (Status == CellStatus.WaitingForApproval)
         {
             parts.Add("The cell is paused until a person approves these calls. Do not repeat it.");
-            parts.AddRange(Pending.Select(call => $"- {call.Function} {call.Arguments}"));
+            parts.AddRange(Pending.Select(call => $"- {call.Function} {Preview(call.Arguments.ToString())}"));
         }
         parts.RemoveAll(part => part.Length == 0);
         return parts.Count > 0 ? string.Join('\n', parts) : "The cell completed without output.";
+    }
+
+    /// <summary>The model has written the arguments, and needs only enough of them to recognize the call.</summary>
+    private static string Preview(string text)
+    {
+        const int MaxCharacters = 300;
+        string start = string.Concat(text.EnumerateRunes().Take(MaxCharacters));
+        return start.Length < text.Length ? $"{start}..." : text;
     }
 
     private string List(string heading, ToolCallStatus status)

@@ -78,5 +78,53 @@ public sealed class ToolGuaranteeTests : IDisposable
         Assert.Contains("asked for an approval after it had started", result.Error?.Message);
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task An_approved_call_never_reaches_another_tool_of_the_same_name(bool changePlaces)
+    {
+        int calls = 0;
+        AIFunction[] tools = [Delete("Deletes a draft."), Delete("Deletes a customer.")];
+        await using CodeModeHost host = await Shop.StartAsync(iridium =>
+            iridium.AddNotebookTools((_, _, _) => new(tools))
+        );
+        CellResult waiting = await host.Client.Notebooks.Get("n").RunAsync("delete(7)");
+
+        tools = changePlaces ? [tools[1], tools[0]] : [tools[1]];
+        await host.Client.PendingCalls.CompleteAsync(Assert.Single(waiting.Pending).Id);
+
+        CellResult result = await host.Client.Notebooks.WaitAsync(waiting.CallId);
+        Assert.Equal(0, calls);
+        Assert.StartsWith("delete() is no longer available", result.Error?.Message);
+
+        AIFunction Delete(string description) =>
+            new ApprovalRequiredAIFunction(AIFunctionFactory.Create((int id) => ++calls, "delete", description));
+    }
+
+    [Fact]
+    public async Task Many_approvals_are_reported_in_parts_and_each_call_runs_once()
+    {
+        var shop = new Shop();
+        await using CodeModeHost host = await Shop.StartAsync(iridium =>
+            iridium.AddNotebookTools(shop.Tools(refundNeedsApproval: true))
+        );
+        const string Code = "len(await asyncio.gather(*[refund('A-1001', n, 'x' * 2000) for n in range(110)]))";
+        CallId cell = (await host.Client.Notebooks.Get("n").RunAsync(Code)).CallId;
+        using var patience = new CancellationTokenSource(Shop.Patience);
+        while (await host.Client.PendingCalls.ListAsync().CountAsync(patience.Token) < 110)
+            await Task.Yield();
+
+        CellResult result = await host.Client.Notebooks.WaitAsync(cell);
+
+        Assert.Equal(100, result.Pending.Count);
+        Assert.InRange(result.ToText().Length, 1, 40_000);
+        while (!result.HasEnded)
+        {
+            await Task.WhenAll(result.Pending.Select(call => host.Client.PendingCalls.CompleteAsync(call.Id)));
+            result = await host.Client.Notebooks.WaitAsync(cell);
+        }
+        Assert.Equal("110", result.Value);
+        Assert.Equal(110, shop.Effects.Distinct().Count());
+        Assert.Equal(110, shop.Effects.Count);
+    }
+
     private sealed record Payment(decimal Amount);
 }

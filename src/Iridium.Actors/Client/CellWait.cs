@@ -10,6 +10,9 @@ internal sealed class CellWait(CallId cell, CellOptions options, IIridiumClient 
     /// <summary>The type of the error of a cell that a limit has aborted.</summary>
     public const string LimitType = "LimitExceeded";
 
+    /// <summary>The most approvals in one result. The others follow when these are decided.</summary>
+    private const int MaxPending = 100;
+
     /// <summary>Most cells end sooner than this, and are spared the search for their approvals.</summary>
     private static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(25);
 
@@ -93,6 +96,7 @@ internal sealed class CellWait(CallId cell, CellOptions options, IIridiumClient 
                 return await ended.ConfigureAwait(false);
             List<PendingCall> pending = await client
                 .PendingCalls.ListAsync(new PendingCallQuery { Program = cell.Program }, cancellationToken)
+                .Take(MaxPending)
                 .ToListAsync(cancellationToken)
                 .ConfigureAwait(false);
             // A result that exists is returned, however short the wait is.
@@ -114,9 +118,9 @@ internal sealed class CellWait(CallId cell, CellOptions options, IIridiumClient 
     {
         Task headStart = Task.Delay(HeadStart, context.Time, cancellationToken);
         await headStart.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await (
-            headStart.IsCanceled ? headStart : client.PendingCalls.WaitAsync(cell.Program, cancellationToken)
-        ).ConfigureAwait(false);
+        var calls = new IridiumPendingCalls(client, context);
+        Task paused = headStart.IsCanceled ? headStart : calls.WaitAsync(cell.Program, limit: 1, cancellationToken);
+        await paused.ConfigureAwait(false);
     }
 
     private async Task<CellResult> GetResultAsync(CancellationToken cancellationToken)

@@ -38,10 +38,15 @@ internal sealed class IridiumPendingCalls(IIridiumClient client, ClientContext c
     public async Task<PendingCall?> GetAsync(string id, CancellationToken cancellationToken = default) =>
         (await FindAsync(id, cancellationToken).ConfigureAwait(false))?.Call;
 
+    public Task<IReadOnlyList<PendingCall>> WaitAsync(string program, CancellationToken cancellationToken = default) =>
+        WaitAsync(program, int.MaxValue, cancellationToken);
+
+    /// <summary>Waits until a program has pending calls, and returns at most a number of them.</summary>
     /// <remarks>It polls, because the program can be on any node. The interval grows with the time waited.</remarks>
     public async Task<IReadOnlyList<PendingCall>> WaitAsync(
         string program,
-        CancellationToken cancellationToken = default
+        int limit,
+        CancellationToken cancellationToken
     )
     {
         var id = ProgramId.Parse(Tenant, program);
@@ -53,6 +58,7 @@ internal sealed class IridiumPendingCalls(IIridiumClient client, ClientContext c
             {
                 await WaitForRestAsync(id, cancellationToken).ConfigureAwait(false);
                 List<PendingCall> calls = await ReadAsync(query, cancellationToken)
+                    .Take(limit)
                     .OrderBy(stored => stored.Row.Number)
                     .Select(stored => stored.Call)
                     .ToListAsync(cancellationToken)

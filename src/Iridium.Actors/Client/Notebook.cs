@@ -45,8 +45,12 @@ internal sealed class Notebook(ProgramId id, IIridiumClient client, ClientContex
         }
     }
 
-    public Task<string> DescribeAsync(CancellationToken cancellationToken = default) =>
-        context.Tools.DescribeAsync(new NotebookContext(id.Tenant, Name), cancellationToken);
+    public Task<string> DescribeAsync(CancellationToken cancellationToken = default)
+    {
+        // A model is about to write a cell, so the notebook's code is compiled in the meantime.
+        _ = context.NotebookCode.PrepareAsync(context.Node);
+        return context.Tools.DescribeAsync(new NotebookContext(id.Tenant, Name), cancellationToken);
+    }
 
     public async Task<IReadOnlyList<Cell>> GetCellsAsync(CancellationToken cancellationToken = default)
     {

@@ -2,6 +2,7 @@ using System.Globalization;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
+using Iridium.Actors.Workers;
 using Iridium.Palladium;
 using Iridium.Vm.Image;
 
@@ -11,12 +12,19 @@ namespace Iridium.Actors.Client;
 /// The program that each notebook runs. It has no deployment, so a notebook is never upgraded: it keeps the code with
 /// which it was created, and later releases must go on reading that code's replies. It is thread-safe.
 /// </summary>
-/// <remarks>Each tenant's own worker compiles it, because an image from one tenant's worker is not trusted.</remarks>
+/// <remarks>
+/// The node compiles it once for all tenants, in its own process. That is safe because no tenant supplies any of the
+/// source, whereas an image from one tenant's worker could not be given to another.
+/// </remarks>
 internal sealed class NotebookCode(NotebookOptions options)
 {
     private const string File = "notebook.py";
 
     private const int EntryBytes = 1000;
+
+    private const string Owner = ProgramId.DefaultTenant;
+
+    private static readonly WorkerKey Compiler = new(IsolationKind.InProcess, "", WorkerRole.Tools, 0, 0);
 
     private readonly FairCache<StoredVersion> _compiled = new(32 << 20, code => code.Image!.Bytes.Length);
     private readonly FairCache<Creation> _stored = new(4 << 20, _ => EntryBytes);
@@ -62,14 +70,25 @@ internal sealed class NotebookCode(NotebookOptions options)
     /// <summary>Returns how to create a notebook, if that is known without compiling or storing anything.</summary>
     public Creation? Find(NodeServices node, string tenant) => _stored.Find(KeyOf(node, tenant));
 
+    /// <summary>Compiles the code ahead of the first cell. If that fails, the cell tries again and reports why.</summary>
+    public async Task PrepareAsync(NodeAccessor accessor)
+    {
+        await Task.Run(CompileOnceAsync).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        async Task CompileOnceAsync()
+        {
+            NodeServices node = await accessor.GetAsync(CancellationToken.None).ConfigureAwait(false);
+            await GetCompiledAsync(node).ConfigureAwait(false);
+        }
+    }
+
     public ValueTask<Creation> StoreAsync(NodeServices node, string tenant) =>
         _stored.GetOrAddAsync(tenant, KeyOf(node, tenant), async _ =>
         {
-            StoredVersion code = await _compiled
-                .GetOrAddAsync(tenant, tenant, _ => CompileAsync(node, tenant))
-                .ConfigureAwait(false);
+            StoredVersion code = await GetCompiledAsync(node).ConfigureAwait(false);
+            Blob image = node.Catalog.Intern(tenant, code.Image!);
             BlobHash template = await node
-                .Catalog.PutAsync(new BlobOwner(tenant, "/notebooks"), code.Template, code.Image!.Bytes)
+                .Catalog.PutAsync(new BlobOwner(tenant, "/notebooks"), code.Template, image.Bytes)
                 .ConfigureAwait(false);
             return new Creation(template.Hex, null);
         });
@@ -95,16 +114,19 @@ internal sealed class NotebookCode(NotebookOptions options)
         }
     }
 
-    private async Task<StoredVersion> CompileAsync(NodeServices node, string tenant)
+    private ValueTask<StoredVersion> GetCompiledAsync(NodeServices node) =>
+        _compiled.GetOrAddAsync(Owner, File, _ => CompileAsync(node.Workers));
+
+    private async Task<StoredVersion> CompileAsync(WorkerPool workers)
     {
-        TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
         var source = new ProgramSource(Source, File) { Files = _packages.Value };
-        Compiled compiled = await tools
-            .AskBesideProgramsAsync<Compiled>(TenantTools.CompilationOf(source, host: null), CancellationToken.None)
+        Compiled compiled = await workers
+            .AskAsync<Compiled>(Compiler, Owner, TenantTools.CompilationOf(source, host: null), CancellationToken.None)
             .ConfigureAwait(false);
-        Blob image = node.Catalog.Intern(tenant, compiled.Image ?? throw new InvalidScriptException(compiled.Errors));
-        Examined examined = await tools
-            .AskBesideProgramsAsync<Examined>(new Examine(image), CancellationToken.None)
+        ReadOnlyMemory<byte> bytes = compiled.Image ?? throw new InvalidScriptException(compiled.Errors);
+        var image = new Blob(Template.HashOf(bytes.Span), bytes);
+        Examined examined = await workers
+            .AskAsync<Examined>(Compiler, Owner, new Examine(image), CancellationToken.None)
             .ConfigureAwait(false);
         var template = Template.For(examined.Summary, image.Hash, File, ProgramKind.Service);
         template.IsDurable = true;

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using Iridium.Palladium.Library;
 using Iridium.Palladium.Syntax;
@@ -10,7 +12,9 @@ namespace Iridium.Actors.HostModules;
 internal sealed record ToolParameter(string Name, string Key, ToolSchema Schema, bool IsRequired);
 
 /// <summary>A tool as cells see it.</summary>
-/// <param name="Id">Identifies it in a call, and does not depend on other tools unless one has the same name.</param>
+/// <param name="Id">
+/// Identifies it in a call, which can wait for days. It does not depend on other tools unless one has the same name.
+/// </param>
 /// <param name="Name">An identifier that nothing else in a new notebook has.</param>
 internal sealed record NamedTool(string Id, string Name, NotebookTool Tool)
 {
@@ -65,6 +69,7 @@ internal sealed record NamedTool(string Id, string Name, NotebookTool Tool)
     public static NamedTool[] Of(IReadOnlyList<NotebookTool> tools)
     {
         string[] names = Identifiers([.. tools.Select(tool => tool.Name)], IsReserved);
+        Dictionary<string, int> totals = tools.CountBy(tool => tool.Name).ToDictionary();
         Dictionary<string, int> counts = [];
         var named = new NamedTool[tools.Count];
         for (int index = 0; index < named.Length; index++)
@@ -72,12 +77,24 @@ internal sealed record NamedTool(string Id, string Name, NotebookTool Tool)
             NotebookTool tool = tools[index];
             int count = counts.GetValueOrDefault(tool.Name) + 1;
             counts[tool.Name] = count;
-            named[index] = new NamedTool($"{count}:{tool.Name}", names[index], tool);
+            named[index] = new NamedTool(IdOf(tool, count, totals[tool.Name]), names[index], tool);
         }
         return named;
     }
 
     public static bool IsIdentifier(string name) => ToIdentifier(name, IsKeyword) == name;
+
+    /// <summary>
+    /// A call that was approved for one tool must never reach another of the same name. So the ids of such tools change
+    /// when one of them goes, or when they change places, and the call then fails.
+    /// </summary>
+    private static string IdOf(NotebookTool tool, int position, int total)
+    {
+        if (total == 1)
+            return $"1:{tool.Name}";
+        byte[] hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{tool.Description}\n{tool.ParameterSchema}"));
+        return $"{position}/{total}/{Convert.ToHexStringLower(hash, 0, 8)}:{tool.Name}";
+    }
 
     /// <summary>Gives each name a distinct identifier. Those that are identifiers already keep them.</summary>
     private static string[] Identifiers(string[] names, Func<string, bool> isReserved)

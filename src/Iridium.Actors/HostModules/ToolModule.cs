@@ -27,7 +27,7 @@ internal sealed class ToolModule(
     private const string Rules = """
         Runs Python 3.13 in a sandboxed notebook, and returns what the code prints and the value of its last expression.
         Variables, functions, imports and files persist between calls, also after an error. Output is cut when it is long, so keep large data in variables and print only what you need.
-        The standard library is available, and json, re, math and asyncio need no import. There is no network, no input() and no pip.
+        Most of the standard library is available, and json, re, math and asyncio need no import. There is no pandas, numpy, matplotlib, sqlite3 or subprocess, no network, no input(), no pip and no % commands.
         """;
 
     private const string ToolRules = """

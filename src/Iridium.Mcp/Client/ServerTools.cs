@@ -119,6 +119,8 @@ internal sealed class ServerTools : INotebookToolProvider, IHostedService, IDisp
             using var patience = new CancellationTokenSource(ListTimeout);
             IList<McpClientTool> listed = await client
                 .ListToolsAsync(cancellationToken: patience.Token)
+                .AsTask()
+                .WaitAsync(patience.Token)
                 .ConfigureAwait(false);
             _tools = [.. listed.Select(tool => Adapt(tool.ProtocolTool))];
             foreach (
@@ -170,7 +172,15 @@ internal sealed class ServerTools : INotebookToolProvider, IHostedService, IDisp
         try
         {
             client = await _connection.GetAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
-            return ToJson(await client.CallToolAsync(request, cancellationToken).ConfigureAwait(false));
+            // A write to a server that no longer reads cannot be cancelled, and must not keep the tenant's host call.
+            Task<CallToolResult> call = client.CallToolAsync(request, cancellationToken).AsTask();
+            return ToJson(await call.WaitAsync(cancellationToken).ConfigureAwait(false));
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            // The server may hang. The next listing finds that out, and starts it again.
+            StaleAfter(TimeSpan.Zero);
+            throw;
         }
         catch (McpProtocolException rejected) when (client is not null)
         {

@@ -35,9 +35,15 @@ internal sealed class NotebooksBenchmark : IBenchmark
             },
             tools: new Tools()
         );
-        yield return Duel.Once("the first cell of a tenant, with its compilation", "ms", () =>
+        yield return Duel.Once("the first cell of a node, with its compilation", "ms", () =>
             Time(Create(node), SmallCell)
         );
+        if (options.Filter != "waiting")
+        {
+            yield return Duel.Once("the first cell of another tenant, with the start of its worker", "ms", () =>
+                Time(node.Client.ForTenant("other").Notebooks.Get("n"), SmallCell)
+            );
+        }
         foreach (Figure figure in options.Filter == "waiting" ? Waiting(node, options) : Cells(node, options))
             yield return figure;
     }

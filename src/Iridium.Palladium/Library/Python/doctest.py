@@ -171,7 +171,8 @@ class DocTestRunner:
 
 def testmod(m=None, name=None, globs=None, verbose=None, report=True, optionflags=0, extraglobs=None):
     runner = DocTestRunner(optionflags=optionflags)
-    for test in DocTestFinder().find(m or sys.modules["__main__"], name, globs=globs, extraglobs=extraglobs):
+    m = m or sys.modules["__main__"]
+    for test in DocTestFinder().find(m, name, m, globs=globs, extraglobs=extraglobs):
         runner.run(test)
     return runner.summarize() if report else TestResults(runner.failures, runner.tries)
 

@@ -1,5 +1,5 @@
 # Introspection of functions, classes and frames. Source code is read from the program's files.
-from _annotations import evaluate
+from _annotations import evaluate, module_named
 from _inspect import generator_state, kind_of
 from collections import OrderedDict, namedtuple
 from keyword import iskeyword
@@ -144,8 +144,7 @@ def getattr_static(obj, attr, *default):
 
 
 def getmodule(object):
-    from _sys import module
-    return object if ismodule(object) else module(getattr(object, "__module__", None) or "")
+    return object if ismodule(object) else module_named(getattr(object, "__module__", None) or "")
 
 
 def getfile(object):

@@ -347,7 +347,7 @@ class _Run:
 
 
 def main(module="__main__", *, argv=None, exit=True, verbosity=1, failfast=None, buffer=None, warnings=None):
-    from _sys import module as module_named
+    from _annotations import module_named
     from time import monotonic
     if _testing.is_in_charge:
         return None
