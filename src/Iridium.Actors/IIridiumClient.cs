@@ -225,6 +225,14 @@ public interface IIridiumClient
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<long> CountProgramsAsync(ProgramQuery? query = null, CancellationToken cancellationToken = default);
 
+    /// <summary>Counts programs by their status, and by the line at which they wait. It activates nothing.</summary>
+    /// <param name="query">Filters, without a status.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task<ProgramSummary> SummarizeProgramsAsync(
+        ProgramQuery? query = null,
+        CancellationToken cancellationToken = default
+    );
+
     /// <summary>Finds the programs for which a Python expression is true. It needs no index.</summary>
     /// <remarks>
     /// The expression sees a program's variables as a query does. It runs on copies in the tenant's worker, so it

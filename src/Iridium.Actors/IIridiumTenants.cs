@@ -15,6 +15,27 @@ public interface IIridiumTenants
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<TenantDescription?> GetAsync(string tenant, CancellationToken cancellationToken = default);
 
+    /// <summary>Returns the calls, fuel, failures and stored bytes of a period that ends now, in intervals.</summary>
+    /// <remarks>
+    /// Usage is assigned to its interval once a minute. It is kept by the minute for a day, and by the hour for
+    /// <see cref="UsageHistory.Retention"/>. A tenant that does not exist has used nothing.
+    /// </remarks>
+    /// <param name="tenant">The tenant's name; <see langword="null"/> for all tenants together.</param>
+    /// <param name="since">
+    /// The start of the period. Its whole minute counts, or for intervals of hours its hour.
+    /// </param>
+    /// <param name="interval">
+    /// The length of an interval, in whole minutes. If the period is longer than a day, it must be in whole hours.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ArgumentException">The period or the interval is not one that is kept.</exception>
+    Task<UsageHistory> GetUsageHistoryAsync(
+        string? tenant,
+        DateTimeOffset since,
+        TimeSpan interval,
+        CancellationToken cancellationToken = default
+    );
+
     /// <summary>Lists all tenants, ordered by name.</summary>
     /// <param name="cancellationToken">Cancels the enumeration.</param>
     IAsyncEnumerable<TenantDescription> ListAsync(CancellationToken cancellationToken = default);

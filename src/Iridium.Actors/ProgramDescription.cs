@@ -56,7 +56,7 @@ public sealed record ProgramDescription
 
     /// <summary>
     /// The number of calls and lines that it has accepted and not completed, and of its own sends that are not yet
-    /// delivered.
+    /// delivered. While it is not in memory, only the calls that have started are counted.
     /// </summary>
     public int Pending { get; init; }
 

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace Iridium.Actors;
 
-/// <summary>The budget of one search. Its fuel is charged to the tenant.</summary>
+/// <summary>The budget of one search, whose fuel is charged to the tenant, and the values to return.</summary>
 public sealed record SearchOptions
 {
     /// <summary>
@@ -15,12 +15,27 @@ public sealed record SearchOptions
     /// The bytes of programs' state to read. The search ends once it has read more. The default is 4 GiB.
     /// </summary>
     public long MaxBytes { get; init; } = 4L << 30;
+
+    /// <summary>
+    /// The names of up to 8 variables of the main module, whose values are returned in
+    /// <see cref="SearchUpdate.Values"/>.
+    /// </summary>
+    public IReadOnlyList<string> Variables { get; init; } = [];
+
+    internal const int MaxVariables = 8;
 }
 
 /// <summary>What a search has found since its previous update.</summary>
 /// <param name="Matches">The further programs that match, in the order of the query.</param>
 /// <param name="Progress">The counts of the whole search so far.</param>
-public sealed record SearchUpdate(ImmutableArray<ProgramDescription> Matches, SearchProgress Progress);
+public sealed record SearchUpdate(ImmutableArray<ProgramDescription> Matches, SearchProgress Progress)
+{
+    /// <summary>
+    /// For each match, its <see cref="SearchOptions.Variables"/> as Python would print them, shortened. A variable that
+    /// it does not have is empty.
+    /// </summary>
+    public ImmutableArray<ImmutableArray<string>> Values { get; init; } = [];
+}
 
 /// <summary>Whether a search has ended, and why.</summary>
 public enum SearchStatus

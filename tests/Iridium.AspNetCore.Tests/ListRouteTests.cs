@@ -25,6 +25,10 @@ public sealed class ListRouteTests(TestApplication app) : IClassFixture<TestAppl
         JsonElement error = (await app.SendAsync($"{Search}%20%2B%20/")).Is(400).Json.GetProperty("errors")[0];
         Assert.Equal((1, 11), (error.GetProperty("line").GetInt32(), error.GetProperty("column").GetInt32()));
         (await app.SendAsync("GET /search")).Is(400);
+        Assert.Equal("5", (await app.SendAsync("GET /summary?deployment=sums")).Is(200)["total"]);
+        JsonElement usage = (await app.SendAsync("GET /usage?since=1h&interval=30m")).Is(200).Json;
+        Assert.Equal(3, usage.GetProperty("intervals").GetArrayLength());
+        (await app.SendAsync("GET /usage?since=7d&interval=30m")).Is(400);
     }
 
     private async Task<(string Ids, string Total, string Next)> PageAsync(string line)

@@ -313,11 +313,24 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         options ??= new SearchOptions();
         if (options.MaxFuel <= 0 || options.MaxBytes <= 0)
             throw new ArgumentOutOfRangeException(nameof(options), "The fuel and the bytes must be above zero.");
+        if (options.Variables.Count > SearchOptions.MaxVariables || options.Variables.Any(name => name is null))
+            throw new ArgumentException(
+                $"A search can show up to {SearchOptions.MaxVariables} variables.",
+                nameof(options)
+            );
         return new ProgramSearch(tenant, context, filter, options).RunAsync(Validate(query), cancellationToken);
     }
 
     public Task<long> CountProgramsAsync(ProgramQuery? query = null, CancellationToken cancellationToken = default) =>
         new ProgramLister(tenant, context).CountAsync(Validate(query), cancellationToken);
+
+    public Task<ProgramSummary> SummarizeProgramsAsync(
+        ProgramQuery? query = null,
+        CancellationToken cancellationToken = default
+    ) =>
+        query?.Status is null
+            ? new ProgramLister(tenant, context).SummarizeAsync(Validate(query), cancellationToken)
+            : throw new ArgumentException("A summary counts every status. Leave out that filter.", nameof(query));
 
     public static ProgramQuery Validate(ProgramQuery? query)
     {

@@ -10,6 +10,9 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
 {
     private const int Page = 200;
 
+    /// <summary>A chart should not wait long for a node that has failed.</summary>
+    private static readonly TimeSpan HistoryTimeout = TimeSpan.FromSeconds(1);
+
     public IIridiumJobs Jobs => new IridiumJobs(owner: null, context);
 
     public async Task<TenantDescription?> GetAsync(string tenant, CancellationToken cancellationToken = default)
@@ -19,6 +22,51 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
         return await store.FindTenantAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false) is { } stored
             ? await WithLiveUsageAsync(stored, cancellationToken).ConfigureAwait(false)
             : null;
+    }
+
+    public async Task<UsageHistory> GetUsageHistoryAsync(
+        string? tenant,
+        DateTimeOffset since,
+        TimeSpan interval,
+        CancellationToken cancellationToken = default
+    )
+    {
+        if (tenant is not null)
+            Names.ValidateTenant(tenant, nameof(tenant));
+        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        DateTimeOffset now = node.Clock.Now;
+        if (now - since > UsageHistory.Retention)
+            throw new ArgumentException($"Usage is kept for {UsageHistory.Retention.Days} days.", nameof(since));
+        long unit = now - since > UsageSamples.MinuteRetention ? TimeSpan.TicksPerHour : TimeSpan.TicksPerMinute;
+        if (interval <= TimeSpan.Zero || interval.Ticks % unit != 0)
+            throw new ArgumentException(
+                "The interval must be in whole minutes, and in whole hours if the period is longer than a day.",
+                nameof(interval)
+            );
+        if (tenant is not null)
+            await FailureInbox.DrainAsync(store.Database, tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
+        UsageHistory stored = await UsageSamples
+            .ReadAsync(store.Database, tenant, since < now ? since : now, interval, now)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
+        // What running programs have not committed yet belongs to the current interval.
+        Usage[] unrecorded = await Task.WhenAll(
+                stored.Tenants.Select(active => ReadUnrecordedAsync(active.Tenant, HistoryTimeout, cancellationToken))
+            )
+            .ConfigureAwait(false);
+        UsageInterval current = stored.Intervals[^1] with
+        {
+            Calls = stored.Intervals[^1].Calls + unrecorded.Sum(usage => usage.Calls),
+            Fuel = stored.Intervals[^1].Fuel + unrecorded.Sum(usage => usage.Fuel),
+        };
+        IEnumerable<TenantActivity> tenants = stored.Tenants.Zip(unrecorded, (active, usage) =>
+            active with
+            {
+                Calls = active.Calls + usage.Calls,
+                Fuel = active.Fuel + usage.Fuel,
+            }
+        );
+        return new UsageHistory([.. stored.Intervals[..^1], current], [.. UsageSamples.Rank(tenants)]);
     }
 
     public async IAsyncEnumerable<TenantDescription> ListAsync(
@@ -156,20 +204,31 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
         CancellationToken cancellationToken
     )
     {
-        Usage[] unrecorded =
-        [
-            .. (await context.BroadcastAsync(stored.Name, new GetUsage(), cancellationToken).ConfigureAwait(false))
-                .Select(one => one.Response)
-                .OfType<Usage>(),
-        ];
+        Usage unrecorded = await ReadUnrecordedAsync(stored.Name, context.Options.Node.ListTimeout, cancellationToken)
+            .ConfigureAwait(false);
         return stored with
         {
             EffectiveLimits = Tenant.EffectiveLimitsOf(stored.Name, stored.Limits, context.Options),
             Usage = stored.Usage with
             {
-                Calls = stored.Usage.Calls + unrecorded.Sum(usage => usage.Calls),
-                Fuel = stored.Usage.Fuel + unrecorded.Sum(usage => usage.Fuel),
+                Calls = stored.Usage.Calls + unrecorded.Calls,
+                Fuel = stored.Usage.Fuel + unrecorded.Fuel,
             },
         };
+    }
+
+    private async Task<Usage> ReadUnrecordedAsync(string tenant, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        Usage[] parts =
+        [
+            .. (
+                await context
+                    .BroadcastAsync(tenant, new GetUsage(), cancellationToken, _ => timeout)
+                    .ConfigureAwait(false)
+            )
+                .Select(one => one.Response)
+                .OfType<Usage>(),
+        ];
+        return new Usage(Calls: parts.Sum(usage => usage.Calls), Fuel: parts.Sum(usage => usage.Fuel));
     }
 }

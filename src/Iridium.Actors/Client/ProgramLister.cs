@@ -20,6 +20,8 @@ internal sealed class ProgramLister(string tenant, ClientContext context)
 
     private const int Page = 500;
 
+    private const int MaxLines = 1000;
+
     /// <summary>
     /// A node that owns none of the programs can only add why one of them waits for activation, which is not worth a
     /// long wait.
@@ -54,6 +56,37 @@ internal sealed class ProgramLister(string tenant, ClientContext context)
                 .Database.ReadAsync(transaction => CatalogQueries.CountAsync(transaction, tenant, query))
                 .WaitAsync(cancellationToken)
                 .ConfigureAwait(false);
+    }
+
+    public async Task<ProgramSummary> SummarizeAsync(ProgramQuery query, CancellationToken cancellationToken)
+    {
+        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (List<StatusCount> statuses, List<LineCount> lines) = await store
+            .Database.ReadAsync(transaction => CatalogSummary.ReadAsync(transaction, tenant, query))
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
+        await foreach (ListedProgram active in ReadActiveAsync(query, cancellationToken).ConfigureAwait(false))
+        {
+            statuses.Add(new StatusCount(active.Description.Status, 1));
+            if (active.Description.WaitingAt is { } place)
+                lines.Add(new LineCount(place, 1));
+        }
+        return new ProgramSummary(
+            [
+                .. statuses
+                    .GroupBy(one => one.Status, (status, parts) => new StatusCount(status, parts.Sum(one => one.Count)))
+                    .Where(one => one.Count > 0)
+                    .OrderBy(one => one.Status),
+            ],
+            [
+                .. lines
+                    .GroupBy(one => one.WaitingAt, (place, parts) => new LineCount(place, parts.Sum(one => one.Count)))
+                    .Where(one => one.Count > 0)
+                    .OrderByDescending(one => one.Count)
+                    .ThenBy(one => one.WaitingAt.Line)
+                    .Take(MaxLines),
+            ]
+        );
     }
 
     public async Task<ProgramDescription[]> DescribeAsync(

@@ -26,6 +26,11 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
     /// <summary>The heaps that the worker holds at once: the copy, and the query's copy of that.</summary>
     private const int CopiesPerProgram = 2;
 
+    /// <summary>The values of the matches of the current batch.</summary>
+    private readonly ImmutableArray<ImmutableArray<string>>.Builder _values = ImmutableArray.CreateBuilder<
+        ImmutableArray<string>
+    >();
+
     private SearchProgress _progress = new();
     private ProgramQuery _query = new();
 
@@ -90,17 +95,21 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
             else
                 matches = await ExamineAsync(waiting, cancellationToken).ConfigureAwait(false);
             batch = Math.Min(2 * batch, MaxBatch);
-            yield return new SearchUpdate(matches, _progress);
+            yield return new SearchUpdate(matches, _progress) { Values = _values.DrainToImmutable() };
         }
     }
 
     private static long BytesOf(RecordedHistory? copy) =>
         copy?.Stored.Snapshots.Concat(copy.Stored.Entries).Sum(entry => (long)entry.Data.Length) ?? 0;
 
-    private static bool IsPossible(Searched answer, int programs) =>
+    private bool IsPossible(Searched answer, int programs) =>
         answer.Fuel is >= 0 and <= StepCheck.MaxIncrease
         && answer.Outcomes.Length <= programs
-        && answer.Outcomes.All(outcome => outcome.Reason.Length <= SearchOutcome.MaxReasonLength);
+        && answer.Outcomes.All(outcome => outcome.Reason.Length <= SearchOutcome.MaxReasonLength)
+        && answer.Outcomes.All(outcome =>
+            outcome.Values.Length == (outcome.Verdict == SearchVerdict.Match ? options.Variables.Count : 0)
+            && outcome.Values.All(value => value.Length <= SearchOutcome.MaxReasonLength)
+        );
 
     /// <summary>Examines at least the first of some programs, and removes those that it has examined.</summary>
     private async Task<ImmutableArray<ProgramDescription>> ExamineAsync(
@@ -161,7 +170,10 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
                 [.. copies.Select(copy => copy.History).OfType<RecordedHistory>()],
                 options.MaxFuel - _progress.Fuel,
                 node.Clock.Now
-            );
+            )
+            {
+                Variables = [.. options.Variables],
+            };
         }
     }
 
@@ -187,7 +199,10 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
             }
             examined++;
             if (outcome.Verdict == SearchVerdict.Match)
+            {
                 matches.Add(program);
+                _values.Add(outcome.Values);
+            }
             if (outcome.Verdict == SearchVerdict.Error)
             {
                 string error = _progress.FirstError ?? $"{program.Id.Name}: {outcome.Reason}";

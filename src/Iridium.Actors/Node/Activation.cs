@@ -198,6 +198,7 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
             Detail = state.Detail,
             Fuel = state.Fuel,
             Calls = state.Calls,
+            Pending = CallsInFlight(record),
             Restarts = state.Restarts,
             ExitCode = state.ExitCode,
             EndedAt = state.EndedAt,
@@ -208,4 +209,16 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
             Tasks = state.Status >= ProgramStatus.Completed ? [] : state.Tasks ?? [],
         };
     }
+
+    /// <summary>
+    /// Counts the calls that a passivated service is in. One that waits without a task is blocked in a plain call.
+    /// </summary>
+    private static int CallsInFlight(ProgramRecord record) =>
+        record.State switch
+        {
+            { Status: not StoredStatus.Passivated } => 0,
+            { Tasks: { IsEmpty: false } tasks } => tasks.Count(task => task.Call is not null),
+            { WaitsAt: not null } when record.Origin.Kind == ProgramKind.Service => 1,
+            _ => 0,
+        };
 }

@@ -114,23 +114,31 @@ internal static class CatalogQueries
 
         SqlQuery<long> Count(CatalogFilter filter, string index)
         {
-            string origins = $"""
-                SELECT o.id FROM iridium_origin o JOIN iridium_tenant t ON t.id = o.tenant
-                WHERE t.name = {filter.Parameter(tenant)} AND o.deleted_by IS NULL
-                """;
-            if (query.Deployment is not null)
-                origins += $" AND o.deployment = {filter.Parameter(query.Deployment)}";
-            if (query.Version is { } version)
-                origins += $" AND o.version = {filter.Parameter(version)}";
-            bool isByOrigin = index is "origin" or "rejection";
-            filter.Where($"{(isByOrigin ? "" : "+")}p.origin IN ({origins})");
-            if (!isByOrigin)
-                filter.OfTenant(tenant);
+            bool isByOrigin = IsByOrigin(index);
+            RestrictToOrigins(filter, tenant, query, index);
             if (query.Status is not null || query.IsAlive || index == "origin")
                 filter.Where($"{(isByOrigin ? "" : "+")}p.status {{in ?}}", StoredStatus.CodesOf(query));
             return transaction.Add($"SELECT COUNT(*) {filter.Rows(index)}", row => row.Long(), filter.Arguments);
         }
     }
+
+    /// <summary>Limits a filter to the tenant's visible programs of the query's deployment and version.</summary>
+    public static CatalogFilter RestrictToOrigins(CatalogFilter filter, string tenant, ProgramQuery query, string index)
+    {
+        string origins = $"""
+            SELECT o.id FROM iridium_origin o JOIN iridium_tenant t ON t.id = o.tenant
+            WHERE t.name = {filter.Parameter(tenant)} AND o.deleted_by IS NULL
+            """;
+        if (query.Deployment is not null)
+            origins += $" AND o.deployment = {filter.Parameter(query.Deployment)}";
+        if (query.Version is { } version)
+            origins += $" AND o.version = {filter.Parameter(version)}";
+        return IsByOrigin(index)
+            ? filter.Where($"p.origin IN ({origins})")
+            : filter.Where($"+p.origin IN ({origins})").OfTenant(tenant);
+    }
+
+    private static bool IsByOrigin(string index) => index is "origin" or "rejection";
 
     /// <summary>Compares names as the catalog does.</summary>
     public static int CompareNames(string left, string right) =>

@@ -221,6 +221,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         {
             transaction.Add("DELETE FROM iridium_tenant WHERE id = $1", job.TenantId);
             transaction.Add("DELETE FROM iridium_usage WHERE tenant = $1", job.TenantId);
+            transaction.Add("DELETE FROM iridium_usage_sample WHERE tenant = $1", job.TenantId);
             BlobTable.ForgetTenant(transaction, job.TenantId);
         }
 

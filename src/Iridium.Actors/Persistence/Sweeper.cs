@@ -11,6 +11,8 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
     private const int PageSize = 256;
     private const int MaxExpiredResults = 1024;
 
+    private readonly UsageSamples _usage = new(database);
+
     /// <returns>Whether more work is waiting.</returns>
     public async Task<bool> SweepAsync(DateTimeOffset now)
     {
@@ -29,6 +31,7 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
             () => JobTable.SweepAsync(database, HistoryRetention.Cutoff(now, options.EndedRetention), PageSize),
             () => FailureInbox.SweepAsync(database),
             () => FailureTable.SweepAsync(database, now),
+            () => _usage.SweepAsync(now),
             () => BlobTable.SweepAsync(database, now),
             database.ReclaimSpaceAsync,
         ];

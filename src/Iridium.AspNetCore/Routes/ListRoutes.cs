@@ -29,6 +29,12 @@ internal static class ListRoutes
         "Whether to count all programs that match. The default is true."
     );
 
+    private static readonly ApiParameter Show = new(
+        "show",
+        "string",
+        "The names of up to 8 variables, separated by commas, whose values are returned for each match."
+    );
+
     public static ApiRoute[] All =>
         [
             new(
@@ -51,7 +57,20 @@ internal static class ListRoutes
                 ApiHandler.Stream<SearchUpdate>(StreamAsync)
             )
             {
-                Parameters = [.. ProgramFilters.All, Where],
+                Parameters = [.. ProgramFilters.All, Where, Show],
+            },
+            new(
+                "summarizePrograms",
+                "GET",
+                "/summary",
+                IridiumRoles.Read,
+                "Counts named programs by their status, and by the line at which they wait.",
+                ApiHandler.Json(request =>
+                    request.Client.SummarizeProgramsAsync(ProgramFilters.Read(request), request.Cancellation)
+                )
+            )
+            {
+                Parameters = [.. ProgramFilters.All.Where(filter => filter.Name != "status")],
             },
         ];
 
@@ -87,7 +106,7 @@ internal static class ListRoutes
         long began = Stopwatch.GetTimestamp();
         List<ProgramDescription> matches = [];
         var progress = new SearchProgress();
-        await foreach (SearchUpdate update in Run(request, filter, query, request.Cancellation))
+        await foreach (SearchUpdate update in Run(request, filter, query, null, request.Cancellation))
         {
             matches.AddRange(update.Matches.Take(limit + 1 - matches.Count));
             progress = update.Progress;
@@ -113,18 +132,25 @@ internal static class ListRoutes
         ProgramQuery query = ProgramFilters.Read(request);
         string filter = request.Text(Where)
             ?? throw ApiProblem.BadRequest("'where' must be a Python expression, such as cents > 100.");
-        return EventStream.WriteAsync(request, "update", cancellation => Run(request, filter, query, cancellation));
+        var options = new SearchOptions
+        {
+            Variables = request.Text(Show)?.Split(',', StringSplitOptions.TrimEntries) ?? [],
+        };
+        return EventStream.WriteAsync(request, "update", cancellation =>
+            Run(request, filter, query, options, cancellation)
+        );
     }
 
     private static async IAsyncEnumerable<SearchUpdate> Run(
         ApiRequest request,
         string filter,
         ProgramQuery query,
+        SearchOptions? options,
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
         await using IAsyncEnumerator<SearchUpdate> updates = request
-            .Client.SearchProgramsAsync(filter, query, null, cancellation)
+            .Client.SearchProgramsAsync(filter, query, options, cancellation)
             .GetAsyncEnumerator(cancellation);
         while (await MoveAsync(updates))
             yield return updates.Current;

@@ -16,6 +16,17 @@ internal sealed class TenantRoutes(IServiceProvider services)
 {
     private const string Tenant = "/tenants/{tenant}";
 
+    private static readonly ApiParameter Since = new(
+        "since",
+        "string",
+        "The start of the period, as an ISO 8601 time or a duration such as 7d. The default is 30d."
+    );
+    private static readonly ApiParameter Interval = new(
+        "interval",
+        "string",
+        "The length of an interval, such as 5m or 1h. The default is 1d."
+    );
+
     private IIridiumTenants Tenants => services.GetRequiredService<IIridiumTenants>();
 
     public ApiRoute[] All =>
@@ -41,6 +52,33 @@ internal sealed class TenantRoutes(IServiceProvider services)
                     await Tenants.GetAsync(request.Client.Tenant, request.Cancellation) ?? throw NotFound(request)
                 )
             ),
+            new(
+                "getTenantUsage",
+                "GET",
+                $"{Tenant}/usage",
+                IridiumRoles.Read,
+                "Returns a tenant's calls, fuel, failures and stored bytes in intervals.",
+                ApiHandler.Json(async request =>
+                    await Tenants.GetAsync(request.Client.Tenant, request.Cancellation) is null
+                        ? throw NotFound(request)
+                        : await GetUsageAsync(request, request.Client.Tenant)
+                )
+            )
+            {
+                Parameters = [Since, Interval],
+            },
+            new(
+                "getUsage",
+                "GET",
+                "/usage",
+                IridiumRoles.Read,
+                "Returns the usage of all tenants together in intervals, and the most active tenants.",
+                ApiHandler.Json(request => GetUsageAsync(request, tenant: null))
+            )
+            {
+                Parameters = [Since, Interval],
+                IsClusterWide = true,
+            },
             new(
                 "setTenantLimits",
                 "PUT",
@@ -125,6 +163,15 @@ internal sealed class TenantRoutes(IServiceProvider services)
             : Tenants.ListAsync(request.Cancellation);
         return Page.SkipAndTakeAsync(request, tenants, tenant => tenant.Name);
     }
+
+    private Task<UsageHistory> GetUsageAsync(ApiRequest request, string? tenant) =>
+        Tenants.GetUsageHistoryAsync(
+            tenant,
+            request.PastTime(Since)
+                ?? (services.GetService<TimeProvider>() ?? TimeProvider.System).GetUtcNow().AddDays(-30),
+            Duration.Parse(request.Text(Interval) ?? "1d", Interval.Name, UsageHistory.Retention),
+            request.Cancellation
+        );
 
     private Task SetLimitsAsync(ApiRequest request, TenantLimits limits)
     {

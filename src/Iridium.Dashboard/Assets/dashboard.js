@@ -15,7 +15,16 @@
   function decorate(page) {
     python.highlight(page);
     const words = new Intl.RelativeTimeFormat('en', { style: 'narrow' });
-    for (const time of page.querySelectorAll('time')) {
+    for (const log of page.querySelectorAll('.log')) {
+      const date = new Date(log.dataset.at);
+      log.dataset.time = date.toLocaleTimeString('en-GB');
+      log.title = date.toLocaleString();
+    }
+    for (const time of page.querySelectorAll('time[data-clock]')) {
+      const date = new Date(time.dateTime), day = date.toDateString() === new Date().toDateString() ? {} : { month: 'short', day: 'numeric' };
+      time.textContent = date.toLocaleString('en', { ...day, hour: '2-digit', minute: '2-digit', hourCycle: 'h23' });
+    }
+    for (const time of page.querySelectorAll('time:not([data-clock])')) {
       const date = new Date(time.dateTime), seconds = (date - Date.now()) / 1000;
       const [unit, size] = [['day', 86400], ['hour', 3600], ['minute', 60], ['second', 1]].find(([, size]) => Math.abs(seconds) >= size) ?? [];
       time.textContent = unit ? words.format((seconds > 0 ? Math.round : Math.trunc)(seconds / size), unit) : 'now';
@@ -72,15 +81,67 @@
     if (response.redirected) return location.reload();
     document.getElementById('offline').hidden = !!page.querySelector('main');
     if (!page.querySelector('main')) return;
-    history[remember ? 'pushState' : 'replaceState'](null, '', response.headers.get('Content-Location') ?? url);
+    const address = new URL(response.headers.get('Content-Location') ?? url, location.href).href;
+    if (address !== location.href) history[remember ? 'pushState' : 'replaceState'](null, '', address);
     morphElement(main(), page.querySelector('main'));
     if (reveal) revealLine();
     // A list that the user has paged through stays as it is.
     await Promise.all([...document.querySelectorAll('details[open][data-source]')].filter(node => reveal || !node.paged).map(loadChildren));
+    continueSearch();
+    await loadParts();
+  }
+
+  /** Loads the parts of a page that can take long to count, one after another. */
+  async function loadParts() {
+    for (const part of document.querySelectorAll('[data-part]')) {
+      const { response, page } = await request(part.dataset.part);
+      if (response?.ok) morph(part, page.body);
+    }
+  }
+
+  let search = 0;
+
+  /** Appends the further slices of a search, until it ends, the user stops it, or it has found enough rows. */
+  async function continueSearch() {
+    const ticket = ++search, rows = () => document.querySelectorAll('#programs tbody tr').length, enough = rows() + 100;
+    for (let link; (link = document.querySelector('[data-continue]')) && rows() < enough;) {
+      setSearching(true);
+      const { page } = await request(link.href);
+      if (ticket !== search || !link.isConnected) return;
+      if (!page) return setSearching(false);
+      if (!page.getElementById('progress')) return document.getElementById('progress').replaceWith(page.querySelector('.notice'));
+      document.getElementById('progress').replaceWith(page.getElementById('progress'));
+      const body = document.querySelector('#programs tbody');
+      if (body) body.append(...page.querySelectorAll('#programs tbody tr'));
+      else document.getElementById('programs').replaceWith(page.getElementById('programs'));
+    }
+  }
+
+  function setSearching(isSearching) {
+    document.querySelector('[data-continue]').hidden = isSearching;
+    document.querySelector('[data-stop]').hidden = !isSearching;
+  }
+
+  /** Offers the variables of a listed program as completions of the last word of a field. */
+  async function complete(input) {
+    const { form, list } = input;
+    if (form.names?.source !== form.dataset.names) form.names = { source: form.dataset.names, reply: request(form.dataset.names) };
+    const { page } = await form.names.reply, word = input.value.match(/[\w.'"]*$/)[0], start = input.value.slice(0, input.value.length - word.length);
+    const names = [...page?.querySelectorAll('body > option') ?? []].filter(({ value }) => value.startsWith(word) && value !== word);
+    list.replaceChildren(...names.map(({ value, text }) => new Option(`${value} = ${text}`, start + value)));
+  }
+
+  /** Shows the period since the latest moment that had a time of day, in the browser's time zone. */
+  function showSince(form) {
+    const date = new Date(), url = new URL(form.dataset.since, location.href);
+    date.setHours(...form.querySelector('input').value.split(':').map(Number), 0, 0);
+    if (date > Date.now()) date.setDate(date.getDate() - 1);
+    url.searchParams.set('since', date.toISOString());
+    location.assign(url);
   }
 
   function revealLine() {
-    const line = document.querySelector('.debugger .current, .line.removed, .line.added'), box = line?.parentElement;
+    const line = document.querySelector('.debugger .current, .line.removed, .line.added') ?? document.querySelector('.line:has(.marks a)'), box = line?.parentElement;
     if (line && (line.offsetTop < box.scrollTop + 40 || line.offsetTop > box.scrollTop + box.clientHeight - 60)) {
       // Scroll by whole lines, so that the first one is not cut in half.
       box.scrollTop = line.offsetTop - line.offsetHeight * Math.floor(box.clientHeight / 2 / line.offsetHeight);
@@ -130,8 +191,11 @@
     if (main().dataset.live === 'true') await show(location.href);
   }
 
+  const addressOf = form => `${form.getAttribute('action')}?${new URLSearchParams([...new FormData(form)].filter(([, value]) => value))}`;
+
   function filter(form) {
-    show(`${form.getAttribute('action')}?${new URLSearchParams([...new FormData(form)].filter(([, value]) => value))}`);
+    search++;
+    if (form.checkValidity()) show(addressOf(form));
   }
 
   function debounce(action, delay) {
@@ -142,7 +206,7 @@
   /** A slow page is refreshed less often, so that an open tab never keeps a node busy. */
   async function refresh() {
     const began = performance.now();
-    const isSelecting = !getSelection().isCollapsed || document.activeElement?.tagName === 'SELECT';
+    const isSelecting = !getSelection().isCollapsed || document.activeElement?.tagName === 'SELECT' || document.querySelector('.select :checked');
     // A refresh of the old address would overtake the page that the user has asked for.
     if (main().dataset.live === 'true' && !document.hidden && !isSelecting && !pendingSteps && !isLoading && !document.querySelector('dialog[open]')) await show(location.href);
     refreshAfter(Math.min(15000, Math.max(2000, 5 * (performance.now() - began))));
@@ -151,15 +215,25 @@
   const refreshAfter = delay => setTimeout(refresh, document.querySelector('[data-loading]') ? 500 : delay);
 
   const filterSoon = debounce(filter, 150);
-  document.addEventListener('input', ({ target }) => { if (target.form?.hasAttribute('data-filter')) filterSoon(target.form); });
+  document.addEventListener('input', ({ target }) => {
+    if (target.list?.id === 'names') complete(target);
+    else if (target.form?.hasAttribute('data-filter') && !('manual' in target.dataset)) filterSoon(target.form);
+    // A preview is only valid for the call that it was made for.
+    else if (target.form?.hasAttribute('data-batch-call')) document.getElementById('preview')?.remove();
+    else if ('selectAll' in target.dataset) for (const box of document.querySelectorAll('.select [name]')) box.checked = target.checked;
+  });
+  document.addEventListener('focusin', ({ target }) => { if (target.list?.id === 'names') complete(target); });
   document.addEventListener('change', ({ target }) => { if (target.dataset.seek) step({ href: `${target.dataset.seek}&at=${target.value}` }); });
   document.addEventListener('toggle', ({ target }) => { if (target.open && target.dataset.source) loadChildren(target); }, true);
   window.addEventListener('popstate', () => show(location.href, { reveal: true }));
 
   document.addEventListener('submit', event => {
-    if (event.target.method !== 'post') return;
+    const form = event.target;
+    if (form.dataset.since) showSince(form);
+    else if ('filter' in form.dataset) location.assign(addressOf(form));
+    else if (form.method === 'post') submit(form, event.submitter);
+    else return;
     event.preventDefault();
-    submit(event.target, event.submitter);
   });
 
   document.addEventListener('click', async event => {
@@ -172,6 +246,12 @@
       if (details) details.paged = true;
       else main().dataset.live = false;
       if (page) more.parentElement.replaceWith(...page.body.childNodes);
+    } else if (event.target.closest('[data-continue]')) {
+      event.preventDefault();
+      continueSearch();
+    } else if (event.target.closest('[data-stop]')) {
+      search++;
+      setSearching(false);
     } else if (event.target.closest('[data-theme-toggle]')) {
       root.dataset.theme = root.dataset.theme === 'dark' ? 'light' : 'dark';
       storage?.setItem('iridium-theme', root.dataset.theme);
@@ -192,6 +272,8 @@
     // The address of a command, such as "the latest failure", becomes that of the place that it led to.
     const place = document.querySelector('[data-place]');
     if (place) history.replaceState(null, '', place.dataset.place);
+    continueSearch();
+    loadParts();
     refreshAfter(2000);
   });
 })();

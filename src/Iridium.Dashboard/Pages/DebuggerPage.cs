@@ -118,7 +118,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
                     .FirstOrDefault(entry =>
                         command == "entry"
                             ? entry.Start == at && entry.End == visit.Number("end")
-                            : entry is { Failure: not null, Kind: not TimelineEntryKind.HostCall }
+                            : entry is { Failure: not null, IsStep: false }
                     ),
                 at
             );
@@ -155,7 +155,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
         return When(
             entry.Failure is not null,
             $"""
-            <div class="notice bad"><strong>{entry.Failure!.Message}</strong> <span class="muted">was raised by this line, in {ProgramPage.CallText(
+            <div class="notice bad"><strong>{entry.Failure!.Message}</strong> <span class="muted">was raised by this line, in {Waterfall.TextOf(
                 entry
             )}, {Time(entry.Failure.Time)}.
               To find where a value came from, use the clock next to its variable.</span></div>
@@ -218,9 +218,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
         foreach (
             TimelineEntry entry in history
                 .GetTimeline(visit.Cancellation)
-                .Where(entry =>
-                    entry.Kind is not (TimelineEntryKind.HostCall or TimelineEntryKind.Input or TimelineEntryKind.Move)
-                )
+                .Where(entry => !entry.IsStep && entry.Kind is not (TimelineEntryKind.Input or TimelineEntryKind.Move))
         )
         {
             if (entry.Start >= history.Position && entry.Start > history.Start)
@@ -237,7 +235,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
             $"""
             <ol class="list" id="calls">{Each(later.Concat(earlier), entry => H($"""
               <li aria-current="{ReferenceEquals(entry, current)}"><a data-soft href="{visit.Link("debug", program.Id, [("do", "entry"), ("at", entry.Start), ("end", entry.End), .. BreakpointsOf(visit)])}">
-                <code class="grow clip {(entry.Failure is null ? "" : "error")}">{ProgramPage.CallText(entry)}</code>{Time(entry)}</a></li>
+                <code class="grow clip {(entry.Failure is null ? "" : "error")}">{Waterfall.TextOf(entry)}</code>{Time(entry)}</a></li>
               """))}</ol>
             """
         );

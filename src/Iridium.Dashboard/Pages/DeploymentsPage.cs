@@ -68,6 +68,7 @@ internal static class DeploymentsPage
     public static async Task<Html> RenderAsync(Visit visit)
     {
         IDeploymentHandle deployment = visit.Client.GetDeploymentHandle(visit.Name);
+        Task<SummaryView> counting = SummaryView.ReadAsync(visit, visit.Name);
         RolloutStatus status = await deployment.GetStatusAsync(visit.Cancellation);
         IReadOnlyList<Deployment> versions = await deployment.ListVersionsAsync(visit.Cancellation);
         (Deployment current, int shown) = (status.Current, visit.Count("version") ?? status.Current.Version);
@@ -75,7 +76,9 @@ internal static class DeploymentsPage
         PythonInterface? earlier = versions.Any(version => version.Version == shown - 1)
             ? await deployment.GetInterfaceAsync(shown - 1, visit.Cancellation)
             : null;
-        var sources = new VersionSources(visit, shown, code, earlier);
+        SummaryView summary = await counting;
+        SourceMap map = await SourceMap.ReadAsync(visit, shown, status, summary.Summary);
+        var sources = new VersionSources(visit, shown, code, earlier, map);
         Html rejections = Each(status.Rejections, one =>
             H(
                 $"""<li><span class="grow"><a href="{visit.Link("program", ("name", one.Program))}">{one.Program}</a><pre class="error">{one.Reason}</pre></span></li>"""
@@ -98,6 +101,7 @@ internal static class DeploymentsPage
                     {(visit.Can(IridiumRoles.Deploy) ? Buttons(visit, current, code) : None)}</div></div>
                 {When(code.Documentation is not null, $"""<p class="muted">{code.Documentation}</p>""")}
                 <div id="result" data-keep aria-live="polite"></div>
+                <div class="totals">{summary.RenderStatuses()}</div>
                 <div class="columns">
                   <div>{sources.Render()}</div>
                   <div>{Card(

@@ -6,10 +6,13 @@ internal static class Layout
     private static readonly (string Page, string Title)[] Sections =
     [
         ("", "Overview"),
+        ("failures", "Failures"),
         ("programs", "Programs"),
         ("deployments", "Deployments"),
         ("pending", "Pending"),
+        ("jobs", "Jobs"),
         ("notebooks", "Notebooks"),
+        ("tenant", "Usage"),
     ];
 
     /// <param name="section">The page of the navigation that this one belongs to; null for none.</param>

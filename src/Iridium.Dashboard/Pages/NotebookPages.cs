@@ -73,11 +73,12 @@ internal static class NotebookPages
             CellStatus.WaitingForApproval => Badge("Waiting for approval", "warn"),
             _ => Badge("Running", "info"),
         };
+        Html code = Each(LinesOf(cell.Code), line => H($"<code>{line}</code>\n"));
         Html calls = H($"{Each(result.ToolCalls, CallRow)}{Each(result.Pending, PendingRow)}");
         Html content = H(
             $"""
-            {Block(cell.Code, "code")}{When(!calls.IsEmpty, $"""<ul class="list">{calls}</ul>""")}
-            {Block(result.Output, "")}{Block(result.Value, "")}
+            <pre class="cell code" tabindex="0" data-python>{code}</pre>{When(!calls.IsEmpty, $"""<ul class="list">{calls}</ul>""")}
+            {Block(result.Output, "")}{Block(result.Value, "returned")}
             {(
                 result.Error is { } error
                     ? Block(error.Traceback.Length > 0 ? error.Traceback : error.Message, "error")

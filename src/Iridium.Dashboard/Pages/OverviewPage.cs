@@ -1,88 +1,201 @@
+using System.Collections.Immutable;
 using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
 
-/// <summary>The nodes, the last few minutes of calls, and recent failures.</summary>
+/// <summary>The calls and failures of a period, for one tenant or for all, and the nodes.</summary>
 internal static class OverviewPage
 {
-    private const int ShownFailures = 8;
-
-    /// <summary>
-    /// The catalog is ordered by name, so beyond this many programs with failures only the nodes know which are recent.
-    /// </summary>
-    private const int ReadFailures = 100;
-
-    private const int ShownTenants = 12;
+    private const int ShownFailures = 6;
 
     private const int ShownDeployments = 6;
 
+    /// <summary>Failures are listed for this many tenants, of those that have the most.</summary>
+    private const int FailingTenants = 6;
+
+    /// <summary>This period comes from the nodes' memory, in intervals of seconds.</summary>
+    private const string Live = "5m";
+
+    private static readonly string[] Periods = [Live, "1h", "24h", "7d", "30d"];
+
     public static async Task<Html> RenderAsync(Visit visit)
     {
+        var period = Period.Of(visit, "1h");
+        bool isAll = visit.SeesCluster && visit.Text("scope") == "all";
         IReadOnlyList<NodeActivity> activity = await visit.Client.GetActivityAsync(visit.Cancellation);
-        RecentFailure[] failures = Latest(activity.SelectMany(node => node.Failures));
-        (
-            Html storeProblem,
-            Html deployments,
-            List<TenantDescription> tenants,
-            Dictionary<ProgramId, int?> laterVersions
-        ) = (None, None, [], []);
+        ImmutableArray<ClusterMember> members = await visit.Cluster.GetMembersAsync(visit.Cancellation);
+        Chart[] live = LiveCharts(visit.Activity.Merge(visit.Caller.Tenant, activity, period.Now));
+        RecentFailure[] recent =
+        [
+            .. activity.SelectMany(node => node.Failures).OrderByDescending(one => one.Failure.Time),
+        ];
+        Html body;
         try
         {
-            List<RecentFailure> stored = await visit
-                .Client.ListProgramsAsync(new ProgramQuery { HasFailure = true }, visit.Cancellation)
-                .Take(ReadFailures)
-                .Where(program => program.LastFailure is not null)
-                .Select(program => new RecentFailure(program.Id, program.LastFailure!))
-                .ToListAsync(visit.Cancellation);
-            failures = Latest(failures.Concat(stored));
-            foreach (RecentFailure one in failures)
-                laterVersions[one.Program] = await FindLaterVersionAsync(visit, one.Program, one.Failure);
-            deployments = await DeploymentsAsync(visit);
-            if (visit.SeesCluster)
-                tenants = await visit
-                    .Tenants.ListAsync(visit.Cancellation)
-                    .Take(ShownTenants)
-                    .ToListAsync(visit.Cancellation);
+            body = isAll ? await AllTenantsAsync(visit, period) : await TenantAsync(visit, period, live, recent);
         }
         catch (StoreUnavailableException outage)
         {
             // The nodes matter most during an outage.
-            storeProblem = Problem(outage.Message);
+            Html failures = Each(recent.Take(ShownFailures), one => FailureRow(visit, one));
+            body = H($"{Problem(outage.Message)}{Charts(live)}{FailureCard(failures, Period.Parse(Live), None)}");
         }
-        return Layout.Render(
-            visit,
-            "Overview",
-            "",
-            H(
-                $"""
-            <h1>Overview</h1>{storeProblem}
-            <div class="charts">{Charts(visit.Activity.Merge(visit.Caller.Tenant, activity, DateTimeOffset.UtcNow), failures)}</div>
-            <div class="panels">{Card("Recent failures", failures.Length == 0 ? Empty(H($"Nothing has failed. When a call raises an exception, it appears here and opens in the debugger."))
-                : H($"""<ul class="list" id="failures">{Each(failures, one => FailureRow(visit, one, laterVersions.GetValueOrDefault(one.Program)))}</ul>"""))}{deployments}</div>
-            {(visit.SeesCluster ? Card("Nodes", await NodesAsync(visit, activity)) : None)}
-            {(tenants.Exists(tenant => tenant.Name != ProgramId.DefaultTenant) ? Card("Tenants", Table(Each(tenants, TenantRow), None, "Tenant", "#Programs", "#Calls", "#~Stored")) : None)}
+        Html scope = When(
+            visit.SeesCluster,
+            $"""
+            <div class="segments" role="group" aria-label="Scope"><a class="button" href="{visit.Link(
+                "",
+                ("since", period.Text)
+            )}" aria-current="{!isAll}">This tenant</a>
+              <a class="button" href="./?scope=all&amp;since={Uri.EscapeDataString(
+                period.Text
+            )}" aria-current="{isAll}">All tenants</a></div>
             """
-            ),
-            isLive: true
+        );
+        Html content = H(
+            $"""
+            <div class="title"><h1>Overview</h1>{scope}
+              <div class="row end grow">{period.RenderPicker(
+                visit,
+                "",
+                Periods,
+                ("scope", isAll ? "all" : null)
+            )}</div></div>
+            <div>{MissingNotice(visit, members, activity)}</div><div>{body}</div>
+            {(visit.SeesCluster ? Card("Nodes", Nodes(visit, members, activity)) : None)}
+            """
+        );
+        return Layout.Render(visit, "Overview", "", content, isLive: true);
+    }
+
+    private static async Task<Html> TenantAsync(Visit visit, Period period, Chart[] live, RecentFailure[] recent)
+    {
+        Task<SummaryView> counting = SummaryView.ReadAsync(visit, deployment: null);
+        Task<UsageHistory> reading = visit.Tenants.GetUsageHistoryAsync(
+            visit.Caller.Tenant,
+            period.Since,
+            period.Interval,
+            visit.Cancellation
+        );
+        await Task.WhenAll(counting, reading);
+        Chart[] stored = StoredCharts(await reading, period);
+        Chart[] charts = period.Text == Live ? live : [stored[0], live[1], stored[2]];
+        // The store has no failures of unnamed scripts.
+        Html scripts = Each(
+            recent.Where(one => one.Program.Node is not null && one.Failure.Time >= period.Since).Take(ShownFailures),
+            one => FailureRow(visit, one)
+        );
+        Html groups = await GroupRowsAsync([visit], period, showsTenant: false);
+        Html all = H(
+            $"""<a class="button small" href="{visit.Link("failures", ("since", groups.IsEmpty ? "30d" : period.Text))}">Show all</a>"""
+        );
+        SummaryView summary = await counting;
+        Html programs = H(
+            $"""{summary.RenderStatuses()}<ul class="list lines">{await summary.RenderLinesAsync()}</ul>"""
+        );
+        return H(
+            $"""
+            {Charts(charts)}<div class="columns"><div>{FailureCard(H($"{groups}{scripts}"), period, all)}</div>
+              <div><div>{(summary.Summary.Total > 0 ? Card("Programs", programs) : None)}</div>{await DeploymentsAsync(
+                visit
+            )}</div></div>
+            """
         );
     }
 
-    private static RecentFailure[] Latest(IEnumerable<RecentFailure> failures) =>
-        [.. failures.OrderByDescending(one => one.Failure.Time).DistinctBy(one => one.Program).Take(ShownFailures)];
+    private static async Task<Html> AllTenantsAsync(Visit visit, Period period)
+    {
+        UsageHistory history = await visit.Tenants.GetUsageHistoryAsync(
+            null,
+            period.Since,
+            period.Interval,
+            visit.Cancellation
+        );
+        IEnumerable<Visit> failing = history
+            .Tenants.Where(tenant => tenant.Failures > 0)
+            .Take(FailingTenants)
+            .Select(tenant => visit.InTenant(tenant.Tenant));
+        Html groups = await GroupRowsAsync(failing, period, showsTenant: true);
+        Html rows = Each(history.Tenants, tenant => TenantRow(visit.InTenant(tenant.Tenant), tenant, period));
+        Html tenants = Table(
+            rows,
+            H($"No tenant was active {period.Phrase}."),
+            "Tenant",
+            "#Failures",
+            "#Calls",
+            "#~Fuel"
+        );
+        return H(
+            $"""
+            {Charts(StoredCharts(history, period))}
+            <div class="columns"><div>{FailureCard(groups, period, None)}</div><div>{Card(
+                "Most active tenants",
+                tenants
+            )}</div></div>
+            """
+        );
+    }
 
-    private static Html FailureRow(Visit visit, RecentFailure recent, int? laterVersion) =>
+    private static async Task<Html> GroupRowsAsync(IEnumerable<Visit> tenants, Period period, bool showsTenant)
+    {
+        List<(Visit Tenant, FailureGroup Group)> groups = [];
+        foreach (Visit tenant in tenants)
+        {
+            IReadOnlyList<FailureGroup> own = await tenant.Client.Failures.ListAsync(
+                new FailureQuery { Since = period.Since },
+                tenant.Cancellation
+            );
+            groups.AddRange(own.Select(group => (tenant, group)));
+        }
+        Html[] rows = await Task.WhenAll(
+            groups
+                .OrderByDescending(one => one.Group.Count)
+                .Take(ShownFailures)
+                .Select(one => FailuresPage.BriefRowAsync(one.Tenant, one.Group, period, showsTenant))
+        );
+        return Each(rows, row => row);
+    }
+
+    private static Html FailureCard(Html rows, Period period, Html aside) =>
+        Card(
+            "Most frequent failures",
+            rows.IsEmpty
+                ? Empty(
+                    H(
+                        $"Nothing has failed {period.Phrase}. When a call raises an exception, it appears here and opens in the debugger."
+                    )
+                )
+                : H($"""<ul class="list groups" id="failures">{rows}</ul>"""),
+            aside
+        );
+
+    private static Html MissingNotice(
+        Visit visit,
+        ImmutableArray<ClusterMember> members,
+        IReadOnlyList<NodeActivity> activity
+    )
+    {
+        string[] silent =
+        [
+            .. members.Select(member => member.Alias).OfType<string>().Except(activity.Select(node => node.Node)),
+        ];
+        string who = visit.SeesCluster
+            ? $"There is no reply from {string.Join(", ", silent)}."
+            : "A part of the service does not reply.";
+        return When(
+            silent.Length > 0,
+            $"""<div class="notice warn" id="missing"><strong>{who}</strong> Its latest calls and latencies are missing here, and the statuses of its programs may be out of date.</div>"""
+        );
+    }
+
+    private static Html FailureRow(Visit visit, RecentFailure recent) =>
         H(
             $"""
-            <li><span class="grow"><a href="{visit.Link("program", recent.Program)}">{recent.Program.Name}</a>
-                {When(recent.Failure.Function.Length > 0, $"<code class=\"muted\">{recent.Failure.Function}()</code>")}
-                {(laterVersion is null ? None : Badge($"Before v{laterVersion}", ""))}<span class="clip {(
-                laterVersion is null ? "error" : "past"
-            )}">{recent.Failure.Message}</span></span>
-              <span class="wide">{Time(recent.Failure.Time)}</span>
-              {When(
-                recent.Program.Node is null,
-                $"""<a class="button small" href="{visit.Link("debug", recent.Program, ("do", "failure"))}">Debug</a>"""
-            )}</li>
+            <li class="group"><span class="grow"><a class="heading" href="{visit.Link(
+                "program",
+                recent.Program
+            )}">{recent.Program.Name}</a>
+              <span class="clip error">{recent.Failure.Message}</span></span>{Time(recent.Failure.Time)}</li>
             """
         );
 
@@ -122,21 +235,22 @@ internal static class OverviewPage
         );
     }
 
-    private static Html TenantRow(TenantDescription tenant) =>
+    private static Html TenantRow(Visit visit, TenantActivity tenant, Period period) =>
         H(
             $"""
-            <tr><td class="grow"><a href="./?tenant={Uri.EscapeDataString(tenant.Name)}">{tenant.Name}</a> {(
-                tenant.IsSuspended ? Badge("Suspended", "warn") : None
-            )}</td>
-              <td class="num">{tenant.Usage.Programs:N0}</td><td class="num">{tenant.Usage.Calls:N0}</td><td class="num wide">{Bytes(
-                tenant.Usage.StoredBytes
-            )}</td></tr>
+            <tr><td class="grow"><a href="{visit.Link("", ("since", period.Text))}">{tenant.Tenant}</a></td>
+              <td class="num {(
+                tenant.Failures > 0 ? "error" : ""
+            )}">{tenant.Failures:N0}</td><td class="num">{tenant.Calls:N0}</td>
+              <td class="num wide"><a href="{visit.Link("tenant")}" title="Usage by day">{Compact(
+                tenant.Fuel
+            )}</a></td></tr>
             """
         );
 
-    private static async Task<Html> NodesAsync(Visit visit, IReadOnlyList<NodeActivity> activity)
+    private static Html Nodes(Visit visit, ImmutableArray<ClusterMember> known, IReadOnlyList<NodeActivity> activity)
     {
-        IEnumerable<ClusterMember> members = (await visit.Cluster.GetMembersAsync(visit.Cancellation)).DefaultIfEmpty(
+        IEnumerable<ClusterMember> members = known.DefaultIfEmpty(
             new ClusterMember(
                 visit.Cluster.Alias,
                 "not in a cluster",
@@ -164,7 +278,25 @@ internal static class OverviewPage
             }), None, "Node", "Status", "~Address", "#Active", "#Memory");
     }
 
-    private static Html Charts(ActivityInterval[] activity, RecentFailure[] listed)
+    private static Html Charts(Chart[] charts) =>
+        H($"""<div class="charts">{Each(charts, chart => chart.Render())}</div>""");
+
+    /// <returns>The calls, the fuel and the failures.</returns>
+    private static Chart[] StoredCharts(UsageHistory history, Period period) =>
+        [
+            Chart.Of("Calls", period, [.. history.Intervals.Select(one => (double)one.Calls)]),
+            Chart.Of("Fuel", period, [.. history.Intervals.Select(one => (double)one.Fuel)]) with
+            {
+                Style = "second",
+            },
+            Chart.Of("Failures", period, [.. history.Intervals.Select(one => (double)one.Failures)]) with
+            {
+                Style = "failing",
+            },
+        ];
+
+    /// <returns>The calls, the latency and the failures.</returns>
+    private static Chart[] LiveCharts(ActivityInterval[] activity)
     {
         ILookup<long, ActivityInterval> recorded = activity.ToLookup(one =>
             one.Start.UtcTicks / ActivityInterval.Length.Ticks
@@ -185,20 +317,25 @@ internal static class OverviewPage
         double[] failures = [.. intervals.Select(parts => (double)parts.Sum(part => part.Failures))];
         // The totals include it, so that they agree with the list of recent failures.
         ActivityInterval[] all = [.. intervals.SelectMany(parts => parts), .. recorded[now]];
-        // The store still lists the failures that a stopped node had counted.
-        long failed = Math.Max(
-            all.Sum(part => part.Failures),
-            listed.Count(one => one.Failure.Time.UtcTicks / ActivityInterval.Length.Ticks >= now - count)
-        );
-        return H(
-            $"""
-            {Chart("Calls per second", Format($"{rates[^1]:#,0.#}"), all.Sum(part => part.Calls) is > 0 and var calls ? Format($"{calls:N0} in 5 minutes") : "no calls", rates, "", "")}
-            {Chart("Latency, 95th percentile", Percentile(all, 0.95) is > 0 and var slow ? Format($"{slow:#,0.#} ms") : "–",
-                Percentile(all, 0.5) is > 0 and var median ? Format($"median {median:#,0.#} ms") : "no calls",
-                [.. intervals.Select(parts => Percentile(parts, 0.95))], " ms", "second")}
-            {Chart("Failures", Format($"{failed:N0}"), "in 5 minutes", failures, "", "failing")}
-            """
-        );
+        Html recent = H($"in the last 5 minutes");
+        Html start = H($"5 min ago");
+        double slow = Percentile(all, 0.95);
+        Html median = H($"{(slow > 0 ? Format($"median {Percentile(all, 0.5):#,0.#} ms") : "no calls")} {recent}");
+        double[] latencies = [.. intervals.Select(parts => Percentile(parts, 0.95))];
+        return
+        [
+            new("Calls", Compact(all.Sum(part => part.Calls)), recent, rates, start) { Unit = "per second" },
+            new("Latency, 95th percentile", slow > 0 ? $"{Compact(slow)} ms" : "–", median, latencies, start)
+            {
+                Unit = "ms",
+                Style = "second",
+            },
+            new("Failures", Compact(all.Sum(part => part.Failures)), recent, failures, start)
+            {
+                Unit = "per 5 s",
+                Style = "failing",
+            },
+        ];
     }
 
     /// <returns>The upper bound of the percentile's bucket, in milliseconds; 0 without calls.</returns>
@@ -218,25 +355,5 @@ internal static class OverviewPage
                     .LatencyBound(buckets.First(one => (left -= one.Count) <= 0).Bucket)
                     .TotalMilliseconds;
         return bound < 10 ? bound : Math.Round(bound);
-    }
-
-    private static Html Chart(string title, string headline, string note, double[] values, string unit, string style)
-    {
-        double top = values.Max();
-        Html bars = Each(values.Index().Where(bar => bar.Item > 0), bar =>
-            H(
-                $"""<rect x="{bar.Index + 0.15:0.##}" y="{100 - Math.Max(2, 100 * bar.Item / top):0.#}" width="0.7" height="100"><title>{bar.Item:#,0.#}{unit}</title></rect>"""
-            )
-        );
-        return H(
-            $"""
-            <section class="card chart {style}"><h2>{title}</h2><p><strong>{headline}</strong> <span class="muted grow">{note}</span>{When(
-                top > 0,
-                $"<span class=\"muted\">peak {top:#,0.#}{unit}</span>"
-            )}</p>
-              <svg viewBox="0 0 {values.Length} 100" preserveAspectRatio="none" role="img" aria-label="{title} over the last 5 minutes">{bars}</svg>
-              <div class="axis"><span>5 min ago</span><span>now</span></div></section>
-            """
-        );
     }
 }

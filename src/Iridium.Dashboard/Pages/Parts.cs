@@ -40,20 +40,33 @@ internal static class Parts
 
     public static Html Badge(string text, string tone) => H($"""<span class="badge {tone}">{text}</span>""");
 
-    public static Html Status(ProgramStatus status) =>
-        Badge(
-            $"{status}",
-            status switch
-            {
-                ProgramStatus.Running or ProgramStatus.Waiting => "good",
-                ProgramStatus.Throttled
-                or ProgramStatus.Restarting
-                or ProgramStatus.Stalled
-                or ProgramStatus.Suspended => "warn",
-                ProgramStatus.Faulted or ProgramStatus.Failed or ProgramStatus.Lost => "bad",
-                _ => "",
-            }
-        );
+    public static Html Status(ProgramStatus status) => Badge($"{status}", ToneOf(status));
+
+    public static string ToneOf(ProgramStatus status) =>
+        status switch
+        {
+            ProgramStatus.Running => "good",
+            ProgramStatus.Waiting => "info",
+            ProgramStatus.Throttled or ProgramStatus.Restarting or ProgramStatus.Stalled or ProgramStatus.Suspended =>
+                "warn",
+            ProgramStatus.Faulted or ProgramStatus.Failed or ProgramStatus.Lost => "bad",
+            _ => "",
+        };
+
+    public static Html ProgramLink(Visit visit, string name) =>
+        When(name.Length > 0, $"""<a href="{visit.Link("program", ("name", name))}">{name}</a>""");
+
+    /// <summary>Returns a number with its noun, such as "1 program" or "1,200 programs".</summary>
+    public static string Count(long count, string noun, string? plural = null) =>
+        Format($"{count:N0} {(count == 1 ? noun : plural ?? $"{noun}s")}");
+
+    public static string Compact(double number) =>
+        number switch
+        {
+            < 1e6 => Format($"{number:#,0.#}"),
+            < 1e9 => Format($"{number / 1e6:0.#} million"),
+            _ => Format($"{number / 1e9:#,0.#} billion"),
+        };
 
     /// <summary>A form that is one button. Its reply goes to the element <c>#result</c>.</summary>
     /// <param name="question">What the user must confirm first.</param>
@@ -97,7 +110,8 @@ internal static class Parts
             { TotalSeconds: < 1 } => Format($"{time.TotalMilliseconds:0} ms"),
             { TotalMinutes: < 2 } => Format($"{time.TotalSeconds:0.#} s"),
             { TotalHours: < 2 } => Format($"{time.TotalMinutes:0} min"),
-            _ => Format($"{time.TotalHours:0.#} h"),
+            { TotalDays: < 2 } => Format($"{time.TotalHours:0.#} h"),
+            _ => Format($"{time.TotalDays:0.#} days"),
         };
 
     public static string Bytes(long bytes) =>

@@ -28,11 +28,17 @@ internal static class PendingPage
             calls.Count > PageSize,
             $"""<a class="button" rel="next" href="{visit.Link("pending", ("program", query.Program), ("after", calls[PageSize - 1].Id))}">Next page</a>"""
         );
+        Html filter = When(
+            query.Program is not null,
+            $"""<a class="chip" aria-current="true" href="{visit.Link("pending")}" title="Remove this filter">Of {query.Program} ×</a>"""
+        );
         return Layout.Render(
             visit,
             "Pending",
             "pending",
-            H($"""<h1>Pending calls</h1>{list}<div class="row end">{first}{next}</div>""")
+            H(
+                $"""<div class="single"><div class="title"><h1>Pending calls</h1>{filter}</div>{list}<div class="row end">{first}{next}</div></div>"""
+            )
         );
     }
 
@@ -71,14 +77,10 @@ internal static class PendingPage
             H(
                 $"""
                 <div class="pending"><p>{call.Description}</p>
-                <dl class="facts">
-                {Fact(
-                    "Program",
-                    H($"""<a href="{visit.Link("program", ("name", call.Program))}">{call.Program}</a>""")
-                )}
-                {Fact("Since", Time(call.CreatedAt))}{Fact("Expires", Time(call.ExpiresAt))}
-                </dl>
-                <pre>{ProgramActions.Indent(call.Arguments)}</pre>
+                <p class="muted">From {ProgramLink(visit, call.Program)}, {Time(call.CreatedAt)}. It expires {Time(
+                    call.ExpiresAt
+                )}.</p>
+                <pre tabindex="0">{ProgramActions.Indent(call.Arguments)}</pre>
                 {(visit.Can(IridiumRoles.Approve) ? Forms(visit, call) : None)}</div>
                 """
             ),
@@ -98,7 +100,9 @@ internal static class PendingPage
             <form class="call" method="post" action="{visit.Link("complete", ("id", call.Id))}" data-target="{call.Id}">
             {result}<button class="primary">{(isApproval ? "Approve" : "Complete")}</button></form>
             <form class="call" method="post" action="{visit.Link("fail", ("id", call.Id))}" data-target="{call.Id}">
-            <label class="grow">Reason <input name="message" maxlength="2000" autocomplete="off"></label>
+            <label class="grow">{(
+                isApproval ? "Reason for a rejection" : "Error message"
+            )} <input name="message" maxlength="2000" autocomplete="off"></label>
             <button class="danger">{(isApproval ? "Reject" : "Fail")}</button></form>
             </div>
             <div id="{call.Id}" aria-live="polite"></div>

@@ -185,14 +185,20 @@ internal static class ProgramActions
         return Done(H($"The failures were dismissed."));
     }
 
+    public static async Task<Html> CancelAsync(Visit visit)
+    {
+        if (!CallId.TryParse(visit.Text("call"), out CallId? call))
+            throw new BadHttpRequestException("'call' must be the id of a call.");
+        visit.AuditDetail = call.Program;
+        bool isCancelled = await visit.Client.CancelAsync(call, visit.Cancellation);
+        return Done(H($"{(isCancelled ? "The call was cancelled." : "The call had already completed.")}"));
+    }
+
     public static Html RestoreForm(Visit visit, ProgramDescription program, IEnumerable<TimelineEntry> timeline)
     {
         Html points = Each(
             timeline
-                .Where(entry =>
-                    entry
-                        is { SequenceNr: not null, Kind: not (TimelineEntryKind.HostCall or TimelineEntryKind.Upgrade) }
-                )
+                .Where(entry => entry is { SequenceNr: not null, IsStep: false, Kind: not TimelineEntryKind.Upgrade })
                 .DistinctBy(entry => entry.SequenceNr),
             entry =>
                 H(

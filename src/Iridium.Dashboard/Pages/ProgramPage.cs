@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Text;
 using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
@@ -9,8 +8,7 @@ internal static class ProgramPage
 {
     private const int TimelinePage = 25;
 
-    /// <summary>The characters of output on one page.</summary>
-    private const int OutputPage = 16_000;
+    private const int ShownPendingCalls = 10;
 
     /// <summary>The script refreshes a page sooner while it has this.</summary>
     private static readonly Html Loading = H(
@@ -52,7 +50,7 @@ internal static class ProgramPage
             : new VariablesView(visit, program).Render(state.Variables, "There are no variables to show.");
         state ??= State.None;
         Html waiting = H(
-            $"{Each(state.Frames.Take(program.HasEnded ? 0 : 1), WaitingRow)}{Each(program.Tasks, task => TaskRow(visit, program, task))}{Each(state.Timers.Take(10), timer => TimerRow(program, timer))}"
+            $"{await PendingRowsAsync(visit, program)}{Each(state.Frames.Take(program.HasEnded ? 0 : 1), WaitingRow)}{Each(program.Tasks, task => TaskRow(visit, program, task))}{Each(state.Timers.Take(10), timer => TimerRow(program, timer))}"
         );
         return Layout.Render(
             visit,
@@ -67,8 +65,8 @@ internal static class ProgramPage
               {Fact("Deployment", program.Deployment.Length == 0 ? program.File
                 : H($"""<a href="{visit.Link("deployment", ("name", program.Deployment))}">{program.Deployment}</a> <span class="muted">v{program.Version}</span>"""))}
               {Fact("Kind", $"{program.Kind}, {(program.IsDurable ? "durable" : "in memory")}")}{(visit.SeesCluster ? Fact("Node", program.Node) : None)}
-              {Fact("Calls", H($"{program.Calls:N0}"))}{Fact("Fuel", H($"{program.Fuel:N0}"))}{Fact("Created", Time(program.CreatedAt))}
-              {(program.Labels.Count == 0 ? None : Fact("Labels", string.Join(", ", program.Labels.Select(label => $"{label.Key}={label.Value}"))))}
+              {Fact("Calls", H($"{program.Calls:N0}{When(program.Pending > 0, $" completed, {program.Pending:N0} pending")}"))}{Fact("Fuel", H($"{program.Fuel:N0}"))}{Fact("Created", Time(program.CreatedAt))}
+              {(program.Labels.Count == 0 ? None : Fact("Labels", LabelLinks(visit, program)))}
               {(program.WaitingAt is null ? None : Fact("Waits at", program.WaitingAt.ToString()))}
               {(program.Detail is null ? None : Fact("Now", program.Detail))}
             </dl>
@@ -77,10 +75,10 @@ internal static class ProgramPage
                 <div class="notice warn"><strong>It rejected version {program.Rejection!.Version}, and stays on version {program.Version}.</strong><pre>{program.Rejection.Reason}</pre></div>
                 """)}</div>
             <div class="columns">
-              <div>{Card("Timeline", timeline is null ? Loading : Timeline(visit, program, timeline, skip))}{await OutputAsync(visit, program)}
+              <div>{Card("Timeline", timeline is null ? Loading : Timeline(visit, program, timeline, skip))}{await OutputView.RenderAsync(visit, program)}
                 <div class="late">{ProgramActions.RestoreForm(visit, program, timeline ?? [])}</div></div>
-              <div><div class="early">{Card("Variables", variables)}</div>
-                <div class="early">{(waiting.IsEmpty ? None : Card("Waiting for", H($"""<ul class="list">{waiting}</ul>""")))}</div>
+              <div><div class="early">{(waiting.IsEmpty ? None : Card("Waiting for", H($"""<ul class="list">{waiting}</ul>""")))}</div>
+                <div class="early">{Card("Variables", variables)}</div>
                 <div>{await ProgramActions.FormsAsync(visit, program)}</div>{ProgramActions.QueryForm(visit, program)}</div>
             </div>
             """
@@ -160,7 +158,7 @@ internal static class ProgramPage
               <span class="muted clip">{task.Function}(){When(
                 task.Line > 0,
                 $", {task.File}:{task.Line}"
-            )} · {task.WaitsFor}</span></span>{(task.Until is null ? None : Time(task.Until))}
+            )} · {task.WaitsFor}</span></span>{(task.Until is null ? None : Time(task.Until))}{CancelButton(visit, task)}
               {(
                 task.Line > 0
                     ? new VariablesView(visit, program, TaskId: task.Id).RenderClosed("Local variables")
@@ -184,7 +182,7 @@ internal static class ProgramPage
             );
         return H(
             $"""
-            <ol class="timeline">{Each(entries.Take(TimelinePage), entry => EntryRow(visit, program.Id, entry))}</ol>
+            {new Waterfall(visit, program, entries.Take(TimelinePage)).Render()}
             {When(skip > 0 || entries.Count > TimelinePage, $"""
               <footer class="row end">{When(skip > 0, $"""<a class="button small" data-soft href="{visit.Link("program", program.Id, ("skip", Math.Max(0, skip - TimelinePage)))}">Newer</a>""")}
               {When(entries.Count > TimelinePage, $"""<a class="button small" data-soft href="{visit.Link("program", program.Id, ("skip", skip + TimelinePage))}">Older</a>""")}</footer>
@@ -193,88 +191,35 @@ internal static class ProgramPage
         );
     }
 
-    public static string CallText(TimelineEntry entry) =>
-        entry.Kind is TimelineEntryKind.Call or TimelineEntryKind.Timer or TimelineEntryKind.HostCall
-            ? $"{entry.Name}({entry.Arguments})"
-            : entry.Name;
-
-    /// <summary>An identity that is bound to a tenant is shown nothing about the cluster's nodes.</summary>
-    private static string MoveText(Visit visit, TimelineEntry move) =>
-        (visit.SeesCluster ? move.Node : "another node") is var node && move.Name == "recovered"
-            ? $"recovered on {node} after a node failure"
-            : $"moved to {node}";
-
-    private static Html EntryRow(Visit visit, ProgramId program, TimelineEntry entry)
+    /// <summary>Renders the program's host calls that wait for a decision.</summary>
+    private static async Task<Html> PendingRowsAsync(Visit visit, ProgramDescription program)
     {
-        string kind = entry.Kind switch
-        {
-            TimelineEntryKind.TopLevel => "Start",
-            TimelineEntryKind.HostCall => "Host",
-            var other => $"{other}",
-        };
-        Html outcome =
-            entry.Failure is { } failure ? H($"""<span class="error clip">{failure.Message}</span>""")
-            : entry.End is null ? Badge("In flight", "warn")
-            : When(entry.Result is not (null or "None"), $"""<code class="muted clip">→ {entry.Result}</code>""");
-        return H(
-            $"""
-            <li class="is-{kind.ToLowerInvariant()} {(entry.Failure is null ? "" : "failed")}"><a href="{visit.Link(
-                "debug",
-                program,
-                ("do", "entry"),
-                ("at", entry.Start),
-                ("end", entry.End)
-            )}" title="Open in the debugger">
-              <span class="kind">{kind}</span><span class="grow"><code class="clip">{(
-                entry.Kind == TimelineEntryKind.Move ? MoveText(visit, entry) : CallText(entry)
-            )}</code>{outcome}</span>
-              <span class="muted num wide">{(entry.Duration is { } duration ? Duration(duration) : "")}</span>{Time(
-                entry
-            )}</a></li>
-            """
-        );
-    }
-
-    /// <summary>Shows the last page of the output, or the one that ends at the offset <c>output</c>.</summary>
-    private static async Task<Html> OutputAsync(Visit visit, ProgramDescription program)
-    {
-        var text = new StringBuilder();
-        (long? until, long? first, long end) = (visit.Number("output"), null, 0);
-        if (program.IsDurable || program.Node is not null)
-        {
-            await foreach (
-                OutputChunk chunk in visit
-                    .Program.ReadOutputAsync(0, follow: false, visit.Cancellation)
-                    .TakeWhile(chunk => !(chunk.Offset >= until))
-            )
-            {
-                first ??= chunk.Offset;
-                end = Math.Min(chunk.End, until ?? long.MaxValue);
-                text.Append(chunk.Text, 0, (int)(end - chunk.Offset));
-                if (text.Length > OutputPage)
-                    text.Remove(0, text.Length - OutputPage);
-            }
-        }
-        string page = text.ToString();
-        if (end - page.Length > first && page.IndexOf('\n') is >= 0 and < OutputPage / 2 and var cut)
-            page = page[(cut + 1)..];
-        return Card(
-            "Output",
-            page.Length == 0
-                ? Empty(H($"What the program prints appears here."))
-                : H($"""<div class="output" tabindex="0"><pre>{page}</pre></div>"""),
+        if (program.HasEnded || program.Id.Node is not null)
+            return None;
+        List<PendingCall> calls = await visit
+            .Client.PendingCalls.ListAsync(new PendingCallQuery { Program = program.Id.Name }, visit.Cancellation)
+            .Take(ShownPendingCalls)
+            .ToListAsync(visit.Cancellation);
+        string link = visit.Link("pending", ("program", program.Id.Name));
+        return Each(calls, call =>
             H(
-                $"""
-                {When(
-                    end - page.Length > first,
-                    $"""<a class="button small" data-soft href="{visit.Link("program", program.Id, ("output", end - page.Length))}">Earlier</a>"""
-                )}
-                {When(
-                    until is not null,
-                    $"""<a class="button small" data-soft href="{visit.Link("program", program.Id)}">Latest</a>"""
-                )}
-                """
+                $"""<li>{Badge($"{call.Kind}", "warn")}<code class="grow clip">{call.Function}()</code>{Time(call.CreatedAt)}<a class="button small" href="{link}">Review</a></li>"""
             )
         );
     }
+
+    private static Html LabelLinks(Visit visit, ProgramDescription program) =>
+        Each(program.Labels.Select(label => $"{label.Key}={label.Value}"), label =>
+            H($"""<a class="badge" href="{visit.Link("programs", ("label", label))}">{label}</a> """)
+        );
+
+    private static Html CancelButton(Visit visit, ProgramTask task) =>
+        task.Call is not null && visit.Can(IridiumRoles.Call)
+            ? Button(
+                visit.Link("cancel", ("call", task.Call)),
+                "Cancel",
+                $"Cancel this call? CancelledError is raised where {task.Function}() waits.",
+                "small danger"
+            )
+            : None;
 }

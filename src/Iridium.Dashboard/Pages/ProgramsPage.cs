@@ -1,133 +1,267 @@
+using System.Collections.Immutable;
+using Iridium.Palladium;
 using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
 
 /// <summary>
-/// The list of programs. It reads one page of an index and counts nothing, so the number of programs does not matter.
+/// The list of programs with its totals. It reads only indexes, unless it is asked for variables or searches by them.
 /// </summary>
-internal static class ProgramsPage
+internal sealed class ProgramsPage
 {
     private const int PageSize = 50;
 
     private const int MaxDeploymentChoices = 200;
 
-    private static readonly string[] Filters = ["prefix", "deployment", "version", "status", "failed"];
+    /// <summary>The filters that the form has fields for.</summary>
+    private static readonly string[] Fields = ["deployment", "prefix", "label", "where"];
 
-    public static async Task<Html> RenderAsync(Visit visit)
+    private readonly Visit _visit;
+    private readonly ProgramFilter _filter;
+    private readonly string[] _variables;
+    private readonly SearchView _search;
+
+    private ProgramsPage(Visit visit)
     {
-        var query = new ProgramQuery
+        _visit = visit;
+        _filter = new ProgramFilter(visit);
+        _variables = (visit.Text("show") ?? "").Split([',', ' '], StringSplitOptions.RemoveEmptyEntries);
+        _search = new SearchView(visit, _variables);
+    }
+
+    private ProgramQuery Query => _filter.Query;
+
+    private ProgramOrder Order =>
+        _visit.Text("order") switch
         {
-            NamePrefix = visit.Text("prefix"),
-            Deployment = visit.Text("deployment"),
-            HasFailure = visit.Text("failed") is not null,
-            After = visit.Text("after"),
-            Version = visit.Text("deployment") is null ? null : visit.Count("version"),
-            Status =
-                Enum.TryParse(visit.Text("status"), ignoreCase: true, out ProgramStatus status)
-                && Enum.IsDefined(status)
-                    ? status
-                    : null,
+            "newest" => ProgramOrder.Newest,
+            "oldest" => ProgramOrder.Oldest,
+            _ => ProgramOrder.Name,
         };
-        List<ProgramDescription> programs = await visit
-            .Client.ListProgramsAsync(query, visit.Cancellation)
-            .Take(PageSize + 1)
-            .ToListAsync(visit.Cancellation);
-        List<string> deployments = await visit
-            .Client.ListDeploymentsAsync(visit.Cancellation)
-            .Take(MaxDeploymentChoices)
-            .Select(one => one.Name)
-            .ToListAsync(visit.Cancellation);
-        bool isFiltered = query != new ProgramQuery();
-        IEnumerable<ProgramDescription> scripts = isFiltered
-            ? []
-            : (await visit.Client.ListScriptsAsync(visit.Cancellation)).Scripts.TakeLast(PageSize);
-        (string, object?)[] filters = [.. Filters.Select(name => (name, (object?)visit.Text(name)))];
-        Html empty = isFiltered
-            ? H($"""No program matches. <a href="{visit.Link("programs")}">Clear the filters</a>.""")
-            : H(
-                $"""There are no programs yet. <a href="{visit.Link("deployments")}">Deploy a module</a>; its first call creates an instance."""
-            );
-        return Layout.Render(
-            visit,
-            "Programs",
-            "programs",
-            H(
-                $"""
-                <h1>Programs</h1>
-                <form class="filters" action="programs" data-filter role="search">{TenantField(visit)}
-                  <label class="grow">Name <input type="search" name="prefix" value="{query.NamePrefix}" placeholder="Starts with, such as cart/ada" autocomplete="off"></label>
-                  {Choice(
-                    "Deployment",
-                    "deployment",
-                    deployments.Union(query.Deployment is null ? [] : [query.Deployment]),
-                    query.Deployment
-                )}
-                  <label>Version <input type="number" min="1" name="version" value="{query.Version}" placeholder="All" {When(
-                    query.Deployment is null,
-                    $"disabled"
-                )}></label>
-                  {Choice("Status", "status", Enum.GetNames<ProgramStatus>(), query.Status?.ToString())}
-                  <label class="check"><input type="checkbox" name="failed" value="1" {When(
-                    query.HasFailure,
-                    $"checked"
-                )}> With a failure</label>
-                </form>
-                <section class="card">{Rows(visit, programs.Take(PageSize), empty)}</section>
-                <div class="row end">
-                  {When(
-                    query.After is not null,
-                    $"""<a class="button" href="{visit.Link("programs", filters)}">First page</a>"""
-                )}
-                  {When(
-                    programs.Count > PageSize,
-                    $"""<a class="button" rel="next" href="{visit.Link("programs", [.. filters, ("after", programs[PageSize - 1].Id.Name)])}">Next page</a>"""
-                )}
-                </div>
-                {(scripts.Any() ? Card("Unnamed scripts", Rows(visit, scripts, None)) : None)}
-                """
-            ),
-            isLive: true
+
+    public static Task<Html> RenderAsync(Visit visit) => new ProgramsPage(visit).RenderAsync();
+
+    /// <summary>Renders the variables of one of the listed programs, which the script offers as completions.</summary>
+    public static async Task<Html> RenderNamesAsync(Visit visit)
+    {
+        ProgramDescription? sample = await visit
+            .Client.ListProgramsAsync(new ProgramFilter(visit).Query, visit.Cancellation)
+            .Take(PageSize)
+            .FirstOrDefaultAsync(program => program.IsDurable, visit.Cancellation);
+        if (sample is null)
+            return None;
+        VariablePage page = await visit.Histories.UseAsync(
+            visit.Client,
+            sample,
+            null,
+            history =>
+            {
+                history.GoTo(history.End);
+                return history.GetVariables();
+            },
+            visit.Cancellation
+        );
+        return Each(
+            page.Variables.Where(variable => variable.Type is not ("module" or "function" or "type")),
+            variable => H($"""<option value="{variable.Name}">{variable.Value}</option>""")
         );
     }
 
-    private static Html Choice(string label, string name, IEnumerable<string> values, string? chosen) =>
-        H(
+    private (string Name, object? Value)[] Parameters(params (string Name, object? Value)[] changes) =>
+        [.. _filter.With(changes), ("show", _visit.Text("show")), ("order", _visit.Text("order"))];
+
+    private string Link(params (string Name, object? Value)[] changes) => _visit.Link("programs", Parameters(changes));
+
+    private async Task<Html> RenderAsync()
+    {
+        Task<ProgramSummary> counting = _visit.Client.SummarizeProgramsAsync(
+            Query with
+            {
+                Status = null,
+            },
+            _visit.Cancellation
+        );
+        Task<Html> listing = ResultsAsync();
+        await Task.WhenAll(counting, listing);
+        var summary = new SummaryView(_visit, Query, await counting, (status, line) =>
+            Link(("status", status), ("waiting", line))
+        );
+        bool showsLines = Query is { WaitingAt: null, Status: null or ProgramStatus.Waiting } && _filter.Where is null;
+        Html lines = showsLines ? await summary.RenderLinesAsync() : None;
+        Html removable = Each(
+            (await _filter.DescribeAsync()).Where(one => one.Name != "status" && !Fields.Contains(one.Name)),
+            one =>
+                H(
+                    $"""<a class="chip" aria-current="true" href="{Link((one.Name, null))}" title="Remove this filter">{one.Text} ×</a>"""
+                )
+        );
+        ProgramDescription[] scripts =
+            _filter.IsEmpty && _visit.Text("after") is null
+                ? [.. (await _visit.Client.ListScriptsAsync(_visit.Cancellation)).Scripts.TakeLast(PageSize)]
+                : [];
+        Html content = H(
             $"""
-            <label>{label} <select name="{name}"><option value="">All</option>
-              {Each(values, value =>
-                H($"""<option value="{value}" {When(value == chosen, $"selected")}>{value}</option>""")
-            )}</select></label>
+            <h1>Programs</h1>{await FormAsync()}
+            <div class="row totals">{removable}{(
+                _filter.Where is null ? summary.RenderStatuses(isFilter: true) : None
+            )}</div>
+            <div>{When(!lines.IsEmpty, $"""<ul class="card list lines">{lines}</ul>""")}</div>
+            <div>{await listing}</div>
+            {(scripts.Length > 0 ? Card("Unnamed scripts", Rows(scripts, None, isSelectable: false)) : None)}
             """
         );
+        // Variables are read from copies, whose fuel the tenant pays for, so they are read only when the user asks.
+        bool isLive = _filter.Where is null && _variables.Length == 0;
+        return Layout.Render(_visit, "Programs", "programs", content, isLive);
+    }
 
-    private static Html Rows(Visit visit, IEnumerable<ProgramDescription> programs, Html empty) =>
-        Table(
-            Each(programs, program =>
-                H(
-                    $"""
-                    <tr><td class="name"><a href="{visit.Link("program", program.Id)}">{program.Id.Name}</a>
-                        {When(
-                        program.LastFailure is not null,
-                        $"""<span class="error clip narrow">{program.LastFailure!.Type}</span>"""
-                    )}</td><td>{Status(program.Status)} <span class="muted wide">{program.WaitingAt?.ToString()}</span></td>
-                      <td class="wide">{(program.Version > 0 ? $"v{program.Version}" : "–")}</td><td class="wide">{(
-                        visit.SeesCluster ? program.Node : null
-                    ) ?? "–"}</td>
-                      <td class="num">{program.Calls:N0}</td><td class="wide">{Time(program.NextWakeUp)}</td>
-                      <td class="wide grow">{When(
-                        program.LastFailure is not null,
-                        $"""{Time(program.LastFailure!.Time)} <span class="error">{program.LastFailure.Message}</span>"""
-                    )}</td></tr>
-                    """
-                )
-            ),
-            empty,
-            "Name",
-            "Status",
-            "~Version",
-            visit.SeesCluster ? "~Node" : "~Location",
-            "#Calls",
-            "~Next timer",
-            "~Last failure"
+    private async Task<Html> ResultsAsync()
+    {
+        ProgramQuery query = Query with { After = _visit.Text("after"), Order = Order };
+        try
+        {
+            if (_filter.Where is not { } where)
+                return await PageAsync(query);
+            await _search.SearchAsync(where, query);
+            Html empty = H($"{(_search.IsComplete ? "No program matches." : "No program has matched yet.")}");
+            return H($"{_search.RenderProgress(Parameters())}{Listing(_search.Matches, empty)}");
+        }
+        catch (InvalidScriptException invalid)
+        {
+            _visit.SetStatus(StatusCodes.Status422UnprocessableEntity);
+            return Problem("The filter is not a valid Python expression.", invalid.Message);
+        }
+    }
+
+    private async Task<Html> PageAsync(ProgramQuery query)
+    {
+        List<ProgramDescription> programs = await _visit
+            .Client.ListProgramsAsync(query, _visit.Cancellation)
+            .Take(PageSize + 1)
+            .ToListAsync(_visit.Cancellation);
+        if (_variables.Length > 0)
+            await _search.ReadValuesAsync(query, PageSize);
+        Html empty = _filter.IsEmpty
+            ? H(
+                $"""There are no programs yet. <a href="{_visit.Link("deployments")}">Deploy a module</a>; its first call creates an instance."""
+            )
+            : H($"""No program matches. <a href="{_visit.Link("programs")}">Clear the filters</a>.""");
+        Html first = When(query.After is not null, $"""<a class="button" href="{Link()}">First page</a>""");
+        Html next = When(
+            programs.Count > PageSize,
+            $"""<a class="button" rel="next" href="{Link(("after", query.PositionOf(programs[PageSize - 1])))}">Next page</a>"""
         );
+        return H($"""{Listing([.. programs.Take(PageSize)], empty)}<div class="row end pager">{first}{next}</div>""");
+    }
+
+    private Html Listing(List<ProgramDescription> programs, Html empty)
+    {
+        // A batch acts on one deployment. A complete list that has only one needs no filter for it.
+        bool isWhole = _filter.Where is null && _visit.Text("after") is null && programs.Count < PageSize;
+        string[] listed = [.. programs.Select(program => program.Deployment).Distinct()];
+        string? deployment = Query.Deployment ?? (isWhole && listed is [{ Length: > 0 } only] ? only : null);
+        Html actions =
+            programs.Count > 0 && deployment is not null ? BatchPage.RenderActions(_visit, _filter, deployment) : None;
+        Html hint = When(
+            programs.Count > 0 && deployment is null && _visit.Can(IridiumRoles.Admin),
+            $"""<p class="batch muted">Choose a deployment to retry, cancel, call or delete its programs.</p>"""
+        );
+        return H(
+            $"""<section class="card" id="programs">{actions}{hint}{Rows(programs, empty, isSelectable: !actions.IsEmpty)}</section>"""
+        );
+    }
+
+    private async Task<Html> FormAsync()
+    {
+        List<string> deployments = await _visit
+            .Client.ListDeploymentsAsync(_visit.Cancellation)
+            .Take(MaxDeploymentChoices)
+            .Select(one => one.Name)
+            .ToListAsync(_visit.Cancellation);
+        Html choices = Each(deployments.Union(Query.Deployment is null ? [] : [Query.Deployment]), name =>
+            H($"""<option value="{name}" {When(name == Query.Deployment, $"selected")}>{name}</option>""")
+        );
+        return H(
+            $"""
+            <form class="filters" action="programs" data-filter role="search" data-names="{_visit.Link(
+                "names",
+                _filter.With(("where", null))
+            )}">
+              <label>Deployment <select name="deployment"><option value="">All</option>{choices}</select></label>
+              <label>Name <input type="search" name="prefix" value="{Query.NamePrefix}" placeholder="Starts with" autocomplete="off"></label>
+              <label>Label <input name="label" value="{_visit.Text(
+                "label"
+            )}" placeholder="customer=ada" pattern="[\w.\-]+=.*" title="A name and a value, such as customer=ada" autocomplete="off" data-manual></label>
+              <label class="grow">Where, in Python <input class="code" name="where" value="{_filter.Where}" list="names" placeholder="status == &quot;placed&quot; and cents &gt; 10000" autocomplete="off" spellcheck="false" data-manual></label>
+              <label>Variables as columns <input class="code" name="show" value="{_visit.Text(
+                "show"
+            )}" list="names" placeholder="status, cents" autocomplete="off" spellcheck="false" data-manual></label>
+              <input type="hidden" name="order" value="{_visit.Text("order")}"><button class="primary">Search</button><datalist id="names" data-keep></datalist>{_filter.HiddenFields(
+                Fields
+            )}
+            </form>
+            """
+        );
+    }
+
+    private Html Rows(IEnumerable<ProgramDescription> programs, Html empty, bool isSelectable)
+    {
+        Html rows = Each(programs, program => Row(program, isSelectable));
+        if (rows.IsEmpty)
+            return Empty(empty);
+        Html created = Order switch
+        {
+            ProgramOrder.Newest => SortLink("Created", "oldest", "↓"),
+            ProgramOrder.Oldest => SortLink("Created", "newest", "↑"),
+            _ => SortLink("Created", "newest", ""),
+        };
+        Html all = When(
+            isSelectable,
+            $"""<td class="select"><input type="checkbox" data-select-all aria-label="Select all on this page"></td>"""
+        );
+        return H(
+            $"""
+            <div class="scroll"><table><thead><tr>{all}<th scope="col">{SortLink("Name", null, Order == ProgramOrder.Name ? "↑" : "")}</th><th scope="col">Status</th>
+              {Each(_variables, name => H($"""<th scope="col"><code>{name}</code></th>"""))}
+              <th scope="col" class="wide">Version</th>{When(
+                _visit.SeesCluster,
+                $"""<th scope="col" class="wide">Node</th>"""
+            )}
+              <th scope="col" class="wide">{created}</th><th scope="col" class="wide">Last failure or labels</th></tr></thead>
+            <tbody>{rows}</tbody></table></div>
+            """
+        );
+    }
+
+    private Html SortLink(string heading, string? order, string arrow) =>
+        H(
+            $"""<a href="{_visit.Link("programs", _filter.With(("show", _visit.Text("show")), ("order", order)))}" title="Sort by this column">{heading} {arrow}</a>"""
+        );
+
+    private Html Row(ProgramDescription program, bool isSelectable)
+    {
+        string name = program.Id.Name;
+        ImmutableArray<string> values = _search.Values.GetValueOrDefault(name, []);
+        Html box = When(
+            isSelectable,
+            $"""<td class="select"><input type="checkbox" form="batch" name="program" value="{name}" aria-label="Select {name}"></td>"""
+        );
+        Html detail = program.LastFailure is { } failure
+            ? H(
+                $"""{Time(failure.Time)} <span class="{(program.Status == ProgramStatus.Failed ? "error" : "past")}">{failure.Message}</span>"""
+            )
+            : H(
+                $"""<span class="muted">{string.Join(", ", program.Labels.Select(label => $"{label.Key}={label.Value}"))}</span>"""
+            );
+        return H(
+            $"""
+            <tr data-path="{name}">{box}<td class="name"><a href="{_visit.Link("program", program.Id)}">{name}</a></td>
+              <td>{Status(program.Status)} <span class="muted wide">{program.WaitingAt?.ToString()}</span></td>
+              {Each(_variables.Index(), one => H($"<td><code>{values.ElementAtOrDefault(one.Index)}</code></td>"))}
+              <td class="wide">{(program.Version > 0 ? $"v{program.Version}" : "–")}</td>
+              {When(_visit.SeesCluster, $"""<td class="wide">{program.Node ?? "–"}</td>""")}
+              <td class="wide">{Time(program.CreatedAt)}</td><td class="wide grow">{detail}</td></tr>
+            """
+        );
+    }
 }

@@ -14,13 +14,16 @@ internal sealed class VersionSources
 
     private readonly Visit _visit;
     private readonly int _version;
+    private readonly SourceMap _map;
     private readonly SourceFile[] _files;
     private readonly List<SourceFile> _shown;
 
     /// <param name="earlier">The version before it; null if there is none, or it has been pruned.</param>
-    public VersionSources(Visit visit, int version, PythonInterface code, PythonInterface? earlier)
+    public VersionSources(Visit visit, int version, PythonInterface code, PythonInterface? earlier, SourceMap map)
     {
-        (_visit, _version) = (visit, version);
+        _visit = visit;
+        _version = version;
+        _map = map;
         // The main module is compared with the earlier one even if its file has another name. An image can have a file
         // under two module names.
         _files =
@@ -48,7 +51,7 @@ internal sealed class VersionSources
             :
             [
                 .. _files
-                    .Where(file => file.Change is not null)
+                    .Where(file => file.Change is not null || map.HasMarks(file.Name))
                     .TakeWhile((file, index) => (lines += file.Lines) <= MaxLines || index == 0),
             ];
         if (_shown.Count == 0)
@@ -95,11 +98,11 @@ internal sealed class VersionSources
                 )
             );
 
-    private static Html Source(SourceFile file) =>
+    private Html Source(SourceFile file) =>
         H(
             $"""
-        <div class="source" data-python tabindex="0">{Each(LineDiff.Of(file.Before is null ? [] : LinesOf(file.Before), file.After is null ? [] : LinesOf(file.After)), line => H($"""
-          <div class="line {line.Change switch { 1 => "added", -1 => "removed", _ => "" }}"><span class="number">{line.Change switch { 1 => $"+{line.Number}", -1 => "−", _ => $"{line.Number}" }}</span><code>{line.Text}</code></div>
+        <div class="source {(_map.HasMarks(file.Name) ? "mapped" : "")}" data-python tabindex="0">{Each(LineDiff.Of(file.Before is null ? [] : LinesOf(file.Before), file.After is null ? [] : LinesOf(file.After)), line => H($"""
+          <div class="line {line.Change switch { 1 => "added", -1 => "removed", _ => "" }}">{_map.Render(file.Name, line.Change < 0 ? -1 : line.Number)}<span class="number">{line.Change switch { 1 => $"+{line.Number}", -1 => "−", _ => $"{line.Number}" }}</span><code>{line.Text}</code></div>
           """))}</div>
         """
         );

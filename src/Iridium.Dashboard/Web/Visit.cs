@@ -95,5 +95,11 @@ internal sealed class Visit(
     /// <summary>Tells the page's script to go to another page, or to show another address for this one.</summary>
     public void SetLocation(string link) => context.Response.Headers.ContentLocation = link;
 
+    /// <summary>Returns the same request in another tenant. Only a caller that sees the cluster may do that.</summary>
+    public Visit InTenant(string tenant) =>
+        SeesCluster
+            ? new Visit(context, caller with { Tenant = tenant }, options, histories, reads, activity, cancellation)
+            : throw new InvalidOperationException("The caller is bound to its tenants.");
+
     public void SetStatus(int status) => context.Response.StatusCode = status;
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using Iridium.Actors;
+using Iridium.Node.Options;
 
 namespace Iridium.Node.Client;
 
@@ -43,10 +44,26 @@ internal sealed class ListCommand
         Description = "Print only the number of named programs that match",
     };
 
+    private readonly Option<bool> _summary = new("--summary")
+    {
+        Description = "Print only the number of named programs in each status and at each waiting line",
+    };
+
+    private readonly Option<string> _show = new("--show")
+    {
+        Description = "Also print these variables of each named program, such as status,cents",
+        HelpName = "variables",
+    };
+
     public Command Create(ClientCommands commands)
     {
         _sort.CompletionSources.Add(_ => Enum.GetNames<ProgramOrder>().Select(name => name.ToLowerInvariant()));
-        return commands.Define("ps", "List programs", [_deployment, .. _filters.All, _sort, _after, _count], RunAsync);
+        return commands.Define(
+            "ps",
+            "List programs",
+            [_deployment, .. _filters.All, _sort, _after, _count, _summary, _show],
+            RunAsync
+        );
     }
 
     /// <summary>Returns a program's status, with the line at which it waits.</summary>
@@ -54,9 +71,37 @@ internal sealed class ListCommand
     {
         JsonElement place = program.Field("waitingAt");
         return program.Text("status") == "waiting" && place.Number("line") > 0
-            ? $"waiting at {place.Text("file")}:{place.Number("line")}"
+            ? $"waiting at {PlaceOf(place)}"
             : program.Text("status");
     }
+
+    private static (string, Func<JsonElement, string>) ColumnOf(string variable) =>
+        (variable, row => row.Field("variables").Text(variable));
+
+    private static async Task SummarizeAsync(ClientSession session, string filters, bool isSearch)
+    {
+        if (isSearch)
+            throw new UserErrorException(
+                new(
+                    "a summary does not read variables",
+                    "--summary",
+                    "leave out --where and --show, or use --count",
+                    ExitCode.Usage
+                )
+            );
+        JsonElement summary = await session.Api.GetAsync($"/summary{filters}");
+        IEnumerable<(long Count, string Name)> rows =
+        [
+            .. summary.Items("statuses").Select(one => (one.Number("count"), one.Text("status"))),
+            (summary.Number("total"), "in all"),
+            .. summary
+                .Items("lines")
+                .Select(one => (one.Number("count"), $"waiting at {PlaceOf(one.Field("waitingAt"))}")),
+        ];
+        session.Print(summary, string.Join('\n', rows.Select(row => $"{row.Count, 9:N0}  {row.Name}")));
+    }
+
+    private static string PlaceOf(JsonElement place) => $"{place.Text("file")}:{place.Number("line")}";
 
     private async Task RunAsync(ParseResult words, ClientSession session)
     {
@@ -65,10 +110,27 @@ internal sealed class ListCommand
             ("order", words.GetValue(_sort))
         );
         string? after = words.GetValue(_after);
-        if (_filters.WhereOf(words) is { } where)
+        string[] variables = words.GetValue(_show)?.Split(',', StringSplitOptions.TrimEntries) ?? [];
+        string? where = _filters.WhereOf(words) ?? (variables.Length > 0 ? "True" : null);
+        if (words.GetValue(_summary))
         {
-            string search = ApiClient.WithQuery($"/search{filters}", ("where", where), ("after", after));
-            await new SearchPrinter(session, Columns).RunAsync(search, words.GetValue(_count));
+            await SummarizeAsync(session, filters, isSearch: where is not null);
+            return;
+        }
+        if (where is not null)
+        {
+            string search = ApiClient.WithQuery(
+                $"/search{filters}",
+                ("where", where),
+                ("after", after),
+                ("show", words.GetValue(_show))
+            );
+            (string, Func<JsonElement, string>)[] columns =
+                variables.Length == 0 ? Columns : [.. Columns[..2], .. variables.Select(ColumnOf)];
+            await new SearchPrinter(session, columns) { Variables = variables }.RunAsync(
+                search,
+                words.GetValue(_count)
+            );
             return;
         }
         if (words.GetValue(_count))

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
 using Iridium.Node.Terminal;
@@ -15,6 +16,9 @@ internal sealed class SearchPrinter(ClientSession session, (string Heading, Func
 
     private bool _hasHeadings;
 
+    /// <summary>The variables that the search shows. Each match gets them as the object <c>variables</c>.</summary>
+    public string[] Variables { get; init; } = [];
+
     /// <param name="countsOnly">Whether to print the number of matches instead of the matches.</param>
     /// <exception cref="UserErrorException">The search has run out of its budget.</exception>
     public async Task RunAsync(string path, bool countsOnly)
@@ -28,7 +32,7 @@ internal sealed class SearchPrinter(ClientSession session, (string Heading, Func
                 if (!countsOnly && update.Items("matches") is [_, ..] matches)
                 {
                     bar.Erase();
-                    Print(matches);
+                    Print(Variables.Length == 0 ? matches : [.. matches.Zip(update.Items("values"), WithVariables)]);
                 }
                 long examined = progress.Number("examined");
                 bar.Report(examined, Math.Max(examined, progress.Number("candidates")));
@@ -37,6 +41,16 @@ internal sealed class SearchPrinter(ClientSession session, (string Heading, Func
         Summarize(progress);
         if (countsOnly)
             session.PrintValue(progress.Field("matched"));
+    }
+
+    private JsonElement WithVariables(JsonElement match, JsonElement values)
+    {
+        JsonObject variables = [];
+        foreach ((string name, JsonElement value) in Variables.Zip(values.EnumerateArray()))
+            variables[name] = value.GetString();
+        JsonObject program = JsonObject.Create(match)!;
+        program["variables"] = variables;
+        return JsonSerializer.SerializeToElement(program);
     }
 
     private void Print(JsonElement[] matches)

@@ -36,6 +36,16 @@ internal static partial class TenantCommands
             Required = true,
         };
         isolation.CompletionSources.Add("dedicated", "shared:", "in-process", "default");
+        var since = new Option<string>("--since")
+        {
+            Description = "The start of the period (UTC), or its duration; the default is 30d",
+            HelpName = "time",
+        };
+        var interval = new Option<string>("--interval")
+        {
+            Description = "The length of an interval, such as 5m or 1h; the default is 1d",
+            HelpName = "duration",
+        };
 
         string PathOf(ParseResult words) => $"/tenants/{ApiClient.Segment(words.GetRequiredValue(name))}";
         Command Change(string verb, string description, string action, string done) =>
@@ -49,6 +59,9 @@ internal static partial class TenantCommands
             "tenants",
             "List tenants with their usage, or only the one of --tenant or IRIDIUM_TENANT",
             [
+                commands.Define("usage", "Show a tenant's usage by day", [name, since, interval], (words, session) =>
+                    ShowUsageAsync(session, PathOf(words), words.GetValue(since), words.GetValue(interval))
+                ),
                 commands.Define("limits", "Show or change a tenant's limits", [name, changes], (words, session) =>
                     ChangeLimitsAsync(session, PathOf(words), words.GetValue(changes) ?? [])
                 ),
@@ -94,6 +107,26 @@ internal static partial class TenantCommands
             ("CALLS", Usage("calls")),
             ("FUEL", Usage("fuel")),
             ("STORED BYTES", Usage("storedBytes"))
+        );
+    }
+
+    private static async Task ShowUsageAsync(ClientSession session, string path, string? since, string? interval)
+    {
+        static Func<JsonElement, string> Number(string name) => row => $"{row.Number(name):N0}";
+        JsonElement history = await session.Api.GetAsync(
+            ApiClient.WithQuery($"{path}/usage", ("since", since), ("interval", interval))
+        );
+        await session.PrintTableAsync(
+            history
+                .Items("intervals")
+                .SkipWhile(row => row.Number("fuel") == 0 && row.Number("storedBytes") == 0)
+                .ToAsyncEnumerable(),
+            "The tenant has used nothing in that period.",
+            ("FROM", row => ClientSession.Format(row.Time("start"))),
+            ("CALLS", Number("calls")),
+            ("FUEL", Number("fuel")),
+            ("FAILURES", Number("failures")),
+            ("STORED BYTES", Number("storedBytes"))
         );
     }
 

@@ -198,7 +198,7 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
         if (
             history
                 .GetTimeline(cancellationToken)
-                .FirstOrDefault(entry => entry is { Failure: not null, Kind: not TimelineEntryKind.HostCall })
+                .FirstOrDefault(entry => entry is { Failure: not null, IsStep: false })
             is not { } failed
         )
             return "The retained history has no failure.";
@@ -241,10 +241,9 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
             );
 
     private static string TextOf(TimelineEntry entry) =>
-        Invariant($"{entry.Start, 10}  {(entry.Kind == TimelineEntryKind.HostCall ? "  " : "")}{entry.Name}")
+        Invariant($"{entry.Start, 10}  {(entry.IsStep ? "  " : "")}{entry.Name}")
         + (
-            entry.Kind is TimelineEntryKind.Call or TimelineEntryKind.Timer or TimelineEntryKind.HostCall
-                ? $"({entry.Arguments})"
+            entry.HasArguments ? $"({entry.Arguments})"
             : entry.Node is { } node ? $" ({node})"
             : ""
         )

@@ -19,6 +19,14 @@ internal sealed record WaitingTask(
     long? Deadline
 );
 
+/// <summary>One wait of a task.</summary>
+/// <param name="Future">What it waits for, which tells one wait of the task from the next.</param>
+/// <param name="Call">The number of the async call that the task belongs to; 0 if there is none.</param>
+/// <param name="Describe">
+/// Returns its line in the program's own code, or null if the task has none or waits for a host call or another task.
+/// </param>
+internal sealed record TaskWait(object Future, string Task, long Call, Func<string?> Describe);
+
 /// <summary>Describes the suspended tasks of a program without running or changing it.</summary>
 internal sealed class WaitingTasks(Machine machine, ProgramLoop loop)
 {
@@ -31,6 +39,18 @@ internal sealed class WaitingTasks(Machine machine, ProgramLoop loop)
     /// <summary>Returns the oldest tasks that wait for something.</summary>
     public List<WaitingTask> Read(int maxCount) =>
         [.. List().Take(maxCount).Select(one => Describe(one.Id, one.Task, one.Coroutine, one.Future))];
+
+    /// <summary>Returns the waits of the oldest tasks. They can be described until the program continues.</summary>
+    public List<TaskWait> ReadWaits(int maxCount) =>
+        [
+            .. List()
+                .Take(maxCount)
+                .Select(one => new TaskWait(one.Future, NameOf(one.Task), ProgramLoop.CallOf(one.Task), () =>
+                    WaitsForWork(one.Coroutine, one.Future) ? null
+                    : Describe(one.Id, one.Task, one.Coroutine, one.Future) is { Line: > 0 } task ? task.Source
+                    : null
+                )),
+        ];
 
     /// <summary>
     /// Returns the local variables of a task's calls in the program's own code, innermost first. A task that no longer
@@ -73,6 +93,11 @@ internal sealed class WaitingTasks(Machine machine, ProgramLoop loop)
     }
 
     private bool IsOwn(GeneratorObject frame) => !Values.Program.Modules[frame.Body.Code.Module].IsLibrary;
+
+    private bool WaitsForWork(GeneratorObject coroutine, InstanceObject future) =>
+        future.GetAttribute("_children").IsBound
+        || future.GetAttribute("_coro").IsBound
+        || FramesOf(coroutine).Any(frame => !IsOwn(frame) && frame.Body.Code.Name is "call_host" or "to_thread");
 
     private IEnumerable<(string Id, InstanceObject Task, GeneratorObject Coroutine, InstanceObject Future)> List()
     {

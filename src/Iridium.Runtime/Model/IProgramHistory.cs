@@ -183,8 +183,19 @@ public enum TimelineEntryKind
     /// <summary>A call that one of the program's own timers made.</summary>
     Timer,
 
-    /// <summary>The program waited for a host function, another program or a sleep.</summary>
+    /// <summary>The program waited for a host function.</summary>
     HostCall,
+
+    /// <summary>
+    /// The program called another program, or sent a call to one; see <see cref="TimelineEntry.Program"/>.
+    /// </summary>
+    ProgramCall,
+
+    /// <summary>
+    /// The program slept, or one of its 100 oldest tasks waited for an event, a lock, a queue or a condition. The name
+    /// of a task's wait is its source line.
+    /// </summary>
+    Wait,
 
     /// <summary>A script read a line.</summary>
     Input,
@@ -217,6 +228,23 @@ public sealed record TimelineEntry(TimelineEntryKind Kind, string Name, long Sta
 
     /// <summary>How it failed; <see langword="null"/> if it did not.</summary>
     public ProgramFailure? Failure { get; init; }
+
+    /// <summary>
+    /// Relates a call or a timer to its steps, which have the same value. It is opaque, and <see langword="null"/> for
+    /// top-level code, background tasks and events.
+    /// </summary>
+    public string? Call { get; init; }
+
+    /// <summary>For a call to another program, the name of that program; otherwise <see langword="null"/>.</summary>
+    public string? Program { get; init; }
+
+    /// <summary>Whether it is a part of a call or a run: a host call, a call to another program, or a wait.</summary>
+    public bool IsStep => Kind is TimelineEntryKind.HostCall or TimelineEntryKind.ProgramCall or TimelineEntryKind.Wait;
+
+    /// <summary>Whether its name is that of a function, to which <see cref="Arguments"/> were passed.</summary>
+    public bool HasArguments =>
+        Kind is TimelineEntryKind.Call or TimelineEntryKind.Timer
+        || (IsStep && (Kind != TimelineEntryKind.Wait || Arguments.Length > 0));
 
     /// <summary>For a move, the alias of the new owner node; otherwise <see langword="null"/>.</summary>
     public string? Node { get; init; }

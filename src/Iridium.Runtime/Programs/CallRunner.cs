@@ -266,6 +266,7 @@ internal sealed class CallRunner
             Finish(current, current.Function is null ? null : _inbox.Dequeue(), result);
         else if (result.Failure != 0)
             FailStep(current, result);
+        _log.Observer?.TurnEnded();
     }
 
     /// <summary>

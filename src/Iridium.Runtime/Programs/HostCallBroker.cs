@@ -50,6 +50,9 @@ internal sealed class HostCallBroker(
     /// <summary>The host call that has started and not completed.</summary>
     public PendingHostCall? Pending { get; private set; } = snapshot.Pending;
 
+    /// <summary>The request of the latest host call that has blocked the program.</summary>
+    public HostCallRequest? Request => _request;
+
     public Ending Ending { get; } = new(log.Clock, snapshot);
 
     /// <summary>The timer that fires next, unless the program is ending.</summary>
@@ -448,7 +451,7 @@ internal sealed class HostCallBroker(
     private bool IsService => context.Template.ProgramKind == ProgramKind.Service;
 
     /// <summary>The call that the running code belongs to; null for top-level code and background tasks.</summary>
-    private Call? CallOf(ProgramMachine machine) =>
+    public Call? CallOf(ProgramMachine machine) =>
         machine.Calls!.Loop.CurrentCall is not 0 and var task ? inbox.FindTask(task)
         : machine.IsInPlainCall ? inbox.First
         : null;

@@ -15,6 +15,9 @@ internal interface IRuntimeObserver
     /// <param name="call">Null for a service's top-level code.</param>
     void CallFinished(Call? call, CallResult result) { }
 
+    /// <summary>The top-level code, a plain call or a step of the event loop has ended.</summary>
+    void TurnEnded() { }
+
     /// <summary>Returns the W3C <c>traceparent</c> for what a running call causes; null if it is not traced.</summary>
     string? TraceParentOf(Call call) => null;
 

@@ -73,7 +73,7 @@ internal sealed class ProgramHistory : IProgramHistory
     {
         ArgumentNullException.ThrowIfNull(entry);
         var stepper = new HistoryStepper(_cursor, cancellationToken);
-        bool isWait = entry.Kind is TimelineEntryKind.HostCall or TimelineEntryKind.Input;
+        bool isWait = entry.IsStep || entry.Kind == TimelineEntryKind.Input;
         if (Machine.Values is null)
             GoTo(entry.Failure is null ? entry.Start : entry.End!.Value);
         else if (entry is { Failure: { } failure, End: { } end } && !isWait)

@@ -191,6 +191,20 @@ internal sealed class ProgramRuntime
             ]
             : [];
 
+    /// <summary>The call that the running code belongs to; null for top-level code and background tasks.</summary>
+    public Call? RunningCall => _executor.Current is { Calls: not null } current ? _host.CallOf(current) : null;
+
+    /// <inheritdoc cref="HostCallBroker.Request"/>
+    public HostCallRequest? BlockingRequest => _host.Request;
+
+    /// <summary>The waits of the oldest tasks, each with the call that it belongs to.</summary>
+    public IEnumerable<(TaskWait Wait, Call? Call)> Waits =>
+        _executor.Current is { Calls.Loop: { TaskCount: > 0 } loop } current
+            ? new WaitingTasks(current.Machine, loop)
+                .ReadWaits(MaxDescribedTasks)
+                .Select(wait => (wait, _inbox.FindTask(wait.Call)))
+            : [];
+
     public IEnumerable<ProgramTimer> Timers =>
         _host.Schedule.Timers.Select(timer => new ProgramTimer(
             _log.Clock.ToWall(timer.Due),

@@ -102,7 +102,10 @@ internal sealed class Timeline(
             last.Time - (first?.Time ?? (outcome.Kind == TimelineEntryKind.Call ? outcome.Time : null));
         return outcome with
         {
+            Kind = begun.Kind,
             Name = begun.Name,
+            Call = begun.Call,
+            Program = begun.Program,
             Arguments = begun.Arguments,
             Start = begun.Start,
             Time = begun.Time,
@@ -170,12 +173,19 @@ internal sealed class Timeline(
         private readonly Queue<(Move Move, DateTimeOffset Time)> _moves;
         private readonly (long Position, long Steps) _limit;
         private readonly DataPreview _preview;
+
+        /// <summary>The waits of tasks by their futures. One that the timeline leaves out has no entry.</summary>
+        private Dictionary<(object Future, object Key), TimelineEntry?> _waits = [];
         private DateTimeOffset _now;
+
+        /// <summary>The program's clock at the latest mark of any kind.</summary>
+        private DateTimeOffset _clock;
 
         public Recorder(HistorySegment segment, long endPosition, long endSteps)
         {
             (_segment, _runtime, _limit, _now) = (segment, segment.Restore(), (endPosition, endSteps), segment.Time);
             (_commits, _moves) = ([], []);
+            _clock = _runtime.Now;
             foreach (StoredEntry item in segment.Entries)
             {
                 JournalEntry entry = JournalEntry.Parser.ParseFrom(item.Data.Span);
@@ -186,6 +196,8 @@ internal sealed class Timeline(
             (_runtime.Observer, _preview) = (this, new DataPreview(new Machine(Machine.Image)));
             if (segment.Snapshot is null)
                 Begin(TopLevelKey, _now, Entry(TimelineEntryKind.TopLevel, segment.Context.Template.File));
+            else
+                _waits = ReadWaits(_now);
         }
 
         /// <summary>The key of an entry that has no separate start.</summary>
@@ -224,6 +236,7 @@ internal sealed class Timeline(
         {
             TimelineEntry entry = Entry(call);
             _now = Latest(_now, entry.Time);
+            _clock = _runtime.Now;
             Begin(KeyOf(call), entry.Time, entry, () =>
                 entry with
                 {
@@ -232,8 +245,11 @@ internal sealed class Timeline(
             );
         }
 
+        public void TurnEnded() => NoteWaits();
+
         public void CallFinished(Call? call, CallResult result)
         {
+            NoteWaits();
             TimelineEntry entry = (
                 call is null ? Entry(TimelineEntryKind.TopLevel, _segment.Context.Template.File) : Entry(call)
             ) with
@@ -264,16 +280,26 @@ internal sealed class Timeline(
             (string function, string arguments) = new DataPreview(Machine).HostCall(
                 Machine.PendingRequest!.Value.Call!
             );
-            TimelineEntry entry = Entry(TimelineEntryKind.HostCall, function) with { Arguments = arguments };
+            NoteWaits();
+            string? program = _runtime.BlockingRequest switch
+            {
+                HostCallRequest.Call call => call.Program,
+                HostCallRequest.Send send => send.Program,
+                _ => null,
+            };
+            TimelineEntry entry = Step(function, program) with { Arguments = arguments };
+            if (_runtime.BlockingRequest is HostCallRequest.Sleep)
+                entry = entry with { Kind = TimelineEntryKind.Wait };
             Begin(number, entry.Time, entry);
         }
 
         public void OperationStarted(Operation operation)
         {
-            TimelineEntry entry = Entry(
-                TimelineEntryKind.HostCall,
-                operation.Message == 0 ? operation.Function : $"{operation.Program}.{operation.Function}"
-            );
+            NoteWaits();
+            TimelineEntry entry =
+                operation.Message == 0
+                    ? Step(operation.Function, program: null)
+                    : Step($"{operation.Program}.{operation.Function}", operation.Program);
             Begin(operation.Number, entry.Time, entry, () =>
                 entry with
                 {
@@ -344,16 +370,67 @@ internal sealed class Timeline(
         private TimelineEntry Entry(TimelineEntryKind kind, string name) =>
             new(kind, name, Position, null) { Time = Latest(_now, _runtime.Now), Version = _runtime.Version };
 
-        private TimelineEntry Entry(Call call) =>
-            call switch
+        private static string? IdOf(Call? call) =>
+            call is null ? null : $"{call.Sender:x}-{call.Number:x}-{call.Timer:x}";
+
+        private TimelineEntry Entry(Call call)
+        {
+            TimelineEntryKind kind = call.Sender == 0 ? TimelineEntryKind.Timer : TimelineEntryKind.Call;
+            TimelineEntry entry = Entry(kind, call.Function) with { Call = IdOf(call) };
+            bool isScheduled = call.Sender == 0 || call.Due > 0;
+            return isScheduled ? entry : entry with { Time = DateTimeOffset.FromUnixTimeMilliseconds(call.At) };
+        }
+
+        private TimelineEntry Step(string name, string? program) =>
+            Entry(program is null ? TimelineEntryKind.HostCall : TimelineEntryKind.ProgramCall, name) with
             {
-                { Sender: 0 } => Entry(TimelineEntryKind.Timer, call.Function),
-                { Due: > 0 } => Entry(TimelineEntryKind.Call, call.Function),
-                _ => Entry(TimelineEntryKind.Call, call.Function) with
-                {
-                    Time = DateTimeOffset.FromUnixTimeMilliseconds(call.At),
-                },
+                Call = IdOf(_runtime.RunningCall),
+                Program = program,
             };
+
+        /// <remarks>A task has one wait at a time, and its key is the same in every segment.</remarks>
+        private Dictionary<(object Future, object Key), TimelineEntry?> ReadWaits(DateTimeOffset now)
+        {
+            Dictionary<(object Future, object Key), TimelineEntry?> waits = [];
+            foreach ((TaskWait wait, Call? call) in _runtime.Waits)
+            {
+                (object Future, object Key) id = (wait.Future, ("wait", wait.Call, wait.Task));
+                waits[id] =
+                    _waits.TryGetValue(id, out TimelineEntry? known) ? known
+                    : wait.Describe() is { } line
+                        ? Entry(TimelineEntryKind.Wait, line) with
+                        {
+                            Call = IdOf(call),
+                            Time = now,
+                        }
+                    : null;
+            }
+            return waits;
+        }
+
+        /// <summary>Marks the waits that have ended or begun. The journal has no events for them.</summary>
+        private void NoteWaits()
+        {
+            bool isInSegment = _runtime.Execution.Fuel <= _limit.Position || _limit.Steps == long.MaxValue;
+            if (!isInSegment)
+                return;
+            // A clock that the program has just read is exact. The time of a commit can be later than its steps.
+            DateTimeOffset now = _runtime.Now > _clock ? _runtime.Now : Latest(_now, _runtime.Now);
+            _clock = _runtime.Now;
+            Dictionary<(object Future, object Key), TimelineEntry?> waits = ReadWaits(now);
+            long position = Position;
+            foreach (((object Future, object Key) id, TimelineEntry? entry) in _waits)
+            {
+                if (entry is not null && !waits.ContainsKey(id))
+                    Marks.Add(new Mark(id.Key, IsEnd: true, now, () => entry with { End = position }));
+            }
+            foreach (((object Future, object Key) id, TimelineEntry? entry) in waits)
+            {
+                if (entry is not null && !_waits.ContainsKey(id))
+                    Marks.Add(new Mark(id.Key, IsEnd: false, entry.Time, () => entry));
+            }
+            _waits = waits;
+        }
 
         private void Begin(object key, DateTimeOffset time, TimelineEntry entry, Func<TimelineEntry>? describe = null)
         {
@@ -361,11 +438,7 @@ internal sealed class Timeline(
             // call before it started.
             long fuel = _runtime.Execution.Fuel;
             AddMoves(_runtime.Steps, fuel - 1);
-            if (
-                fuel < _limit.Position
-                || _limit.Steps == long.MaxValue
-                || (fuel == _limit.Position && entry.Kind == TimelineEntryKind.HostCall)
-            )
+            if (fuel < _limit.Position || _limit.Steps == long.MaxValue || (fuel == _limit.Position && entry.IsStep))
                 Marks.Add(new Mark(key, IsEnd: false, time, describe ?? (() => entry)));
         }
 
@@ -375,6 +448,7 @@ internal sealed class Timeline(
                 return;
             AddMoves(_runtime.Steps, long.MaxValue);
             (long position, StoredEntry? commit) = (Position, Commit());
+            _clock = _runtime.Now;
             _now = Latest(_now, commit?.Timestamp ?? _now);
             Marks.Add(
                 new Mark(key, IsEnd: true, commit?.Timestamp, () =>

@@ -24,6 +24,11 @@ internal sealed class FilterRunner(
     /// <summary>Compiling uses no fuel, and takes about as long as this much.</summary>
     private const int CompileFuel = 500_000;
 
+    /// <summary>The same holds for the previews of a program's variables.</summary>
+    private const int PreviewFuel = 20_000;
+
+    private const int MaxPreviews = 1000;
+
     private long _fuel;
 
     public Searched Run()
@@ -146,12 +151,26 @@ internal sealed class FilterRunner(
                 cancellationToken.ThrowIfCancellationRequested();
                 result = evaluation.Run(engine, SliceFuel);
             }
-            return Outcome(DataReader.ToHostValue(result).Bits != 0 ? SearchVerdict.Match : SearchVerdict.NoMatch, "");
+            return DataReader.ToHostValue(result).Bits != 0
+                ? Match(current.Machine)
+                : Outcome(SearchVerdict.NoMatch, "");
         }
         finally
         {
             _fuel += evaluation.Fuel;
         }
+    }
+
+    private SearchOutcome Match(Machine machine)
+    {
+        if (request.Variables.IsEmpty)
+            return Outcome(SearchVerdict.Match, "");
+        _fuel += PreviewFuel;
+        VariablePage page = VariableReader.Read(machine, 0, new VariableQuery(Count: MaxPreviews));
+        IEnumerable<string> values = request
+            .Variables.Select(name => page.Variables.FirstOrDefault(one => one.Name == name)?.Value ?? "")
+            .Select(value => value[..Math.Min(value.Length, SearchOutcome.MaxReasonLength)]);
+        return Outcome(SearchVerdict.Match, "") with { Values = [.. values] };
     }
 
     private CompiledQuery Compile(ProgramMachine program, string expression)

@@ -182,6 +182,9 @@ internal sealed record Search(string Filter, ImmutableArray<RecordedHistory> Pro
 {
     /// <summary>A filter that needs more for one program probably loops, and ends its search.</summary>
     public const long MaxFuelPerProgram = 50_000_000;
+
+    /// <summary>The variables whose values each match returns.</summary>
+    public ImmutableArray<string> Variables { get; init; } = [];
 }
 
 /// <param name="Outcomes">Those of the first programs, and at least one unless the filter has errors.</param>
@@ -194,6 +197,9 @@ internal sealed record Searched(long Fuel, ImmutableArray<SearchOutcome> Outcome
 internal sealed record SearchOutcome(SearchVerdict Verdict, string Reason)
 {
     public const int MaxReasonLength = 300;
+
+    /// <summary>For a match, the previews of <see cref="Search.Variables"/>, each no longer than a reason.</summary>
+    public ImmutableArray<string> Values { get; init; } = [];
 }
 
 internal enum SearchVerdict

@@ -41,6 +41,13 @@ public sealed class StatusTests : IDisposable
 
         await AssertListsAsync(node);
         Assert.All(await node.Client.ListProgramsAsync().ToListAsync(), order => Assert.Null(order.Node));
+        Assert.Equal([0, 0, 1, 1], await node.Client.ListProgramsAsync().Select(order => order.Pending).ToListAsync());
+
+        await node.Client.ExportAsync(Stream.Null, new ExportOptions { Deployment = "order", Move = true });
+        Assert.Equal(
+            [new StatusCount(ProgramStatus.Suspended, 4)],
+            (await node.Client.SummarizeProgramsAsync()).Statuses.ToArray()
+        );
     }
 
     [Theory]
@@ -109,6 +116,14 @@ public sealed class StatusTests : IDisposable
     {
         foreach (ProgramQuery all in (ProgramQuery[])[new(), new() { Deployment = "order" }])
         {
+            ProgramSummary summary = await node.Client.SummarizeProgramsAsync(all);
+            Assert.Equal(
+                [new(ProgramStatus.Waiting, 2), new(ProgramStatus.Idle, 1), new StatusCount(ProgramStatus.Failed, 1)],
+                summary.Statuses.ToArray()
+            );
+            Assert.Equal([new(Approval, 1), new LineCount(Approval with { Line = 7 }, 1)], summary.Lines.ToArray());
+            Assert.Equal(1, (await node.Client.SummarizeProgramsAsync(all with { WaitingAt = Approval })).Total);
+            Assert.Equal(1, (await node.Client.SummarizeProgramsAsync(all with { NamePrefix = "order/s" })).Total);
             await AssertListAsync(node, all, "failed", "idle", "sleeping", "waiting");
             await AssertListAsync(node, all with { Status = ProgramStatus.Failed }, "failed");
             await AssertListAsync(node, all with { Status = ProgramStatus.Idle }, "idle");

@@ -138,8 +138,10 @@ public sealed class DebuggerTests
         List<TimelineEntry> timeline = [.. history.GetTimeline()];
 
         Assert.Equal(
-            ["place('tea')", "charge('tea')", "approve()", "program.py()"],
-            timeline.Select(entry => $"{entry.Name}({entry.Arguments})".Replace("host.", ""))
+            ["place('tea')", "charge('tea')", "await approved.wait()", "approve()", "program.py"],
+            timeline.Select(entry =>
+                entry.HasArguments ? $"{entry.Name}({entry.Arguments})".Replace("host.", "") : entry.Name
+            )
         );
         history.GoTo(timeline[0]);
         Assert.Equal("place:7", Where(history));
@@ -147,6 +149,56 @@ public sealed class DebuggerTests
         Assert.Equal(["approve:9"], Walk(history, StepKind.Into, 1, 1));
         history.Step(StepKind.Into, -1);
         Assert.Equal(["place:6", "place:7"], Walk(history, StepKind.Over, 1, 2));
+    }
+
+    [Theory]
+    [MemberData(nameof(WithSnapshots))]
+    public void Steps_of_overlapping_calls_belong_to_their_own_calls(bool snapshots)
+    {
+        _driver.Add("bank", "def pay(item): return item");
+        DrivenProgram program = _driver.Add(
+            "program",
+            """
+            import asyncio, host, iridium
+            from iridium import call
+            approved = asyncio.Event()
+            async def place(item):
+                await approved.wait()
+                await asyncio.gather(call(host.charge, item), call(iridium.instance("bank").pay, item))
+                await asyncio.Queue().get()
+            def approve():
+                approved.set()
+            """
+        );
+        program.WantsSnapshot = () => snapshots && program.Runtime.NeedsCommit;
+        foreach (string item in (string[])["tea", "jam"])
+        {
+            _driver.Call("program", "place", item);
+            _driver.Run();
+        }
+        _driver.Call("program", "approve");
+        _driver.Run();
+
+        List<TimelineEntry> timeline = [.. ProgramHistoryTests.Open(program).GetTimeline()];
+
+        foreach (string item in (string[])["'tea'", "'jam'"])
+        {
+            string? call = timeline.Single(entry => entry.Name == "place" && entry.Arguments == item).Call;
+            Assert.Equal(
+                [
+                    "Wait await approved.wait()   True",
+                    $"HostCall charge {item}  True",
+                    $"ProgramCall bank.pay {item} bank True",
+                    "Wait await asyncio.Queue().get()   False",
+                ],
+                timeline
+                    .Where(entry => entry.IsStep && entry.Call == call)
+                    .OrderBy(entry => entry.Start)
+                    .Select(entry =>
+                        $"{entry.Kind} {entry.Name.Replace("host.", "")} {entry.Arguments} {entry.Program} {entry.End is not null}"
+                    )
+            );
+        }
     }
 
     [Fact]

@@ -35,6 +35,8 @@ public sealed class StoredBytesTests : IDisposable
         "iridium_tenant",
         "iridium_import",
         "iridium_usage",
+        // A tenant has at most one row for each minute of a day and each hour of three months.
+        "iridium_usage_sample",
         // A row takes the place of a billed one until the program's data is purged.
         "iridium_tombstone",
     ];

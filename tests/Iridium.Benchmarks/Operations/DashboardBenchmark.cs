@@ -72,11 +72,21 @@ internal sealed class DashboardBenchmark : IBenchmark
         site.Call("bad", "fill", 1);
         store.CopyCatalogRow("shop/good", count - count / 10);
         store.CopyCatalogRow("shop/bad", count / 10, first: count - count / 10 + 1);
+        string group = site.Client.Failures.SubscribeAsync(after: 0).FirstAsync().AsTask().Result.Id;
+        SpreadFailures(store, count);
         string middle = $"shop/{10_000_000 + count / 2}";
         string[] pages =
         [
             "",
+            "?since=30d",
+            "?since=30d&scope=all",
+            "failures?since=30d",
+            $"failure?id={group}",
+            $"open-failures?id={group}",
+            "tenant",
+            "jobs",
             "programs",
+            $"programs?failure={group}",
             $"programs?after={middle}",
             $"programs?prefix={middle[..^2]}",
             "programs?deployment=shop&version=1",
@@ -96,9 +106,32 @@ internal sealed class DashboardBenchmark : IBenchmark
                     "ms",
                     options.Rounds,
                     () => site.Get(page).Milliseconds,
-                    "1000"
+                    "200"
                 )
                 .Single();
+    }
+
+    /// <summary>Puts the failed programs into their group, with counts for every interval that is kept.</summary>
+    private static void SpreadFailures(BenchmarkStore store, int count)
+    {
+        store.Execute(
+            $"""
+            INSERT INTO iridium_label (instance, tenant, name, key, value)
+            SELECT p.instance, p.tenant, p.name, l.key, l.value FROM iridium_label l CROSS JOIN iridium_program p
+            WHERE l.name = 'shop/bad' AND p.instance > {count - count / 10} AND p.instance <= {count}
+            """
+        );
+        store.Execute(
+            $"""
+            WITH RECURSIVE numbers(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < 2100)
+            INSERT INTO iridium_failure_count (failure, ends_at, minutes, version, tenant, times)
+            SELECT failure, ends_at - CAST({TimeSpan.TicksPerMinute} AS BIGINT) * CASE WHEN n < 1410 THEN n ELSE 60 * (n - 1385) END,
+                CASE WHEN n < 1410 THEN 1 ELSE 60 END, version, tenant, {Math.Max(1, count / 21_000)}
+            FROM numbers, iridium_failure_count
+            """
+        );
+        if (BenchmarkStore.IsPostgreSql)
+            store.Execute("VACUUM ANALYZE");
     }
 
     /// <summary>

@@ -165,6 +165,10 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
         );
         (await node.RunAsync("call", "theirs/1", "add", "1", "--tenant", "acme")).Succeeded();
         (await node.RunAsync("call", "theirs/2", "add", "1", "--tenant", "acme")).Failed();
+        Assert.Matches(
+            @"FROM +CALLS +FUEL +FAILURES +STORED BYTES\s+\d",
+            (await node.RunAsync("tenants", "usage", "acme")).Succeeded()
+        );
         Assert.Matches(@"acme +active +default +1 ", (await node.RunAsync("tenants")).Succeeded());
     }
 

@@ -128,6 +128,8 @@ public sealed class FleetCommandTests(Daemon node) : IClassFixture<Daemon>
             await IdsAsync("ps", "found", "--where=cents", "--status=waiting", "--after=found/0")
         );
         Assert.Equal("3\n", (await node.RunAsync("ps", "found", "--where", "cents", "--count")).Output);
+        Assert.Matches(@"STATUS +cents\nfound/0 .* 5\n", await RunAsync("ps", "found", "--show", "cents"));
+        Assert.Matches("(?s)1  failed.*4  in all.*  waiting at found.py:7", await RunAsync("ps", "found", "--summary"));
         Assert.Contains(":1:9", (await node.RunAsync("ps", "found", "--where", "cents > > 3")).Failed());
         Assert.Matches(
             "(?s)ran out of fuel at found/0.*--after found/0",

@@ -19,6 +19,10 @@ public sealed class DashboardAccessTests(DashboardHost host)
     [InlineData("deployment?name=notes")]
     [InlineData("editor?name=notes")]
     [InlineData("pending")]
+    [InlineData("failures")]
+    [InlineData("jobs")]
+    [InlineData("tenant")]
+    [InlineData("names?deployment=notes")]
     [InlineData("notebooks")]
     public async Task A_page_needs_a_login_with_the_role_read_and_stays_in_its_tenant(string page)
     {
@@ -272,7 +276,12 @@ public sealed class DashboardAccessTests(DashboardHost host)
         using HttpClient client = await LogInAsync("admin");
         (string Page, string Parameters)[] pages =
         [
-            ("programs?", "tenant prefix after deployment version"),
+            ("programs?", "tenant prefix after deployment version status waiting label failure since where show"),
+            ("?", "since scope"),
+            ("failures?", "since deployment skip"),
+            ("failure?", "id"),
+            ("job?", "id"),
+            ("batch?do=Call&deployment=notes&function=write&", "do deployment function arguments program where"),
             ("program?name=notes/of-acme&", "name node skip output"),
             ("variables?name=notes/of-acme&", "path frame offset at"),
             ("debug?name=notes/of-acme&do=change&path=text&", "path frame at end break"),

@@ -43,7 +43,7 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
             await FindBugAsync(tab, address);
             await FixBugAsync(tab, address);
 
-            await tab.Page.GoToAsync(address);
+            await tab.Page.GoToAsync($"{address}?since=5m");
             await tab.ShowsAsync("[data-node=node3]", "Up");
             await tab.ShowsAsync("#failures", "Before v2");
             await tab.ReviewAsync("overview");
@@ -196,7 +196,7 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
 
     private static Task<int> CountCallsAsync(DashboardTab tab) =>
         tab.Page.EvaluateExpressionAsync<int>(
-            "parseInt(document.querySelector('.chart .grow').textContent.replace(',', ''))"
+            "parseInt(document.querySelector('.chart strong').textContent.replace(',', ''))"
         );
 
     private static async Task<string> ReadAddressAsync(Process demo)

@@ -38,12 +38,19 @@ internal static class StoreMigrations
             max_programs BIGINT, max_stored_bytes BIGINT, max_program_memory_bytes BIGINT, max_memory_bytes BIGINT,
             max_fuel_per_call BIGINT, max_fuel_per_second BIGINT, max_calls_per_second BIGINT,
             max_concurrent_host_calls BIGINT, max_concurrent_jobs BIGINT, isolation TEXT,
-            grants TEXT NOT NULL DEFAULT '');
+            sampled_calls BIGINT NOT NULL DEFAULT 0, sampled_fuel BIGINT NOT NULL DEFAULT 0,
+            sampled_stored_bytes BIGINT NOT NULL DEFAULT 0, grants TEXT NOT NULL DEFAULT '');
 
         -- A tenant's usage is the sum of its rows. A transaction adds to a row that no other holds, or to a new one.
         CREATE TABLE iridium_usage (
             tenant BIGINT NOT NULL, slot BIGINT NOT NULL, programs BIGINT NOT NULL, calls BIGINT NOT NULL,
             fuel BIGINT NOT NULL, stored_bytes BIGINT NOT NULL, PRIMARY KEY (tenant, slot));
+
+        -- What a tenant's usage has gained in a minute or an hour. Its sampled_ columns are the sums of all samples.
+        CREATE TABLE iridium_usage_sample (
+            tenant BIGINT NOT NULL, minutes BIGINT NOT NULL, ends_at BIGINT NOT NULL, calls BIGINT NOT NULL,
+            fuel BIGINT NOT NULL, stored_bytes BIGINT NOT NULL, PRIMARY KEY (tenant, minutes, ends_at));
+        CREATE INDEX iridium_usage_sample_age ON iridium_usage_sample (minutes, ends_at);
 
         CREATE TABLE iridium_blob (hash {name} NOT NULL PRIMARY KEY, data {bytes} NOT NULL);
 

@@ -1,0 +1,83 @@
+using Iridium.Actors.Persistence.Sql;
+
+namespace Iridium.Actors.Persistence;
+
+/// <summary>Counts the programs that are not in memory by their status, and by the line at which they wait.</summary>
+internal static class CatalogSummary
+{
+    private const long Active = (long)ProgramStatus.Running;
+
+    /// <param name="query">Its status must not be set.</param>
+    /// <returns>Counts that are to be added up. A status or a line can occur several times, and be negative.</returns>
+    public static async ValueTask<(List<StatusCount> Statuses, List<LineCount> Lines)> ReadAsync(
+        SqlTransaction transaction,
+        string tenant,
+        ProgramQuery query
+    )
+    {
+        if (!CatalogFilter.IsPossible(query))
+            return ([], []);
+        string? narrow = new CatalogFilter(query).NarrowIndex;
+        SqlQuery<Group> placed = GroupRows(new CatalogFilter(query), narrow ?? "waiting");
+        // Counting a range of an index is several times faster than grouping its rows.
+        (long Code, SqlQuery<long> Rows)[] ranges = narrow is null
+            ? [.. StoredStatus.CodesOf(query).Where(code => code != Active).Select(code => (code, Count(code)))]
+            : [];
+        SqlQuery<Group> unpublished = Suspended($"NOT {ImportTable.IsPublished("p")}");
+        SqlQuery<Group> suspended = Suspended(
+            $"{ImportTable.IsPublished("p")} AND p.status < {(int)ProgramStatus.Faulted}"
+        );
+        await transaction.FlushAsync().ConfigureAwait(false);
+        IEnumerable<Group> all = narrow is null
+            ? ranges.Select(range => new Group(null, range.Code, range.Rows.Rows[0]))
+            : placed.Rows;
+        IEnumerable<Group> hidden = unpublished.Rows.Select(Negate);
+        return (
+            [
+                .. all.Concat(hidden)
+                    .Concat(suspended.Rows.Select(Negate))
+                    .Select(group => new StatusCount(StatusOf(group.Code), group.Count)),
+                .. suspended.Rows.Select(group => new StatusCount(ProgramStatus.Suspended, group.Count)),
+            ],
+            [
+                .. placed
+                    .Rows.Concat(hidden)
+                    .Where(group => group.Place is { Line: > 0 })
+                    .Select(group => new LineCount(group.Place!, group.Count)),
+            ]
+        );
+
+        SqlQuery<long> Count(long code)
+        {
+            CatalogFilter filter = Restrict(new CatalogFilter(query), "origin").Where("p.status = ?", code);
+            return transaction.Add($"SELECT COUNT(*) {filter.Rows("origin")}", row => row.Long(), filter.Arguments);
+        }
+
+        SqlQuery<Group> Suspended(string condition) =>
+            GroupRows(new CatalogFilter(query).Where($"p.suspension IS NOT NULL AND {condition}"), "suspended");
+
+        SqlQuery<Group> GroupRows(CatalogFilter filter, string index)
+        {
+            if (index == "waiting")
+                filter.Where("p.waits_at IS NOT NULL");
+            // Without a narrow index the ranges have the statuses, and the rows of one line are adjacent.
+            string code = narrow is null && index == "waiting" ? "MIN(p.status)" : "p.status";
+            string rows = Restrict(filter, index).Where($"+p.status <> {Active}").Rows(index);
+            return transaction.Add(
+                $"SELECT p.waits_at, {code}, COUNT(*) {rows} GROUP BY {(code == "p.status" ? "1, 2" : "1")}",
+                row => new Group(StoredStatus.ReadPlace(row.BytesOrNull()), row.Long(), row.Long()),
+                filter.Arguments
+            );
+        }
+
+        CatalogFilter Restrict(CatalogFilter filter, string index) =>
+            CatalogQueries.RestrictToOrigins(filter, tenant, query, index);
+    }
+
+    private static Group Negate(Group group) => group with { Count = -group.Count };
+
+    private static ProgramStatus StatusOf(long code) =>
+        code == StoredStatus.FailedService ? ProgramStatus.Failed : (ProgramStatus)code;
+
+    private sealed record Group(SourceLocation? Place, long Code, long Count);
+}

@@ -1,0 +1,222 @@
+using Iridium.Actors.Persistence.Sql;
+
+namespace Iridium.Actors.Persistence;
+
+/// <summary>Records how tenants' usage changes over time, and reads it in intervals.</summary>
+/// <remarks>
+/// Commits change only a tenant's totals. Once a minute, the sweep adds what the totals have gained since the last
+/// sample to the row of that minute and to the row of its hour. A reader adds what has not been sampled yet to the
+/// current interval, so the history always agrees with the totals.
+/// </remarks>
+internal sealed class UsageSamples(SqlDatabase database)
+{
+    private const int PageSize = 256;
+
+    private const int MaxTenants = 20;
+
+    private const int Hour = 60;
+
+    private static readonly string Gains = $"{Gain("calls")}, {Gain("fuel")}, {Gain("stored_bytes")}";
+
+    /// <summary>A name with this prefix is that of a tenant that is being deleted.</summary>
+    private const string IsVisible = "t.name NOT LIKE '#%' AND t.is_provisional = 0";
+
+    private static readonly string Changed = $"""
+        FROM iridium_tenant t WHERE t.id > $1 AND {IsVisible}
+            AND ({Gain("calls")} <> 0 OR {Gain("fuel")} <> 0 OR {Gain("stored_bytes")} <> 0) ORDER BY t.id
+        """;
+
+    /// <summary>The end of the minute that is sampled next; null before the first sweep.</summary>
+    private DateTimeOffset? _due;
+
+    /// <summary>The id of the last tenant that has been sampled for that minute.</summary>
+    private long _after;
+
+    /// <summary>It is longer than a day, so that a reader who asks for the last day finds all of it.</summary>
+    public static TimeSpan MinuteRetention => TimeSpan.FromHours(25);
+
+    /// <summary>Reads the intervals from the one that contains <paramref name="since"/> to the current one.</summary>
+    /// <param name="tenant">Null for all tenants.</param>
+    public static Task<UsageHistory> ReadAsync(
+        SqlDatabase database,
+        string? tenant,
+        DateTimeOffset since,
+        TimeSpan interval,
+        DateTimeOffset now
+    ) =>
+        database.ReadAsync(async transaction =>
+        {
+            string owned = $"{IsVisible} AND {(tenant is null ? "$1 = ''" : "t.name = $1")}";
+            int minutes = interval.Ticks % TimeSpan.TicksPerHour == 0 ? Hour : 1;
+            SqlValue[] arguments = [tenant ?? "", since, interval.Ticks];
+            SqlQuery<Gained> sampled = transaction.Add(
+                $"""
+                SELECT t.name, (s.ends_at - 1) / $3, CAST(SUM(s.calls) AS BIGINT), CAST(SUM(s.fuel) AS BIGINT),
+                    CAST(SUM(s.stored_bytes) AS BIGINT)
+                FROM iridium_tenant t JOIN iridium_usage_sample s ON s.tenant = t.id
+                WHERE {owned} AND s.minutes = {minutes} AND s.ends_at > $2 GROUP BY 1, 2
+                """,
+                row => new Gained(row.Text(), row.Long(), row.Long(), row.Long(), row.Long(), Failures: 0),
+                arguments
+            );
+            SqlQuery<Gained> failed = transaction.Add(
+                $"""
+                SELECT t.name, (c.ends_at - 1) / $3, CAST(SUM(c.times) AS BIGINT)
+                FROM iridium_tenant t CROSS JOIN iridium_failure f CROSS JOIN iridium_failure_count c
+                WHERE {owned} AND f.tenant = t.id AND f.last_at > 0 AND c.failure = f.number AND c.ends_at > $2
+                GROUP BY 1, 2
+                """,
+                row => new Gained(row.Text(), row.Long(), 0, 0, 0, Failures: row.Long()),
+                arguments
+            );
+            long current = IndexOf(now, interval);
+            SqlQuery<(Gained Gain, long SampledBytes)> unsampled = transaction.Add(
+                $"SELECT t.name, {Gains}, t.sampled_stored_bytes FROM iridium_tenant t WHERE {owned}",
+                row => (new Gained(row.Text(), current, row.Long(), row.Long(), row.Long(), Failures: 0), row.Long()),
+                tenant ?? ""
+            );
+            await transaction.FlushAsync().ConfigureAwait(false);
+            Gained[] gains = [.. sampled.Rows, .. failed.Rows, .. unsampled.Rows.Select(one => one.Gain)];
+            long storedBytes = unsampled.Rows.Sum(one => one.SampledBytes + one.Gain.StoredBytes);
+            return new UsageHistory(
+                [.. ToIntervals(gains, IndexOf(since, interval), current, interval, storedBytes).Reverse()],
+                [.. Rank(ToTenants(gains)).Take(MaxTenants)]
+            );
+        });
+
+    /// <summary>Samples a page of the tenants whose usage has changed, if a minute has ended.</summary>
+    /// <returns>Whether more work is waiting.</returns>
+    public async Task<bool> SweepAsync(DateTimeOffset now)
+    {
+        DateTimeOffset endOfMinute = FailureTable.EndOfInterval(now, 1);
+        _due ??= endOfMinute;
+        if (_due == endOfMinute)
+            return false;
+        long after = _after;
+        IReadOnlyList<long> changed = await database
+            .QueryAsync($"SELECT t.id {Changed} LIMIT 1", row => row.Long(), after)
+            .ConfigureAwait(false);
+        long[] sampled =
+            changed.Count == 0
+                ? []
+                : await database
+                    .WriteAsync("sweep", transaction => SampleAsync(transaction, after, endOfMinute.AddMinutes(-1)))
+                    .ConfigureAwait(false);
+        if (sampled.Length == PageSize)
+        {
+            _after = sampled[^1];
+            return true;
+        }
+        _after = 0;
+        _due = endOfMinute;
+        return false;
+    }
+
+    public static IEnumerable<TenantActivity> Rank(IEnumerable<TenantActivity> tenants) =>
+        tenants
+            .OrderByDescending(tenant => tenant.Failures)
+            .ThenByDescending(tenant => tenant.Calls)
+            .ThenBy(tenant => tenant.Tenant, StringComparer.Ordinal);
+
+    private static string Gain(string column) =>
+        $"(SELECT CAST(COALESCE(SUM(u.{column}), 0) AS BIGINT) FROM iridium_usage u WHERE u.tenant = t.id) "
+        + $"- t.sampled_{column}";
+
+    private static long IndexOf(DateTimeOffset time, TimeSpan interval) =>
+        (time - DateTimeOffset.UnixEpoch).Ticks / interval.Ticks;
+
+    /// <summary>Returns the intervals, latest first, so that each size follows from the one after it.</summary>
+    private static IEnumerable<UsageInterval> ToIntervals(
+        Gained[] gains,
+        long first,
+        long current,
+        TimeSpan interval,
+        long storedBytes
+    )
+    {
+        // Another node's clock can be ahead of the reader's.
+        ILookup<long, Gained> byIndex = gains.ToLookup(gain => Math.Clamp(gain.Index, first, current));
+        for (long index = current; index >= first; index--)
+        {
+            IEnumerable<Gained> parts = byIndex[index];
+            yield return new UsageInterval(
+                DateTimeOffset.UnixEpoch.AddTicks(index * interval.Ticks),
+                parts.Sum(part => part.Calls),
+                parts.Sum(part => part.Fuel),
+                parts.Sum(part => part.Failures),
+                storedBytes
+            );
+            storedBytes -= parts.Sum(part => part.StoredBytes);
+        }
+    }
+
+    private static IEnumerable<TenantActivity> ToTenants(Gained[] gains) =>
+        gains
+            .GroupBy(gain => gain.Tenant)
+            .Select(parts => new TenantActivity(
+                parts.Key,
+                parts.Sum(part => part.Calls),
+                parts.Sum(part => part.Fuel),
+                parts.Sum(part => part.Failures)
+            ))
+            .Where(tenant => tenant.Calls + tenant.Fuel + tenant.Failures > 0);
+
+    /// <returns>The ids of the tenants. One that is locked is left for the next minute.</returns>
+    private static async ValueTask<long[]> SampleAsync(SqlTransaction transaction, long after, DateTimeOffset end)
+    {
+        List<(long Id, long Calls, long Fuel, long Bytes)> tenants = await transaction
+            .QueryAsync(
+                $$"""SELECT t.id, {{Gains}} {{Changed}} LIMIT $2 {skip_locked}""",
+                row => (row.Long(), row.Long(), row.Long(), row.Long()),
+                after,
+                PageSize
+            )
+            .ConfigureAwait(false);
+        foreach ((long id, long calls, long fuel, long bytes) in tenants)
+        {
+            transaction.Add(
+                """
+                UPDATE iridium_tenant SET sampled_calls = sampled_calls + $2, sampled_fuel = sampled_fuel + $3,
+                    sampled_stored_bytes = sampled_stored_bytes + $4 WHERE id = $1
+                """,
+                id,
+                calls,
+                fuel,
+                bytes
+            );
+            transaction.Add(
+                $"""
+                INSERT INTO iridium_usage_sample (tenant, minutes, ends_at, calls, fuel, stored_bytes)
+                VALUES ($1, 1, $5, $2, $3, $4), ($1, {Hour}, $6, $2, $3, $4)
+                ON CONFLICT (tenant, minutes, ends_at) DO UPDATE SET calls = iridium_usage_sample.calls + excluded.calls,
+                    fuel = iridium_usage_sample.fuel + excluded.fuel,
+                    stored_bytes = iridium_usage_sample.stored_bytes + excluded.stored_bytes
+                """,
+                id,
+                calls,
+                fuel,
+                bytes,
+                end,
+                FailureTable.EndOfInterval(end.AddMinutes(-1), Hour)
+            );
+        }
+        Expire(transaction, 1, end - MinuteRetention);
+        Expire(transaction, Hour, end - UsageHistory.Retention);
+        return [.. tenants.Select(tenant => tenant.Id)];
+    }
+
+    /// <summary>It can delete more rows than one sample adds, so expired rows cannot accumulate.</summary>
+    private static void Expire(SqlTransaction transaction, int minutes, DateTimeOffset before) =>
+        transaction.Add(
+            """
+            DELETE FROM iridium_usage_sample WHERE {rows FROM iridium_usage_sample
+                WHERE minutes = $1 AND ends_at < $2 LIMIT $3}
+            """,
+            minutes,
+            before,
+            4 * PageSize
+        );
+
+    /// <summary>What a tenant's totals have gained in the interval with this index.</summary>
+    private sealed record Gained(string Tenant, long Index, long Calls, long Fuel, long StoredBytes, long Failures);
+}

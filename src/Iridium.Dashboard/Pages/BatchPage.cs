@@ -1,0 +1,208 @@
+using System.Text.Json.Nodes;
+using Iridium.Palladium;
+using static Iridium.Dashboard.Pages.Parts;
+
+namespace Iridium.Dashboard.Pages;
+
+/// <summary>
+/// Shows what a batch would act on, and starts it. The address holds the whole batch, so what is started is what was
+/// shown.
+/// </summary>
+internal static class BatchPage
+{
+    private const int ShownTrials = 10;
+
+    private static readonly (JobAction Action, string Effect)[] Actions =
+    [
+        (
+            JobAction.Retry,
+            "Each program continues its latest failed call on the current version, at the step that failed. No step that has succeeded runs again."
+        ),
+        (JobAction.Dismiss, "The failures of each program are marked as dealt with."),
+        (JobAction.Cancel, "The calls in flight are cancelled. CancelledError is raised where they wait."),
+        (JobAction.Call, "The function is called once in each program."),
+        (JobAction.Resume, "Each program that is faulted or suspended runs again."),
+        (JobAction.Terminate, "Each program stops for good, and its data is kept."),
+        (JobAction.Delete, "Each program is deleted with its state and history. This cannot be undone."),
+    ];
+
+    /// <summary>Renders the buttons above a list. Its check boxes belong to this form.</summary>
+    public static Html RenderActions(Visit visit, ProgramFilter filter, string deployment)
+    {
+        Html buttons = Each(Actions, one =>
+            H(
+                $"""<button class="small {(IsDestructive(one.Action) ? "danger" : "")}" name="do" value="{one.Action}">{one.Action}…</button>"""
+            )
+        );
+        return When(
+            visit.Can(IridiumRoles.Admin),
+            $"""
+            <form class="row batch" id="batch" action="batch"><span class="grow muted"><span class="if-none">For all that match, on every page</span><span class="if-some">For the selected programs</span></span>
+              {buttons}<input type="hidden" name="deployment" value="{deployment}">{filter.HiddenFields(
+                "deployment"
+            )}</form>
+            """
+        );
+    }
+
+    public static async Task<Html> RenderAsync(Visit visit)
+    {
+        Batch batch = Read(visit);
+        var filter = new ProgramFilter(visit);
+        string title = $"{batch.Action} programs of {batch.Query.Deployment}";
+        bool isChosen = batch is not { Action: JobAction.Call, Function: null };
+        Html body = H($"{(batch.Action == JobAction.Call ? await FunctionFormAsync(visit, filter, batch) : None)}");
+        if (isChosen)
+            body = H($"{body}{await PreviewAsync(visit, filter, batch)}");
+        Html chips = Each(await filter.DescribeAsync(), one => H($"""<span class="chip">{one.Text}</span>"""));
+        Html selection = When(
+            batch.Programs is not null,
+            $"""<span class="chip">{batch.Programs!.Count:N0} selected</span>"""
+        );
+        Html content = H(
+            $"""
+            <div class="single"><h1>{title}</h1><div class="lead"><p class="muted">{Actions.First(one =>
+                one.Action == batch.Action
+            ).Effect}</p></div>
+            <div class="chips totals">{chips}{selection}</div>{body}</div>
+            """
+        );
+        return Layout.Render(visit, title, "programs", content);
+    }
+
+    /// <summary>Tries the batch on copies of some of its programs.</summary>
+    public static async Task<Html> TryAsync(Visit visit)
+    {
+        BatchPreview preview = await visit.Client.Jobs.PreviewAsync(Read(visit), dryRun: true, visit.Cancellation);
+        IEnumerable<JobOutcome> shown = preview
+            .Trials.OrderBy(trial => trial.Status == JobOutcomeStatus.Succeeded)
+            .Take(ShownTrials);
+        string counts = string.Join(
+            ", ",
+            preview.Trials.CountBy(trial => trial.Status).Select(one => Format($"{one.Key}: {one.Value:N0}"))
+        );
+        return Card(
+            "Tried on copies",
+            H($"{JobsPage.OutcomeTable(visit, shown)}<footer class=\"muted\">{counts}</footer>"),
+            H($"<span class=\"muted\">Nothing was changed.</span>")
+        );
+    }
+
+    public static async Task<Html> StartAsync(Visit visit)
+    {
+        // Each preview has its own key, so a second click starts no second job.
+        Batch batch = Read(visit) with { IdempotencyKey = visit.Field("key") is { Length: > 0 } key ? key : null };
+        JobDescription job = await visit.Client.Jobs.StartAsync(batch, visit.Cancellation);
+        visit.AuditDetail = $"job {job.Id}: {batch.Action} {batch.Query.Deployment} {job.Filter}";
+        visit.SetLocation(visit.Link("job", ("id", job.Id)));
+        return None;
+    }
+
+    private static bool IsDestructive(JobAction action) => action is JobAction.Terminate or JobAction.Delete;
+
+    private static Batch Read(Visit visit)
+    {
+        var filter = new ProgramFilter(visit);
+        JobAction[] named = [.. Actions.Select(one => one.Action).Where(one => $"{one}" == visit.Text("do"))];
+        if (named is not [var action] || filter.Query.Deployment is null)
+            throw new BadHttpRequestException(
+                "A batch needs an action and a deployment. Start from the list of programs."
+            );
+        if (!visit.Can(IridiumRoles.Admin))
+            throw new BadHttpRequestException(
+                "A batch needs the role admin, and a dashboard that is not read-only.",
+                StatusCodes.Status403Forbidden
+            );
+        string[] selected = [.. visit.Context.Request.Query["program"].OfType<string>()];
+        if (ProgramActions.JsonOrText(visit.Text("arguments") ?? "[]") is not JsonArray arguments)
+            throw new BadHttpRequestException("The arguments must be a JSON array, such as [\"tea\", 2].");
+        return new Batch(action, filter.Query)
+        {
+            Where = filter.Where,
+            Programs = selected.Length == 0 ? null : selected,
+            Function = visit.Text("function"),
+            Arguments = [.. arguments],
+        };
+    }
+
+    private static async Task<Html> FunctionFormAsync(Visit visit, ProgramFilter filter, Batch batch)
+    {
+        PythonInterface code = await visit
+            .Client.GetDeploymentHandle(batch.Query.Deployment!)
+            .GetInterfaceAsync(null, visit.Cancellation);
+        Html functions = Each(code.Functions, function =>
+            H(
+                $"""<option value="{function.Name}" {When(function.Name == batch.Function, $"selected")}>{function.Signature}</option>"""
+            )
+        );
+        Html selected = Each(batch.Programs ?? [], name =>
+            H($"""<input type="hidden" name="program" value="{name}">""")
+        );
+        return H(
+            $"""
+            <form class="card call" action="batch" data-batch-call>{filter.HiddenFields()}{selected}<input type="hidden" name="do" value="{batch.Action}">
+              <label class="grow">Function <select name="function">{functions}</select></label>
+              <label class="grow">Arguments, as a JSON array <input class="code" name="arguments" value="{visit.Text(
+                "arguments"
+            )}" placeholder="[]" autocomplete="off"></label>
+              <button>Preview</button></form>
+            """
+        );
+    }
+
+    private static async Task<Html> PreviewAsync(Visit visit, ProgramFilter filter, Batch batch)
+    {
+        BatchPreview preview = await visit.Client.Jobs.PreviewAsync(batch, dryRun: false, visit.Cancellation);
+        bool isPartial = preview.Search is { Status: not SearchStatus.Completed };
+        string count = $"{(isPartial ? "at least " : "")}{Count(preview.Count, "program")}";
+        Html back = H($"""<a class="button" href="{visit.Link("programs", filter.With())}">Show the list</a>""");
+        if (preview.Count == 0 && !isPartial)
+            return H(
+                $"""<section class="card">{Empty(H($"No program matches."))}</section><div class="row">{back}</div>"""
+            );
+        Html rows = Each(preview.Sample, program => H(
+                $"""
+                <tr><td>{ProgramLink(visit, program.Id.Name)}</td><td>{Status(program.Status)}</td>
+                  <td class="wide grow muted">{(
+                    program.Status == ProgramStatus.Failed
+                        ? program.LastFailure?.Message
+                        : program.WaitingAt?.ToString()
+                )}</td></tr>
+                """
+            ));
+        string address = visit.Context.Request.QueryString.ToUriComponent();
+        Html trial = When(
+            batch.Action is JobAction.Call or JobAction.Retry,
+            $"""<form method="post" action="try-batch{address}" data-target="result"><button>Try on copies</button></form>"""
+        );
+        Html question = When(
+            IsDestructive(batch.Action),
+            $"data-confirm=\"{batch.Action} {count} of {batch.Query.Deployment}?\""
+        );
+        Html sample = Card(
+            preview.Count > preview.Sample.Length ? $"The first {preview.Sample.Length} of {count}" : count,
+            Table(rows, H($"The search has found none yet."), "Name", "Status", "~Detail")
+        );
+        return H(
+            $"""
+            <div id="preview"><div class="row pager"><form method="post" action="start-batch{address}" data-target="result" {question}>
+              <input type="hidden" name="key" value="{Guid.NewGuid()}">
+              <button class="{(
+                IsDestructive(batch.Action) ? "danger solid" : "primary"
+            )}">{batch.Action} {count}</button></form>{trial}{back}</div>
+            {await UnchangedNoticeAsync(visit, batch, preview)}<div id="result" aria-live="polite"></div>{sample}
+            <p class="muted">The filter is checked again for each program, together with the action. One that no longer matches is skipped.</p></div>
+            """
+        );
+    }
+
+    private static async Task<Html> UnchangedNoticeAsync(Visit visit, Batch batch, BatchPreview preview)
+    {
+        if (batch.Action != JobAction.Retry || preview.Sample is not [{ LastFailure: { } failure } first, ..])
+            return None;
+        return When(
+            await FindLaterVersionAsync(visit, first.Id, failure) is null,
+            $"""<div class="notice warn">No version has been deployed since {first.Id.Name} failed. If the cause is in the code, deploy a fix first.</div>"""
+        );
+    }
+}

@@ -1,0 +1,260 @@
+using Iridium.Palladium;
+using static Iridium.Dashboard.Pages.Parts;
+
+namespace Iridium.Dashboard.Pages;
+
+/// <summary>The groups of failures of a period, and one group.</summary>
+internal static class FailuresPage
+{
+    private const int PageSize = 20;
+
+    /// <summary>The lines that are shown on each side of the one that fails.</summary>
+    private const int ContextLines = 6;
+
+    private static readonly string[] Periods = ["1h", "24h", "7d", "30d"];
+
+    public static async Task<Html> RenderListAsync(Visit visit)
+    {
+        var period = Period.Of(visit, "24h");
+        var query = new FailureQuery { Since = period.Since, Deployment = visit.Text("deployment") };
+        IReadOnlyList<FailureGroup> groups = await visit.Client.Failures.ListAsync(query, visit.Cancellation);
+        int skip = visit.Count("skip") ?? 0;
+        Html[] rows = await Task.WhenAll(
+            groups.Skip(skip).Take(PageSize).Select(group => RowAsync(visit, group, period))
+        );
+        Html list =
+            rows.Length == 0
+                ? Empty(H($"Nothing has failed {period.Phrase}."))
+                : H($"""<ul class="list groups">{Each(rows, row => row)}</ul>""");
+        Html total = When(
+            groups.Count > 0,
+            $"""<p class="muted">{Count(groups.Sum(group => group.Count), "failure")} {period.Phrase}, in {Count(groups.Count, "group")}.</p>"""
+        );
+        Html deployment = When(
+            query.Deployment is not null,
+            $"""<a class="chip" href="{visit.Link("failures", ("since", period.Text))}" title="Remove this filter">{query.Deployment} ×</a>"""
+        );
+        Html next = When(
+            groups.Count > skip + PageSize,
+            $"""<div class="row end"><a class="button" rel="next" href="{visit.Link("failures", ("since", period.Text), ("deployment", query.Deployment), ("skip", skip + PageSize))}">Next page</a></div>"""
+        );
+        Html content = H(
+            $"""
+            <div class="title"><h1>Failures</h1>{deployment}
+              <div class="row end grow">{period.RenderPicker(
+                visit,
+                "failures",
+                Periods,
+                ("deployment", query.Deployment)
+            )}</div></div>
+            <div class="lead">{total}</div><section class="card">{list}</section>{next}
+            """
+        );
+        return Layout.Render(visit, "Failures", "failures", content, isLive: true);
+    }
+
+    public static async Task<Html> RenderAsync(Visit visit)
+    {
+        var period = Period.Of(visit, "24h");
+        FailureGroup group = await FindAsync(visit, period.Since);
+        Deployment? current = await DeploymentOfAsync(visit, group);
+        Html chart = (
+            Chart.Of("Failures", period, period.Distribute(group.Counts)) with
+            {
+                Style = "failing",
+            }
+        ).Render();
+        Html deployment = When(
+            current is not null,
+            $"""<a href="{visit.Link("deployment", ("name", group.Deployment))}">{group.Deployment}</a>"""
+        );
+        Html content = H(
+            $"""
+            <div class="title"><h1><span class="muted wide"><a class="muted" href="{visit.Link(
+                "failures"
+            )}">Failures</a> / </span>{TitleOf(group)}</h1>
+              {FixedBadge(group, current)}<div class="row end grow">{OpenPart(visit, group)}{Buttons(
+                visit,
+                group,
+                current,
+                ""
+            )}</div></div>
+            <div class="notice bad"><strong>{group.Message}</strong></div>
+            <dl class="card facts">{Fact("Deployment", deployment)}{Fact(
+                "Versions",
+                string.Join(", ", group.Versions.Select(version => $"v{version}"))
+            )}
+              {Fact("First", Time(group.FirstAt))}{Fact("Last", Time(group.LastAt))}{Fact(
+                "Last in",
+                ProgramLink(visit, group.LastProgram)
+            )}
+              {Fact("Programs", H($"""<a href="{ProgramsLink(visit, group)}">All that have failed here</a>"""))}</dl>
+            <div class="columns"><div>{await SourceAsync(visit, group, current)}</div>
+              <div>{chart}<div class="row end">{period.RenderPicker(
+                visit,
+                "failure",
+                Periods,
+                ("id", group.Id)
+            )}</div></div></div>
+            """
+        );
+        return Layout.Render(visit, TitleOf(group), "failures", content, isLive: true);
+    }
+
+    /// <summary>
+    /// Renders how many programs of a group are still failed. That reads each of them, so no page waits for it.
+    /// </summary>
+    public static async Task<Html> RenderOpenAsync(Visit visit)
+    {
+        FailureGroup group = await FindAsync(visit, DateTimeOffset.UtcNow);
+        var query = new ProgramQuery { FailureGroup = group.Id, Status = ProgramStatus.Failed };
+        long open = await visit.Client.CountProgramsAsync(query, visit.Cancellation);
+        if (open == 0)
+            return H(
+                $"""<span class="badge" title="Every failure was seen by its caller, retried or dismissed">None open</span>"""
+            );
+        string batch = visit.Link(
+            "batch",
+            ("do", JobAction.Retry),
+            ("deployment", group.Deployment),
+            ("failure", group.Id),
+            ("status", query.Status)
+        );
+        Html retry = When(
+            visit.Can(IridiumRoles.Admin)
+                && await DeploymentOfAsync(visit, group) is { IsDurable: true, Kind: ProgramKind.Service },
+            $"""<a class="button small" href="{batch}">Retry all</a>"""
+        );
+        return H(
+            $"""<a class="badge bad" href="{ProgramsLink(visit, group, ProgramStatus.Failed)}">{open:N0} open</a>{retry}"""
+        );
+    }
+
+    /// <summary>Renders a group without its counts over time.</summary>
+    public static async Task<Html> BriefRowAsync(Visit visit, FailureGroup group, Period period, bool showsTenant)
+    {
+        Deployment? current = await DeploymentOfAsync(visit, group);
+        Html tenant = showsTenant ? Badge(visit.Caller.Tenant, "info") : None;
+        return H(
+            $"""
+            <li class="group">{Summary(
+                visit,
+                group,
+                current,
+                period,
+                tenant
+            )}<strong class="num">{group.Count:N0}</strong>
+              {DebugButton(visit, group, current, "small")}</li>
+            """
+        );
+    }
+
+    public static string ProgramsLink(Visit visit, FailureGroup group, ProgramStatus? status = null) =>
+        visit.Link(
+            "programs",
+            ("deployment", group.Deployment.Length == 0 ? null : group.Deployment),
+            ("failure", group.Id),
+            ("status", status)
+        );
+
+    public static string TitleOf(FailureGroup group) =>
+        group.Line > 0 ? Format($"{group.Exception} at {group.File}:{group.Line}") : group.Exception;
+
+    private static async Task<FailureGroup> FindAsync(Visit visit, DateTimeOffset since) =>
+        await visit.Client.Failures.GetAsync(visit.Text("id") ?? "", since, visit.Cancellation)
+        ?? throw new BadHttpRequestException(
+            "There is no such group of failures. A group is kept for 30 days after its last failure.",
+            StatusCodes.Status404NotFound
+        );
+
+    private static async Task<Deployment?> DeploymentOfAsync(Visit visit, FailureGroup group) =>
+        group.Deployment.Length == 0
+            ? null
+            : await visit.Client.GetDeploymentAsync(group.Deployment, visit.Cancellation);
+
+    private static async Task<Html> RowAsync(Visit visit, FailureGroup group, Period period)
+    {
+        Deployment? current = await DeploymentOfAsync(visit, group);
+        FailureGroup? counted = await visit.Client.Failures.GetAsync(group.Id, period.Since, visit.Cancellation);
+        return H(
+            $"""
+            <li class="group" data-path="{group.Id}">{Summary(visit, group, current, period, None)}
+              {Chart.Sparkline(period.Distribute(counted?.Counts ?? []))}<strong class="num">{group.Count:N0}</strong>
+              <span class="row end actions">{OpenPart(visit, group)}{Buttons(
+                visit,
+                group,
+                current,
+                "small"
+            )}</span></li>
+            """
+        );
+    }
+
+    private static Html Summary(Visit visit, FailureGroup group, Deployment? current, Period period, Html tenant)
+    {
+        Html before = FixedBadge(group, current);
+        string link = visit.Link("failure", ("id", group.Id), ("since", period.Text));
+        Html last = When(group.LastProgram.Length > 0, $" in {ProgramLink(visit, group.LastProgram)}");
+        return H(
+            $"""
+            <span class="grow"><a class="heading" href="{link}">{TitleOf(group)}</a> {tenant} {before}
+              <span class="clip {(before.IsEmpty ? "error" : "past")}">{group.Message}</span>
+              <span class="muted clip">Last {Time(group.LastAt)}{last}</span></span>
+            """
+        );
+    }
+
+    /// <summary>Marks a group that has not failed since a later version was deployed to all keys.</summary>
+    private static Html FixedBadge(FailureGroup group, Deployment? current)
+    {
+        if (current is not { Canary: null, Version: > 1 })
+            return None;
+        return current.DeployedAt > group.LastAt ? Badge($"Before v{current.Version}", "") : None;
+    }
+
+    private static Html OpenPart(Visit visit, FailureGroup group) =>
+        H(
+            $"""<span class="row" data-keep data-path="{group.Id}" data-part="{visit.Link("open-failures", ("id", group.Id))}"></span>"""
+        );
+
+    private static Html DebugButton(Visit visit, FailureGroup group, Deployment? current, string style) =>
+        When(
+            current is not { IsDurable: false } && group.LastProgram.Length > 0,
+            $"""<a class="button {style}" href="{visit.Link("debug", ("name", group.LastProgram), ("do", "failure"))}">Debug</a>"""
+        );
+
+    private static Html Buttons(Visit visit, FailureGroup group, Deployment? current, string style)
+    {
+        Html edit = When(
+            current is not null && group.Line > 0 && visit.Can(IridiumRoles.Deploy),
+            $"""<a class="button {style}" href="{visit.Link("editor", ("name", group.Deployment), ("file", group.File), ("line", group.Line))}">Edit</a>"""
+        );
+        return H($"{DebugButton(visit, group, current, style)}{edit}");
+    }
+
+    /// <summary>Renders the lines around the failure, in the latest version that has failed there.</summary>
+    private static async Task<Html> SourceAsync(Visit visit, FailureGroup group, Deployment? current)
+    {
+        if (current is null || group.Line == 0 || group.Versions.IsEmpty)
+            return None;
+        int version = group.Versions[^1];
+        IDeploymentHandle deployment = visit.Client.GetDeploymentHandle(group.Deployment);
+        IReadOnlyList<Deployment> kept = await deployment.ListVersionsAsync(visit.Cancellation);
+        if (kept.All(one => one.Version != version))
+            return None;
+        PythonInterface code = await deployment.GetInterfaceAsync(version, visit.Cancellation);
+        string text = code.Modules.FirstOrDefault(module => module.File == group.File)?.Text ?? "";
+        Html lines = Each(
+            LinesOf(text).Index().Where(line => Math.Abs(line.Index + 1 - group.Line) <= ContextLines),
+            line =>
+                H(
+                    $"""<div class="line {(line.Index + 1 == group.Line ? "wrong" : "")}"><span class="number">{line.Index + 1}</span><code>{line.Item}</code></div>"""
+                )
+        );
+        return Card(
+            group.File,
+            H($"""<div class="source" data-python tabindex="0">{lines}</div>"""),
+            H($"""<span class="muted">Version {version}</span>""")
+        );
+    }
+}

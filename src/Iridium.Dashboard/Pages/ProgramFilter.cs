@@ -1,0 +1,92 @@
+using static Iridium.Dashboard.Pages.Parts;
+
+namespace Iridium.Dashboard.Pages;
+
+/// <summary>The parameters of an address that select programs, for a list or a batch.</summary>
+internal sealed class ProgramFilter(Visit visit)
+{
+    private static readonly string[] Names =
+    [
+        "deployment",
+        "version",
+        "prefix",
+        "status",
+        "waiting",
+        "label",
+        "failure",
+        "failed",
+        "since",
+        "where",
+    ];
+
+    public ProgramQuery Query { get; } =
+        new()
+        {
+            Deployment = visit.Text("deployment"),
+            Version = visit.Text("deployment") is null ? null : visit.Count("version"),
+            NamePrefix = visit.Text("prefix"),
+            Status = visit.Text("status") is { } status ? ParseStatus(status) : null,
+            WaitingAt = visit.Text("waiting") is { } place ? ParseLocation(place) : null,
+            Labels = visit.Text("label") is { } label ? ParseLabel(label) : null,
+            FailureGroup = visit.Text("failure"),
+            HasFailure = visit.Text("failed") is not null,
+            CreatedSince = visit.Text("since") is { } since ? Period.Parse(since).Since : null,
+        };
+
+    /// <summary>The Python expression; null if there is none.</summary>
+    public string? Where => string.IsNullOrWhiteSpace(visit.Text("where")) ? null : visit.Text("where");
+
+    public bool IsEmpty => Names.All(name => visit.Text(name) is null);
+
+    /// <summary>Returns the parameters with some replaced or added. A value of null removes one.</summary>
+    public (string Name, object? Value)[] With(params (string Name, object? Value)[] changes) =>
+        [
+            .. Names.Except(changes.Select(change => change.Name)).Select(name => (name, (object?)visit.Text(name))),
+            .. changes,
+        ];
+
+    /// <summary>Renders the parameters as hidden fields of a form.</summary>
+    /// <param name="shown">Those for which the form has fields of its own.</param>
+    public Html HiddenFields(params string[] shown) =>
+        H(
+            $"""{TenantField(visit)}{Each(Names.Except(shown).Where(name => visit.Text(name) is not null), name => H($"""<input type="hidden" name="{name}" value="{visit.Text(name)}">"""))}"""
+        );
+
+    /// <summary>Describes each filter that is set, except the deployment.</summary>
+    public async Task<List<(string Name, string Text)>> DescribeAsync()
+    {
+        FailureGroup? group = Query.FailureGroup is { } id
+            ? await visit.Client.Failures.GetAsync(id, DateTimeOffset.UtcNow, visit.Cancellation)
+            : null;
+        (string Name, string Text)[] all =
+        [
+            ("version", $"On version {Query.Version}"),
+            ("prefix", $"Name starts with {Query.NamePrefix}"),
+            ("status", $"{Query.Status}"),
+            ("waiting", $"Waiting at {Query.WaitingAt}"),
+            ("label", $"Label {visit.Text("label")}"),
+            ("failure", $"Failed with {(group is null ? Query.FailureGroup : FailuresPage.TitleOf(group))}"),
+            ("failed", "Has failed at some time"),
+            ("since", $"Created since {visit.Text("since")}"),
+            ("where", $"Where {Where}"),
+        ];
+        return [.. all.Where(one => visit.Text(one.Name) is not null)];
+    }
+
+    private static ProgramStatus ParseStatus(string text) =>
+        Enum.TryParse(text, ignoreCase: true, out ProgramStatus status) && Enum.IsDefined(status)
+            ? status
+            : throw new BadHttpRequestException(
+                $"'status' must be one of {string.Join(", ", Enum.GetNames<ProgramStatus>())}."
+            );
+
+    private static SourceLocation ParseLocation(string text) =>
+        SourceLocation.TryParse(text, out SourceLocation? place)
+            ? place
+            : throw new BadHttpRequestException("'waiting' must be a file and a line, such as order.py:12.");
+
+    private static Dictionary<string, string> ParseLabel(string text) =>
+        text.Split('=', 2) is [var key, var value]
+            ? new() { [key.Trim()] = value }
+            : throw new BadHttpRequestException("A label has a name and a value, such as customer=ada.");
+}

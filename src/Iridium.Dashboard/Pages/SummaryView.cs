@@ -1,0 +1,65 @@
+using static Iridium.Dashboard.Pages.Parts;
+
+namespace Iridium.Dashboard.Pages;
+
+/// <summary>The totals of programs by status and by waiting line, as links to their lists.</summary>
+/// <param name="Link">Returns the address of the list, given the status and the line to filter by.</param>
+internal sealed record SummaryView(
+    Visit Visit,
+    ProgramQuery Query,
+    ProgramSummary Summary,
+    Func<ProgramStatus?, SourceLocation?, string> Link
+)
+{
+    private const int ShownLines = 4;
+
+    public static async Task<SummaryView> ReadAsync(Visit visit, string? deployment)
+    {
+        var query = new ProgramQuery { Deployment = deployment };
+        ProgramSummary summary = await visit.Client.SummarizeProgramsAsync(query, visit.Cancellation);
+        return new SummaryView(visit, query, summary, (status, line) =>
+            visit.Link("programs", ("deployment", deployment), ("status", status), ("waiting", line))
+        );
+    }
+
+    /// <param name="isFilter">Whether the page shows one of the lists, whose link is then marked.</param>
+    public Html RenderStatuses(bool isFilter = false)
+    {
+        IEnumerable<StatusCount> statuses = Summary.Statuses;
+        if (Query.Status is { } chosen && statuses.All(one => one.Status != chosen))
+            statuses = statuses.Append(new StatusCount(chosen, 0));
+        Html all = H(
+            $"""<a class="chip" href="{Link(null, Query.WaitingAt)}" aria-current="{isFilter && Query.Status is null}">All <strong>{Summary.Total:N0}</strong></a>"""
+        );
+        Html each = Each(statuses, one =>
+            H(
+                $"""<a class="chip {ToneOf(one.Status)}" href="{Link(one.Status, Query.WaitingAt)}" aria-current="{one.Status == Query.Status}">{one.Status} <strong>{one.Count:N0}</strong></a>"""
+            )
+        );
+        return H($"""<div class="chips" role="group" aria-label="Programs by status">{all}{each}</div>""");
+    }
+
+    /// <summary>Renders the lines at which most programs wait, as the items of a list.</summary>
+    public async Task<Html> RenderLinesAsync()
+    {
+        Html[] rows = await Task.WhenAll(Summary.Lines.Take(ShownLines).Select(LineAsync));
+        return Each(rows, row => row);
+    }
+
+    /// <remarks>
+    /// The text comes from a program that waits there, because that may run the code of an old version.
+    /// </remarks>
+    private async Task<Html> LineAsync(LineCount line)
+    {
+        ProgramDescription? sample = await Visit
+            .Client.ListProgramsAsync(Query with { Status = null, WaitingAt = line.WaitingAt }, Visit.Cancellation)
+            .FirstOrDefaultAsync(Visit.Cancellation);
+        string? source = sample?.Tasks.FirstOrDefault(task => task.Line == line.WaitingAt.Line)?.Source;
+        return H(
+            $"""
+            <li><a href="{Link(null, line.WaitingAt)}"><strong class="tally">{line.Count:N0}</strong>
+              <span class="muted">waiting at {line.WaitingAt}</span><code class="grow clip">{source}</code></a></li>
+            """
+        );
+    }
+}

@@ -1,0 +1,207 @@
+using static Iridium.Dashboard.Pages.Parts;
+
+namespace Iridium.Dashboard.Pages;
+
+/// <summary>What a tenant uses, beside what it may use.</summary>
+internal static class TenantPage
+{
+    private const int Days = 30;
+
+    /// <summary>
+    /// Makes a page say that its tenant does not exist, where it would otherwise show that a mistyped one has nothing.
+    /// </summary>
+    public static Func<Visit, Task<Html>> OfKnownTenant(Func<Visit, Task<Html>> render) =>
+        async visit =>
+        {
+            if (!await IsUnknownAsync(visit))
+                return await render(visit);
+            visit.SetStatus(StatusCodes.Status404NotFound);
+            Html deploy = When(
+                visit.Can(IridiumRoles.Deploy),
+                $"""<a class="button" href="{visit.Link("editor")}">Create it with a first deployment</a>"""
+            );
+            Html content = H(
+                $"""
+                <div class="card centered"><h1>There is no tenant {visit.Caller.Tenant}</h1>
+                  <p class="muted">Check its spelling. A tenant exists from its first use until it is deleted.</p>
+                  <a class="button primary" href="./?scope=all">Show all tenants</a>{deploy}</div>
+                """
+            );
+            return Layout.Render(visit, "Not found", null, content);
+        };
+
+    public static async Task<Html> RenderAsync(Visit visit)
+    {
+        string name = visit.Caller.Tenant;
+        TenantDescription tenant = await visit.Tenants.GetAsync(name, visit.Cancellation)
+            ?? new TenantDescription(name, new TenantLimits(), new TenantUsage(0, 0, 0, 0), IsSuspended: false);
+        DateTimeOffset since = new DateTimeOffset(DateTime.UtcNow.Date, TimeSpan.Zero).AddDays(1 - Days);
+        UsageHistory history = await visit.Tenants.GetUsageHistoryAsync(
+            name,
+            since,
+            TimeSpan.FromDays(1),
+            visit.Cancellation
+        );
+        IReadOnlyList<SecretDescription> secrets = await visit.Client.Secrets.ListAsync(visit.Cancellation);
+        Html start = H($"{since:MMM d}");
+        Html period = H($"in the last {Days} days");
+        double[] calls = [.. history.Intervals.Select(day => (double)day.Calls)];
+        double[] fuel = [.. history.Intervals.Select(day => (double)day.Fuel)];
+        double[] stored = [.. history.Intervals.Select(day => (double)day.StoredBytes)];
+        Chart[] charts =
+        [
+            new("Calls", Compact(calls.Sum()), period, calls, start) { Unit = "per day" },
+            new("Fuel", Compact(fuel.Sum()), period, fuel, start) { Unit = "per day", Style = "second" },
+            new("Stored", Bytes(tenant.Usage.StoredBytes), H($"now"), stored, start)
+            {
+                Format = bytes => Bytes((long)bytes),
+                Style = "third",
+            },
+        ];
+        Html content = H(
+            $"""
+            <div class="title"><h1><span class="muted">Tenant</span> {name}</h1>{(
+                tenant.IsSuspended ? Badge("Suspended", "warn") : None
+            )}</div>
+            <div class="charts">{Each(charts, chart => chart.Render())}</div>
+            <div class="columns"><div>{Card(
+                "Usage by day",
+                DayTable(history, tenant.Usage),
+                H($"<span class=\"muted\">UTC</span>")
+            )}
+                {Card("Grants", GrantFacts(tenant.Grants))}{Card("Secrets", SecretTable(secrets))}</div>
+              <div>{Card("Limits", Limits(tenant))}{(visit.SeesCluster ? Workers(visit, tenant) : None)}</div></div>
+            """
+        );
+        return Layout.Render(visit, $"Tenant {name}", "tenant", content, isLive: true);
+    }
+
+    /// <summary>The tenants that an identity is bound to cannot be mistyped, and neither can the default one.</summary>
+    private static async Task<bool> IsUnknownAsync(Visit visit)
+    {
+        if (!visit.SeesCluster || visit.Caller.Tenant == ProgramId.DefaultTenant)
+            return false;
+        try
+        {
+            return await visit.Tenants.GetAsync(visit.Caller.Tenant, visit.Cancellation) is null
+                && (await visit.Client.ListScriptsAsync(visit.Cancellation)).Scripts.IsEmpty;
+        }
+        catch (StoreUnavailableException)
+        {
+            // The page itself shows what it can during an outage.
+            return false;
+        }
+    }
+
+    private static Html DayTable(UsageHistory history, TenantUsage total)
+    {
+        IEnumerable<UsageInterval> days = history
+            .Intervals.SkipWhile(day => day is { Fuel: 0, StoredBytes: 0 })
+            .Reverse();
+        Html rows = Each(days, day => H(
+                $"""
+                <tr><td>{day.Start:yyyy-MM-dd}</td><td class="num">{day.Calls:N0}</td><td class="num">{day.Fuel:N0}</td>
+                  <td class="num wide">{day.Failures:N0}</td><td class="num wide">{Bytes(day.StoredBytes)}</td></tr>
+                """
+            ));
+        return H(
+            $"""
+            {Table(rows, H($"Nothing has been used yet."), "Day", "#Calls", "#Fuel", "#~Failures", "#~Stored")}
+            <footer class="muted">Since the tenant was created: {Count(
+                total.Calls,
+                "call"
+            )} and {total.Fuel:N0} fuel. Fuel measures computation.</footer>
+            """
+        );
+    }
+
+    private static Html Limits(TenantDescription tenant)
+    {
+        static string Number(long value) => Format($"{value:N0}");
+        TenantLimits limits = tenant.EffectiveLimits;
+        (string Name, long? Used, long? Limit, Func<long, string> Text)[] rows =
+        [
+            ("Programs", tenant.Usage.Programs, limits.MaxPrograms, Number),
+            ("Stored", tenant.Usage.StoredBytes, limits.MaxStoredBytes, Bytes),
+            ("Memory", null, limits.MaxMemoryBytes, Bytes),
+            ("Memory per program", null, limits.MaxProgramMemoryBytes, Bytes),
+            ("Fuel per call", null, limits.MaxFuelPerCall, Number),
+            ("Fuel per second", null, limits.MaxFuelPerSecond, Number),
+            ("Calls per second", null, limits.MaxCallsPerSecond, Number),
+            ("Concurrent host calls", null, limits.MaxConcurrentHostCalls, Number),
+            ("Concurrent jobs", null, limits.MaxConcurrentJobs, Number),
+        ];
+        Html items = Each(rows, row =>
+        {
+            Html meter = When(
+                row is { Used: not null, Limit: not null },
+                $"""<meter value="{row.Used}" max="{row.Limit}" aria-label="{row.Name}"></meter>"""
+            );
+            string text = (row.Used, row.Limit) switch
+            {
+                ({ } used, { } limit) => $"{row.Text(used)} of {row.Text(limit)}",
+                ({ } used, null) => $"{row.Text(used)}, no limit",
+                (null, { } limit) => row.Text(limit),
+                _ => "No limit",
+            };
+            return H($"""<li><span class="grow">{row.Name}</span>{meter}<span class="num">{text}</span></li>""");
+        });
+        return H($"""<ul class="list">{items}</ul>""");
+    }
+
+    private static Html GrantFacts(Grants grants)
+    {
+        static string Names(IReadOnlyList<string> names) => names.Count == 0 ? "None" : string.Join(", ", names);
+        static string Answer(bool isGranted) => isGranted ? "Yes" : "No";
+        return H(
+            $"""
+            <dl class="facts">{Fact("Host modules", grants.HostModules is { } modules ? Names(modules) : "All")}
+              {Fact("HTTP hosts", grants.HttpHosts is { } hosts ? Names(hosts) : "The default")}
+              {Fact("Call programs", Answer(grants.CallPrograms))}{Fact("Start programs", Answer(grants.StartPrograms))}
+              {Fact("End programs", Answer(grants.EndPrograms))}</dl>
+            """
+        );
+    }
+
+    private static Html SecretTable(IReadOnlyList<SecretDescription> secrets)
+    {
+        Html rows = Each(secrets, secret =>
+            H(
+                $"""<tr><td><code>{secret.Name}</code></td><td>{secret.Host}</td><td class="wide">{secret.Header}</td><td class="wide">{Time(secret.UpdatedAt)}</td></tr>"""
+            )
+        );
+        return Table(rows, H($"There are no secrets."), "Name", "Sent to", "~In the header", "~Changed");
+    }
+
+    private static Html Workers(Visit visit, TenantDescription tenant)
+    {
+        string? shared = tenant.Isolation is { Kind: IsolationKind.Shared } ? tenant.Isolation.ToString() : null;
+        Html rows = Each(
+            visit.Cluster.Status.Workers.Where(worker => worker.Owner == (shared ?? tenant.Name)),
+            worker =>
+                H(
+                    $"""
+                    <tr><td>{worker.ProcessId} {(
+                        worker.IsReady && !worker.IsConfined ? Badge("Not confined", "warn") : None
+                    )}</td>
+                      <td class="num">{(worker.RunsTools ? "Tools" : Format($"{worker.Programs:N0}"))}</td>
+                      <td class="num">{Bytes(worker.MemoryBytes)}</td><td class="num">{Duration(
+                        worker.CpuTime
+                    )}</td></tr>
+                    """
+                )
+        );
+        return Card(
+            $"Workers on {visit.Cluster.Alias}",
+            Table(
+                rows,
+                H($"This node runs no worker process for the tenant."),
+                "Process",
+                "#Programs",
+                "#Memory",
+                "#CPU"
+            ),
+            H($"""<span class="muted">Isolation: {tenant.Isolation?.ToString() ?? "default"}</span>""")
+        );
+    }
+}

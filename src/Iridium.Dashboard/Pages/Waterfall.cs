@@ -1,0 +1,120 @@
+using static Iridium.Dashboard.Pages.Parts;
+
+namespace Iridium.Dashboard.Pages;
+
+/// <summary>A part of a program's timeline as bars on one time axis, with each step under its call.</summary>
+/// <remarks>The bars are SVG, because the content security policy allows no style attributes.</remarks>
+internal sealed class Waterfall
+{
+    private readonly Visit _visit;
+    private readonly ProgramDescription _program;
+    private readonly TimelineEntry[] _entries;
+    private readonly DateTimeOffset _now = DateTimeOffset.UtcNow;
+    private readonly TimeAxis _axis;
+
+    /// <param name="entries">At least one, latest first.</param>
+    public Waterfall(Visit visit, ProgramDescription program, IEnumerable<TimelineEntry> entries)
+    {
+        _visit = visit;
+        _program = program;
+        _entries = [.. entries.Reverse().OrderBy(entry => entry.Start)];
+        _axis = new TimeAxis(_entries.Select(entry => entry.Time).Concat(_entries.Select(EndOf)));
+    }
+
+    public static string TextOf(TimelineEntry entry) =>
+        entry.HasArguments ? $"{entry.Name}({entry.Arguments})" : entry.Name;
+
+    public Html Render()
+    {
+        ILookup<TimelineEntry?, TimelineEntry> children = _entries.ToLookup(ParentOf);
+        Html rows = Each(children[null], root =>
+            H($"{Row(root, isNested: false)}{Each(children[root], step => Row(step, isNested: true))}")
+        );
+        return H(
+            $"""
+            <div class="scale"><span class="axis"><span>{Period.Clock(_axis.Start)}</span>{When(
+                _axis.IsShortened,
+                $"<span>long pauses are shortened</span>"
+            )}<span>+{Duration(_axis.Length)}</span></span></div>
+            <ol class="timeline">{rows}</ol>
+            """
+        );
+    }
+
+    private static string KindOf(TimelineEntry entry) =>
+        entry.Kind switch
+        {
+            TimelineEntryKind.TopLevel => "Start",
+            TimelineEntryKind.HostCall => "Host",
+            TimelineEntryKind.ProgramCall => "Program",
+            var other => $"{other}",
+        };
+
+    /// <returns>Null for a step of a background task, or one whose call is on another page.</returns>
+    private TimelineEntry? ParentOf(TimelineEntry step)
+    {
+        if (!step.IsStep)
+            return null;
+        IEnumerable<TimelineEntry> earlier = _entries.Where(entry => !entry.IsStep && entry.Start <= step.Start);
+        return step.Call is null
+            ? earlier.LastOrDefault(entry => entry.Kind == TimelineEntryKind.TopLevel && !(entry.End <= step.Start))
+            : earlier.LastOrDefault(entry => entry.Call == step.Call);
+    }
+
+    private bool IsInFlight(TimelineEntry entry) => entry.End is null && !_program.HasEnded;
+
+    private TimeSpan? DurationOf(TimelineEntry entry) =>
+        IsInFlight(entry) && _now > entry.Time ? _now - entry.Time : entry.Duration;
+
+    private DateTimeOffset EndOf(TimelineEntry entry) => entry.Time + DurationOf(entry).GetValueOrDefault();
+
+    private Html Row(TimelineEntry entry, bool isNested)
+    {
+        string text = entry.Kind == TimelineEntryKind.Move ? MoveText(entry) : TextOf(entry);
+        Html name = entry.Program is { Length: > 0 } callee
+            ? H(
+                $"""<a class="callee clip" href="{_visit.Link("program", ("name", callee))}" title="Open {callee}"><code>{text}</code></a>"""
+            )
+            : H($"""<code class="clip">{text}</code>""");
+        Html outcome =
+            entry.Failure is { } failure ? H($"""<span class="error clip">{failure.Message}</span>""")
+            : entry.End is null
+                ? Badge(
+                    !IsInFlight(entry) ? "Unfinished"
+                        : entry.IsStep ? "Waiting"
+                        : "In flight",
+                    "warn"
+                )
+            : When(entry.Result is not (null or "None"), $"""<code class="muted clip">→ {entry.Result}</code>""");
+        string state =
+            entry.Failure is not null ? "failed"
+            : IsInFlight(entry) ? "open"
+            : "";
+        TimeSpan? duration = DurationOf(entry);
+        double left = _axis.PlaceOf(entry.Time);
+        string debug = _visit.Link("debug", _program.Id, ("do", "entry"), ("at", entry.Start), ("end", entry.End));
+        return H(
+            $"""
+            <li class="is-{KindOf(entry).ToLowerInvariant()} {state} {(isNested ? "nested" : "")}">
+              <span class="what"><span class="kind">{KindOf(
+                entry
+            )}</span><span class="grow">{name}{outcome}</span></span>
+              <a class="bar" href="{debug}" title="Began {entry.Time.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC. Open in the debugger" aria-label="Debug {text}">
+                <svg aria-hidden="true"><rect x="{left:0.##}%" width="{Math.Max(
+                0.1,
+                _axis.PlaceOf(EndOf(entry)) - left
+            ):0.##}%" y="3" height="8"/></svg></a>
+              <span class="muted num">{(duration is { } known ? Duration(known) : "")}</span></li>
+            """
+        );
+    }
+
+    /// <summary>An identity that is bound to a tenant is shown nothing about the cluster's nodes.</summary>
+    private string MoveText(TimelineEntry move) =>
+        (_visit.SeesCluster, move.Name) switch
+        {
+            (false, _) => move.Name,
+            (true, "recovered") => $"recovered on {move.Node} after a node failure",
+            _ => $"moved to {move.Node}",
+        };
+}

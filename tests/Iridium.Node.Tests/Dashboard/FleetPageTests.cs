@@ -1,0 +1,108 @@
+using System.Net;
+using System.Text.RegularExpressions;
+using Iridium.Actors;
+using Iridium.Dashboard.Pages;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Iridium.Node.Tests.Dashboard;
+
+/// <summary>The pages for many programs, as the server renders them.</summary>
+[Collection(nameof(DashboardHost))]
+public sealed class FleetPageTests(DashboardHost host) : IAsyncLifetime
+{
+    private readonly HttpClient _http = new()
+    {
+        BaseAddress = new Uri(host.Address, "tokens/"),
+        DefaultRequestHeaders = { { "Iridium-Dashboard", "1" } },
+    };
+
+    public async Task InitializeAsync()
+    {
+        IssuedToken issued = await host
+            .Services.GetRequiredService<IIridiumTokens>()
+            .CreateAsync("operator", IridiumRoles.Admin);
+        _http.DefaultRequestHeaders.Authorization = new("Bearer", issued.Secret);
+    }
+
+    public Task DisposeAsync()
+    {
+        _http.Dispose();
+        return Task.CompletedTask;
+    }
+
+    [Theory]
+    [InlineData("./")]
+    [InlineData("failures")]
+    [InlineData("programs")]
+    [InlineData("tenant")]
+    public async Task A_mistyped_tenant_is_not_shown_as_one_without_failures(string page)
+    {
+        HttpResponseMessage response = await _http.GetAsync($"{page}?tenant=acne");
+
+        Assert.Equal(HttpStatusCode.NotFound, response.StatusCode);
+        Assert.Contains("There is no tenant acne", await response.Content.ReadAsStringAsync());
+    }
+
+    [Fact]
+    public async Task Only_an_operator_sees_the_failures_of_all_tenants()
+    {
+        IIridiumClient other = host.Acme.ForTenant("neighbor");
+        await other.DeployAsync("app", new ProgramSource("def fail(): 1 / 0", "app.py"));
+        await other.GetProgram("app").SendAsync("fail", []);
+        await other.Failures.SubscribeAsync(after: 0).FirstAsync().AsTask().WaitAsync(Tests.Client.Daemon.Patience);
+        IssuedToken bound = await host
+            .Services.GetRequiredService<IIridiumTokens>()
+            .CreateAsync("ada", IridiumRoles.Admin, "acme");
+
+        Assert.Matches(
+            "tenant=neighbor\">ZeroDivisionError at app.py:1",
+            await _http.GetStringAsync("./?scope=all&since=30d")
+        );
+        _http.DefaultRequestHeaders.Authorization = new("Bearer", bound.Secret);
+        Assert.DoesNotContain("neighbor", await _http.GetStringAsync("./?scope=all"));
+    }
+
+    [Fact]
+    public async Task A_search_continues_in_slices_that_keep_its_counts_and_miss_no_program()
+    {
+        const int Count = 130;
+        IIridiumClient client = host.Acme.ForTenant("sliced");
+        await client.DeployAsync(
+            "item",
+            new ProgramSource("from iridium import info\nnumber = int(info().key)", "item.py")
+        );
+        await Task.WhenAll(Enumerable.Range(0, Count).Select(key => client.GetProgram("item", $"{key}").StartAsync()));
+        List<string> slices = [];
+
+        for (string next = "programs?tenant=sliced&where=1/number&show=number,missing"; next.Length > 0; )
+        {
+            slices.Add(await _http.GetStringAsync(next));
+            next = WebUtility.HtmlDecode(Regex.Match(slices[^1], "data-continue href=\"(.*?)\"").Groups[1].Value);
+        }
+
+        Assert.True(slices.Count > 1);
+        Assert.Equal(
+            Enumerable.Range(1, Count - 1).Select(key => $"{key}").Order(StringComparer.Ordinal),
+            Regex
+                .Matches(string.Concat(slices), @"<td><code>(\d+)</code></td><td><code></code>")
+                .Select(cell => cell.Groups[1].Value)
+        );
+        Assert.Matches("(?s)>129</strong> of 130 programs match.*1 program.*item/0: ZeroDivisionError", slices[^1]);
+        Assert.Contains("<td><code>100</code>", await _http.GetStringAsync("programs?tenant=sliced&show=number"));
+    }
+
+    [Fact]
+    public void A_wait_of_a_day_leaves_room_for_the_steps_before_it()
+    {
+        DateTimeOffset[] times =
+        [
+            .. new[] { 0, 250, 500, 86_400_000 }.Select(ms => DateTimeOffset.UnixEpoch.AddMilliseconds(ms)),
+        ];
+
+        var axis = new TimeAxis(times);
+
+        Assert.Equal([0, 14, 29, 100], times.Select(time => Math.Round(axis.PlaceOf(time))));
+        Assert.True(axis.IsShortened);
+        Assert.Equal(0, new TimeAxis(times[..1]).PlaceOf(times[0]));
+    }
+}
