@@ -198,6 +198,22 @@ public interface IProgramHandle
     Task<long> DismissFailuresAsync(CancellationToken cancellationToken = default);
 
     /// <summary>
+    /// Resumes a failed call of a durable service on the current version, at the step that has failed. Nothing that the
+    /// failed attempt has done outside happens twice.
+    /// </summary>
+    /// <remarks>
+    /// The program is rewound to the start of the call, upgraded, and replayed with the recorded results, times and
+    /// overlapping calls. The task completes when that is committed, and the call then continues by itself. The
+    /// failure is no longer open.
+    /// </remarks>
+    /// <param name="options">Which call, and how; <see langword="null"/> to resume the latest failure.</param>
+    /// <param name="cancellationToken">Cancels the operation until it is being committed.</param>
+    /// <exception cref="RetryRejectedException">There is no such failure, or the retry would not be safe.</exception>
+    /// <exception cref="ProgramNotFoundException">The program does not exist.</exception>
+    /// <exception cref="ArgumentException">The call belongs to another program.</exception>
+    Task<RetryResult> RetryAsync(RetryOptions? options = null, CancellationToken cancellationToken = default);
+
+    /// <summary>
     /// Returns a durable program's code and state to a point in its retained history. It stays on that version until
     /// the next deploy.
     /// </summary>

@@ -148,3 +148,20 @@ public sealed class PendingCallClosedException(string message, PendingCall call)
     /// <summary>The call, with its status and who has decided it.</summary>
     public PendingCall Call => call;
 }
+
+/// <summary>A failed call cannot be retried safely. Nothing was changed.</summary>
+/// <param name="message">The reason and the difference.</param>
+/// <param name="reason">Why it was rejected.</param>
+/// <param name="difference">The first difference from the failed attempt, if there is one.</param>
+public sealed class RetryRejectedException(string message, RetryRejection reason, string? difference = null)
+    : IridiumException(message)
+{
+    /// <summary>Why the retry was rejected.</summary>
+    public RetryRejection Reason => reason;
+
+    /// <summary>
+    /// The first difference between the failed attempt and the new code, or the effect that followed the failure;
+    /// <see langword="null"/> if the reason has none.
+    /// </summary>
+    public string? Difference => difference;
+}

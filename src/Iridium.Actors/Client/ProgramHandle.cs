@@ -238,6 +238,36 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         return record.OpenFailures;
     }
 
+    public async Task<RetryResult> RetryAsync(
+        RetryOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        options ??= new RetryOptions();
+        if (options.Call is { } call && call.Program != id.Name)
+            throw new ArgumentException($"The call belongs to '{call.Program}', and not to '{id}'.", nameof(options));
+        if (options.IdempotencyKey is { } key)
+            Names.ValidateNonEmpty(key, nameof(options), "idempotency key");
+        if (id.Node is not null)
+            throw RetryRules.Reject(id, RetryRejection.NotRetryable, "it is an unnamed script, and has no calls");
+        ProgramRecord record = await FindAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        CallAdmission.Check(await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false));
+        var retrier = new Retrier(node, store);
+        if (!options.Again)
+            return (await retrier.RetryAsync(record, options, where: null, cancellationToken).ConfigureAwait(false))!;
+        RetryVerdict.Found failed = await retrier
+            .FindAsync(record, options.Call, cancellationToken)
+            .ConfigureAwait(false);
+        RetryResult result = RetryRules.ResultOf(id, failed.Summary, record.Origin.Version);
+        return options.DryRun
+            ? result
+            : result with
+            {
+                Call = await SendAgainAsync(record, failed, store, cancellationToken).ConfigureAwait(false),
+            };
+    }
+
     public async Task RestoreAsync(RestorePoint point, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(point);
@@ -275,6 +305,31 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     }
 
     public override string ToString() => id.ToString();
+
+    /// <summary>Sends a failed call anew, and closes its failure.</summary>
+    private async Task<CallId> SendAgainAsync(
+        ProgramRecord record,
+        RetryVerdict.Found failed,
+        IProgramStore store,
+        CancellationToken cancellationToken
+    )
+    {
+        context.CheckSize("The arguments are", failed.Arguments.Length);
+        var invoke = new Invoke(failed.Summary.Function, failed.Arguments, CallMode.Send)
+        {
+            IdempotencyKey = failed.IdempotencyKey,
+        };
+        var request = new PendingRequest(id, invoke);
+        IResponse response = await DeliverAsync(request, invoke.Arguments.Length, TimeoutOf(null), cancellationToken)
+            .ConfigureAwait(false);
+        response.ThrowIfFailed();
+        if (failed.Summary.IsUnobserved && record.OpenFailures > 0)
+        {
+            CatalogState upToIt = record.State with { UnobservedFailures = record.DismissedFailures + 1 };
+            await CatalogTable.DismissAsync(store.Database, record with { State = upToIt }).ConfigureAwait(false);
+        }
+        return request.CallId;
+    }
 
     /// <summary>Terminates a program that cannot be activated.</summary>
     private async Task<bool> TerminateInCatalogAsync(CancellationToken cancellationToken)

@@ -92,6 +92,21 @@ internal sealed class CatalogRow(
             Results = taken.Results.Count == 0 ? [] : ResultsOf(taken, options.ResultRetention),
         };
 
+    /// <summary>Returns a program's template after an upgrade, and its blobs that may not be stored yet.</summary>
+    public static (Template Template, IReadOnlyList<ReadOnlyMemory<byte>> Blobs) Upgrade(
+        Template current,
+        OfferedVersion offer,
+        Blob? linked,
+        string sourceHash
+    )
+    {
+        Template template = current.UpgradedTo(offer.Target.Template, linked?.Hash, sourceHash);
+        List<ReadOnlyMemory<byte>> blobs = linked is null ? [] : [linked.Bytes];
+        if (!ReferenceEquals(template, offer.Target.Template))
+            blobs.Add(template.ToByteArray());
+        return (template, blobs);
+    }
+
     public void NoteClaimed()
     {
         IsClaimed = true;
@@ -216,11 +231,7 @@ internal sealed class CatalogRow(
             return;
         }
         Blob? linked = upgraded.LinkedImage is null ? null : Blob.Of(upgraded.LinkedImage);
-        Template template = activation.Template.UpgradedTo(offer.Target.Template, linked?.Hash, upgraded.SourceHash);
-        List<ReadOnlyMemory<byte>> blobs = linked is null ? [] : [linked.Bytes];
-        if (!ReferenceEquals(template, offer.Target.Template))
-            blobs.Add(template.ToByteArray());
-        _originBlobs = blobs;
+        (Template template, _originBlobs) = Upgrade(activation.Template, offer, linked, upgraded.SourceHash);
         _record = _record with { Origin = Activation.OriginOf(template, template.Hash, _record.Origin.CreatedAt) };
         activation.Template = template;
         activation.Image = linked ?? offer.Target.Image;

@@ -90,6 +90,16 @@ internal static class CatalogTable
             labels.Fuel
         );
 
+    /// <summary>Closes one open failure, if there is any. A <see cref="Checkpoint"/> must follow.</summary>
+    public static void CloseFailure(SqlTransaction transaction, long instance) =>
+        transaction.Add(
+            """
+            UPDATE iridium_program SET dismissed_failures = dismissed_failures + 1
+            WHERE instance = $1 AND dismissed_failures < unobserved_failures
+            """,
+            instance
+        );
+
     /// <summary>Dismisses the failures that a row had when it was read. Later ones stay open.</summary>
     public static Task DismissAsync(SqlDatabase database, ProgramRecord program) =>
         database.WriteAsync("dismiss", transaction => ValueTask.FromResult(Dismiss(transaction, program)));

@@ -188,6 +188,8 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             HistoryTables.Insert(transaction, pending.Instance, entry);
         if (commit.Output.Count > 0)
             OutputTable.Append(transaction, pending.Instance, commit.Output, options.MaxOutputCharacters);
+        if (commit.ReopenedCall is { } reopened)
+            ResultTable.Delete(transaction, pending.Instance, reopened);
         foreach (StoredResult result in commit.Results)
             ResultTable.Put(transaction, pending.Instance, result);
         if (commit.Labels is { } labels)
@@ -196,6 +198,8 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             CatalogTable.SetLabels(transaction, pending.Instance, commit.Labels);
         foreach (FailureOccurrence failure in commit.Failures)
             FailureInbox.Append(transaction, pending.Instance, failure);
+        if (commit.ClosesFailure)
+            CatalogTable.CloseFailure(transaction, pending.Instance);
         if (commit.SettledHostCalls.Count > 0)
             PendingCallTable.Settle(transaction, commit, options);
         if (commit.DeletesPendingCalls)

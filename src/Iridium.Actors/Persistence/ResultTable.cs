@@ -49,6 +49,18 @@ internal static class ResultTable
         );
     }
 
+    public static void Delete(SqlTransaction transaction, long instance, string key)
+    {
+        byte[] encoded = EncodeKey(key);
+        transaction.Add(
+            $"UPDATE iridium_program SET unbilled_bytes = unbilled_bytes {SubtractStored}",
+            instance,
+            encoded,
+            long.MaxValue
+        );
+        transaction.Add("DELETE FROM iridium_call WHERE instance = $1 AND key = $2", instance, encoded);
+    }
+
     public static async Task<StoredResult?[]> FindAsync(
         SqlDatabase database,
         long instance,

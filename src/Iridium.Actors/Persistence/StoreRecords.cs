@@ -39,8 +39,8 @@ internal sealed record ProgramRecord(
     public long? Suspension { get; init; }
 
     /// <summary>
-    /// How many of the <see cref="CatalogState.UnobservedFailures"/> an operator has dismissed. No commit writes it, so
-    /// a dismissal needs no activation and fences none.
+    /// How many of the <see cref="CatalogState.UnobservedFailures"/> an operator has dismissed or retried. No
+    /// activation writes it, so a dismissal needs none and fences none.
     /// </summary>
     public long DismissedFailures { get; init; }
 
@@ -213,6 +213,12 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
 
     /// <summary>Null unless the commit changes the labels. It needs no <see cref="State"/> for that.</summary>
     public LabelChange? Labels { get; init; }
+
+    /// <summary>The key of a call that the commit retries, and whose failure is no longer its result.</summary>
+    public string? ReopenedCall { get; init; }
+
+    /// <summary>Whether one of the program's open failures is closed, because the commit retries it.</summary>
+    public bool ClosesFailure { get; init; }
 
     /// <summary>The failures since the previous commit, for their groups.</summary>
     public IReadOnlyList<FailureOccurrence> Failures { get; init; } = [];

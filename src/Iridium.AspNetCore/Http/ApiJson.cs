@@ -25,6 +25,7 @@ internal static class ApiJson
             {
                 new JsonStringEnumConverter(JsonNamingPolicy.CamelCase, allowIntegerValues: false),
                 new ProgramIdConverter(),
+                new CallIdConverter(),
             },
         };
 
@@ -43,5 +44,14 @@ internal static class ApiJson
 
         public override void Write(Utf8JsonWriter writer, ProgramId value, JsonSerializerOptions options) =>
             writer.WriteStringValue(value.Name);
+    }
+
+    private sealed class CallIdConverter : JsonConverter<CallId>
+    {
+        public override CallId Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            throw new NotSupportedException("Requests have call ids as strings.");
+
+        public override void Write(Utf8JsonWriter writer, CallId value, JsonSerializerOptions options) =>
+            writer.WriteStringValue(value.ToString());
     }
 }

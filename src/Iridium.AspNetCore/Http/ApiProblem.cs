@@ -20,6 +20,14 @@ internal sealed record Problem(string Type, string Title, int Status, string Det
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DeploymentPlan? Plan { get; init; }
+
+    /// <summary>Why a retry was rejected.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RetryRejection? Reason { get; init; }
+
+    /// <summary>The first difference between a failed attempt and its retry.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Difference { get; init; }
 }
 
 /// <param name="Traceback">
@@ -57,6 +65,8 @@ internal sealed class ApiProblem(int status, string code, string detail) : Excep
     private IReadOnlyList<SourceProblem>? Errors { get; init; }
 
     private DeploymentPlan? Plan { get; init; }
+
+    private RetryRejectedException? Retry { get; init; }
 
     public static ApiProblem BadRequest(string detail) => new(400, "invalid-request", detail);
 
@@ -151,6 +161,7 @@ internal sealed class ApiProblem(int status, string code, string detail) : Excep
             {
                 Plan = plan,
             },
+            RetryRejectedException retry => new(409, "retry-rejected", failure.Message) { Retry = retry },
             IridiumException => Conflict(failure.Message),
             _ => null,
         };
@@ -178,6 +189,8 @@ internal sealed class ApiProblem(int status, string code, string detail) : Excep
             CallId = CallId?.ToString(),
             Errors = Errors,
             Plan = Plan,
+            Reason = Retry?.Reason,
+            Difference = Retry?.Difference,
         };
 
     public void WriteHeaders(HttpResponse response)

@@ -27,7 +27,7 @@ internal sealed class OpenApiBuilder(JsonObject schemas)
         TreatNullObliviousAsNonNullable = true,
         TransformSchemaNode = (context, schema) =>
             context.TypeInfo.Type == typeof(ProgramId) ? new JsonObject { ["type"] = "string" }
-            : context.TypeInfo.Type == typeof(TenantIsolation)
+            : context.TypeInfo.Type == typeof(TenantIsolation) || context.TypeInfo.Type == typeof(CallId)
                 ? new JsonObject { ["type"] = new JsonArray("string", "null") }
             // Not every reader of OpenAPI accepts `true` for a schema that allows any value.
             : schema is JsonValue ? new JsonObject()

@@ -13,6 +13,11 @@ internal sealed record NodeRequest(string Node);
 /// <param name="To">An event number, an ISO 8601 time, or <c>before-upgrade</c>.</param>
 internal sealed record RestoreRequest(string To);
 
+/// <param name="Call">The id of the failed call; null for the program's latest failure.</param>
+/// <param name="Again">Whether to send the same call anew, which repeats its effects, instead of resuming it.</param>
+/// <param name="DryRun">Whether to try it on a copy, and change nothing.</param>
+internal sealed record RetryRequest(string? Call = null, bool Again = false, bool DryRun = false);
+
 /// <param name="Dismissed">The number of failures that were open.</param>
 internal sealed record Dismissal(long Dismissed);
 
@@ -40,6 +45,13 @@ internal sealed class ProgramRoutes(IServiceProvider services)
         "skip",
         "boolean",
         "Whether to fail the call that caused the quarantine instead of running it again."
+    );
+
+    private static readonly ApiParameter RetryKey = new(
+        "Idempotency-Key",
+        "string",
+        "A retry with the same key is made once.",
+        IsHeader: true
     );
 
     private readonly TimelinePages _timelines = new();
@@ -139,6 +151,21 @@ internal sealed class ProgramRoutes(IServiceProvider services)
                 ApiHandler.Json(DismissAsync)
             ),
             new(
+                "retryCall",
+                "POST",
+                $"{Program}/-/retry",
+                IridiumRoles.Admin,
+                "Resumes a failed call on the current version, without repeating its effects.",
+                ApiHandler.Json(RetryAsync) with
+                {
+                    Body = typeof(RetryRequest),
+                }
+            )
+            {
+                Parameters = [RetryKey],
+                IsCostly = true,
+            },
+            new(
                 "restoreProgram",
                 "POST",
                 $"{Program}/-/restore",
@@ -175,6 +202,26 @@ internal sealed class ProgramRoutes(IServiceProvider services)
         long dismissed = await program.DismissFailuresAsync(request.Cancellation);
         request.AuditDetail = $"{dismissed} failure(s)";
         return new Dismissal(dismissed);
+    }
+
+    private async Task<RetryResult> RetryAsync(ApiRequest request)
+    {
+        RetryRequest body = await request.ReadAsync(whenEmpty: new RetryRequest());
+        CallId? call = null;
+        if (body.Call is not null && !CallId.TryParse(body.Call, out call))
+            throw ApiProblem.BadRequest(
+                "'call' is not a call id. Pass the whole id, or omit it for the latest failure."
+            );
+        string how = (body.Again ? "again" : "resume") + (body.DryRun ? ", dry run" : "");
+        request.AuditDetail = $"{call?.ToString() ?? "latest failure"}, {how}";
+        var options = new RetryOptions
+        {
+            Call = call,
+            Again = body.Again,
+            DryRun = body.DryRun,
+            IdempotencyKey = request.Text(RetryKey),
+        };
+        return await (await FindAsync(request)).RetryAsync(options, request.Cancellation);
     }
 
     private async Task ReadOutputAsync(ApiRequest request)

@@ -134,6 +134,7 @@ internal sealed record ClientSession(
             404 when rejected.Message.Contains("no job '") =>
                 "check the id and --tenant; `iridium jobs` lists the jobs",
             404 => "check the name and --tenant; `iridium deployments` and `iridium ps` list what exists",
+            409 when problem.TextOrNull("reason") is { } reason => RetryCommand.AdviceFor(reason),
             429 when problem.TextOrNull("type") == "urn:iridium:problem:quota-exceeded" =>
                 "try again later, or see `iridium tenants limits`",
             429 or 503 => "try again later",

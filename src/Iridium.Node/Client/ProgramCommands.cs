@@ -75,6 +75,7 @@ internal static class ProgramCommands
                 (words, session) =>
                     ShowHistoryAsync(session, $"{PathOf(words)}/-/history?limit={words.GetValue(limit)}")
             ),
+            RetryCommand.Create(commands),
             WithBatch(
                 "dismiss",
                 "Dismissed the failures of",
@@ -156,7 +157,7 @@ internal static class ProgramCommands
             (
                 "Open",
                 program.Number("openFailures") is > 0 and var open
-                    ? $"{open:N0} failure(s) that no caller has seen; `iridium dismiss` marks them as dealt with"
+                    ? $"{open:N0} failure(s) that no caller has seen; `iridium retry` resumes the last, and `iridium dismiss` marks them as dealt with"
                     : null
             ),
             (

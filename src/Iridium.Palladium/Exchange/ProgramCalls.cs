@@ -240,6 +240,27 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     /// <summary>The duration of the sleep that the program is blocked in, if any.</summary>
     public TimeSpan? Sleep => machine.PendingRequest is { } request ? HostCalls.SleepOf(request) : null;
 
+    /// <summary>
+    /// The class and the message of the exception that the innermost frames are handling; null if there is none.
+    /// Reading it costs no fuel.
+    /// </summary>
+    public (string Type, string Message)? HandledException
+    {
+        get
+        {
+            const int MaxFrames = 100;
+            ValueMachine values = machine.Values!;
+            for (int up = 0; up < MaxFrames && up <= values.Depth; up++)
+            {
+                if (values.Frames[values.Depth - up].Handled is not { } handled)
+                    continue;
+                HostResultData described = HostResultData.Of(handled);
+                return (described.Type, described.Message);
+            }
+            return null;
+        }
+    }
+
     /// <summary>Describes the host call that the program is blocked on.</summary>
     /// <param name="maxBytes">The limit for the arguments of a call to another program.</param>
     public HostCallRequest ReadHostCall(int maxBytes) => Host.Read(machine.PendingRequest!.Value, maxBytes);

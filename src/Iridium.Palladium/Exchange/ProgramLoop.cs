@@ -102,6 +102,16 @@ internal sealed class ProgramLoop
         return found;
     }
 
+    /// <summary>Returns the names of the coroutines of those tasks.</summary>
+    public HashSet<string> ListFunctions() => [.. ListCoroutines().Keys.Select(coroutine => coroutine.Body.Code.Name)];
+
+    /// <summary>Sets the loop's clock back, so that all its timers are due this many microseconds later.</summary>
+    public void Postpone(long microseconds)
+    {
+        if (Instance is { } loop)
+            Replace(loop, "_skipped", Seconds(loop.GetAttribute("_skipped")) - microseconds / 1e6);
+    }
+
     /// <summary>The callbacks that wait for a time, each with its arguments.</summary>
     public IEnumerable<(Value Callback, TupleObject Arguments)> TimedCallbacks =>
         from timer in Timers?.Items.ToArray() ?? []

@@ -195,7 +195,7 @@ internal sealed class CallRunner
             case LoopRequest.Failed { Failure: var failure } failed:
                 var result = CallResult.Raised(failure);
                 if (failed.CallNumber == 0)
-                    _failures.ReportUnobserved(failed.Function, result);
+                    FailTask(failed.Function, result);
                 if (_inbox.RemoveTask(failed.CallNumber) is not { } task)
                     return;
                 Finish(current, task, result, failed.HasAbsorbed);
@@ -273,7 +273,7 @@ internal sealed class CallRunner
     /// Whether anything but the next call could be chosen. Unlike <see cref="CanStep"/>, it does not depend on events
     /// or time.
     /// </summary>
-    private bool HasChoice(ProgramLoop loop) =>
+    public bool HasChoice(ProgramLoop loop) =>
         loop.Exists
         && (
             _inbox.TaskCount > 0
@@ -313,11 +313,18 @@ internal sealed class CallRunner
                 _inbox.DropParked(_ => true);
                 break;
             case LoopStep.Fire:
+                _log.Tracker?.LoopTimerFired();
                 _host.Causes.BeginLoopTimer(current, loop.NextTimer!.Value);
                 break;
         }
         current.Begin(step, argument);
         return true;
+    }
+
+    private void FailTask(string function, CallResult result)
+    {
+        _log.Tracker?.TaskFailed(function, result);
+        _failures.ReportUnobserved(function, result);
     }
 
     /// <summary>Tells a caller that its call has not simply been dropped with the program.</summary>
@@ -388,7 +395,7 @@ internal sealed class CallRunner
         if (_inbox.RemoveTask(failure.Call) is { } owner)
             Finish(current, owner, result);
         else if (!failure.IsDeferred && current.Step != LoopStep.Adopt)
-            _failures.ReportUnobserved(failure.HasDroppedAll ? "asyncio" : current.Function!, result);
+            FailTask(failure.HasDroppedAll ? "asyncio" : current.Function!, result);
         if (failure.HasDroppedAll)
         {
             _host.Operations.Undo(0);

@@ -28,6 +28,9 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
 
     public IRuntimeObserver? Observer { get; set; }
 
+    /// <summary>Null unless the program is a copy for a retry.</summary>
+    public IRequestTracker? Tracker { get; set; }
+
     /// <summary>The engine that wrote the latest entry.</summary>
     public Engine Engine { get; private set; } = snapshot.Identity.Engine;
 
@@ -45,6 +48,9 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
 
     /// <summary>Whether recovery has completed, and new events are recorded.</summary>
     public bool IsLive { get; private set; }
+
+    /// <summary>How often a replay has yet to read its current time.</summary>
+    public int ReadsLeft => _readsLeft;
 
     public bool HasMoreToReplay => _replay.Count > 0 || _readsLeft > 0 || Progress.IsBehind;
 
@@ -91,6 +97,8 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
                     )
             );
         recorded = isDue ? _replay.Dequeue() : null;
+        if (recorded is not null)
+            Tracker?.Replaying(recorded);
         if (recorded?.ClockRead is { } reading)
         {
             Clock.Replay(reading);
@@ -170,6 +178,8 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
             _readsLeft--;
             return true;
         }
+        if (Tracker?.TryReadClock() == false)
+            return false;
         if (_openReading is null)
             RecordTime();
         _openReading!.Count++;

@@ -136,6 +136,17 @@ internal sealed class HostCallBroker(
             _ => null,
         };
 
+    /// <summary>Tells the tracker about the requests that are in flight.</summary>
+    /// <param name="includesMessages">Whether the undelivered messages are among them.</param>
+    public void TrackInFlight(ProgramMachine machine, bool includesMessages)
+    {
+        foreach (Operation operation in Operations.InFlight)
+            log.Tracker!.Requested(OutsideRequest.Of(operation));
+        TrackPending(machine);
+        foreach (ScheduledCall message in Schedule.Outgoing.Where(one => includesMessages && one.Call.Cancels == 0))
+            log.Tracker!.Requested(OutsideRequest.Of(message));
+    }
+
     /// <summary>Emits the effects that were in flight when the previous activation ended.</summary>
     public void Resume(ProgramMachine? machine, RecordedLimits limits)
     {
@@ -147,7 +158,7 @@ internal sealed class HostCallBroker(
         // Messages must leave in the order of their numbers.
         List<(long Number, Action Emit)> effects =
         [
-            .. Schedule.Outgoing.Select(message => (message.Number, (Action)(() => Emit(message)))),
+            .. Schedule.Outgoing.Select(message => (message.Number, (Action)(() => Transmit(message)))),
         ];
         effects.AddRange(
             Operations.ProgramCalls.Select(call =>
@@ -288,6 +299,7 @@ internal sealed class HostCallBroker(
                 FailedAttempts = Pending.FailedAttempts + (result.IsDeferred ? 0 : 1),
                 Deferred = result.IsDeferred ? result.Number : 0,
                 NumbersUsed = Pending.NumbersUsed,
+                Cause = Pending.Cause,
             };
             return;
         }
@@ -314,7 +326,7 @@ internal sealed class HostCallBroker(
                 {
                     Function = call.Function,
                     Arguments = call.Arguments.ToByteString(),
-                    Cause = Causes.ToBytes(Causes.OfNextHostCall(machine)),
+                    Cause = Causes.ToBytes(CauseOfPending(machine)),
                     Mode = (int)CallMode.OneWay,
                 }
             );
@@ -700,6 +712,7 @@ internal sealed class HostCallBroker(
     private HostResultData? Block(ProgramMachine machine, HostCallRequest request, PendingHostCall pending)
     {
         (Pending, _request) = (pending, request);
+        TrackPending(machine);
         log.Observer?.HostCallStarted(machine.HostCalls + 1);
         NoteEffect(machine.Calls!.Effects, request);
         if (log.IsLive && IsCancelled(machine))
@@ -707,6 +720,17 @@ internal sealed class HostCallBroker(
         else
             EmitPending(machine);
         return null;
+    }
+
+    private Guid CauseOfPending(ProgramMachine machine) =>
+        Pending!.Cause.IsEmpty ? Causes.OfNextHostCall(machine) : Causes.FromBytes(Pending.Cause);
+
+    private void TrackPending(ProgramMachine machine)
+    {
+        if (log.Tracker is not { } tracker || Pending is null)
+            return;
+        if (OutsideRequest.Of(RequestOf(machine), Pending, machine.HostCalls + 1, CauseOfPending(machine)) is { } made)
+            tracker.Requested(made);
     }
 
     private static void NoteEffect(OutsideEffects effects, HostCallRequest request)
@@ -755,7 +779,7 @@ internal sealed class HostCallBroker(
                     call.Program,
                     new Invoke(call.Function, call.Arguments, CallMode.Call)
                     {
-                        Cause = Causes.OfNextHostCall(machine),
+                        Cause = CauseOfPending(machine),
                         Chain = Chain(machine),
                         TraceParent = TraceParentOf(machine),
                     },
@@ -768,7 +792,7 @@ internal sealed class HostCallBroker(
             gate.Emit(
                 new ProgramEffect.CallHost(machine.HostCalls + 1, ForNode(machine, _request!), machine.Machine.Image)
                 {
-                    Key = Causes.KeyOf(Causes.OfNextHostCall(machine), machine.Calls!.HashHostCall()),
+                    Key = Causes.KeyOf(CauseOfPending(machine), machine.Calls!.HashHostCall()),
                     IsDeferred = Pending!.Deferred > 0,
                     CallKey = CallKeyOf(machine),
                     TraceParent = TraceParentOf(machine) ?? "",
@@ -792,6 +816,12 @@ internal sealed class HostCallBroker(
     private long AcknowledgedBy(string program) => Math.Min(Acknowledged, Operations.OldestMessageTo(program));
 
     private void Emit(ScheduledCall message)
+    {
+        log.Tracker?.Requested(OutsideRequest.Of(message));
+        Transmit(message);
+    }
+
+    private void Transmit(ScheduledCall message)
     {
         if (!log.IsLive)
             return;

@@ -72,6 +72,9 @@ internal sealed class Operations
     /// <summary>The cancelled call to another program that is the first to be overdue.</summary>
     public Operation? NextOverdue => _overdue.Count == 0 ? null : _inFlight[_overdue.Min.Number];
 
+    /// <summary>The operations that have no result yet, in the order of their start.</summary>
+    public IEnumerable<Operation> InFlight => _inFlight.Values.OrderBy(operation => operation.Number);
+
     public Operation? Find(long number) => _inFlight.GetValueOrDefault(number);
 
     public Operation? FindByMessage(long message) => _byMessage.GetValueOrDefault(message);
@@ -126,6 +129,7 @@ internal sealed class Operations
             (operation.Function, operation.Arguments) = (function.Name, arguments.ToByteString());
             operation.CallKey = callKey;
         }
+        _log.Tracker?.Requested(OutsideRequest.Of(operation));
         Add(operation);
         machine.Calls!.Effects.Add(operation.Function, operation.Program);
         _log.Observer?.OperationStarted(operation);
@@ -361,7 +365,7 @@ internal sealed class Operations
         if (Count + _taken.Count == 0)
             return;
         LoopState state = snapshot.Loop ??= new LoopState();
-        state.Operations.AddRange(_inFlight.Values.OrderBy(operation => operation.Number));
+        state.Operations.AddRange(InFlight);
         state.Results.AddRange(_results);
         state.Taken.AddRange(_taken);
     }

@@ -152,6 +152,9 @@ internal sealed class ProgramRuntime
     /// <summary>The program's time. In a replay, it is the latest that the journal has recorded.</summary>
     public DateTimeOffset Now => _log.Clock.Now;
 
+    /// <inheritdoc cref="ProgramClock.Monotonic"/>
+    public long Monotonic => _log.Clock.Monotonic;
+
     /// <inheritdoc cref="Progress.Steps"/>
     public long Steps => _log.Progress.Steps;
 
@@ -447,7 +450,7 @@ internal sealed class ProgramRuntime
     public void RunSlice(IEngine engine, long fuel, DateTimeOffset now, bool pausesBetweenSteps = false)
     {
         _log.Advance(now);
-        for (long granted = fuel; fuel > 0 && !Upgrades.IsUntaken; )
+        for (long granted = fuel; fuel > 0 && !Upgrades.IsUntaken && _log.Tracker is not { IsPaused: true }; )
         {
             if (pausesBetweenSteps && fuel < granted && IsBetweenSteps)
                 break;
@@ -601,6 +604,81 @@ internal sealed class ProgramRuntime
         RuntimeCommit commit = TakeCommit(withSnapshot: true);
         Restoration.Combine(past, ProgramSnapshot.Parser.ParseFrom(commit.Snapshot));
         return commit with { Snapshot = past.ToByteArray() };
+    }
+
+    /// <summary>
+    /// Ends a recovered program's present, for a retry whose state replaces the commit's snapshot. The runtime must
+    /// then be discarded.
+    /// </summary>
+    public RuntimeCommit EndForRetry(VersionChange change, DateTimeOffset now)
+    {
+        _log.GoLive();
+        _log.Advance(now);
+        _inbox.DropResultsBefore((now - _context.Options.ResultRetention).ToUnixTimeMilliseconds());
+        change.At = now.ToUnixTimeMilliseconds();
+        _log.Record(new ProgramEvent { Restored = change });
+        return TakeCommit(withSnapshot: true);
+    }
+
+    /// <summary>Gives a replay its next entry.</summary>
+    public void Load(JournalEntry entry) => _log.Load(entry);
+
+    /// <summary>Has a tracker follow a copy, beginning with the requests that it has in flight.</summary>
+    public void Track(IRequestTracker tracker, bool includesMessages)
+    {
+        _log.Observer = tracker;
+        _log.Tracker = tracker;
+        _host.TrackInFlight(_executor.Current!, includesMessages);
+    }
+
+    /// <summary>Returns whether a call has been accepted, and has no result yet.</summary>
+    public bool IsPending(CallKey key) => _inbox.FindPending(key) is not null;
+
+    public bool IsWaitingForDelivery(OutsideRequest message) =>
+        message.IsMessage && _host.Pending?.Message == message.Message;
+
+    /// <summary>
+    /// Returns the state of a replay whose observer is being told that a call starts, and how often a copy of it would
+    /// read the current time.
+    /// </summary>
+    public (ProgramSnapshot State, int Reads) ForkBeforeCall()
+    {
+        // The copy chooses the call again, for which it may need the time once more.
+        int choice = _executor.Service.HasChoice(_executor.Current!.Calls!.Loop) ? 1 : 0;
+        return (ProgramSnapshot.Parser.ParseFrom(TakeSnapshot()), _log.ReadsLeft + choice);
+    }
+
+    /// <summary>Sets a live copy's clock to a recorded time, and fires what is due then.</summary>
+    public void Repeat(ClockReading reading)
+    {
+        _log.Clock.Replay(reading);
+        Tick(Now);
+    }
+
+    /// <summary>Gives a live copy a recorded event about a call.</summary>
+    public void Repeat(ProgramEvent input)
+    {
+        if (input.CallWithdrawn is not { } withdrawn || IsPending(CallKey.Parse(withdrawn.Key)))
+            Apply(input);
+        if (_inbox.HasCancellations)
+            Poll();
+    }
+
+    /// <summary>Gives a host call of a live copy a recorded result, unless the copy no longer waits for it.</summary>
+    public void Repeat(long number, HostResult recorded)
+    {
+        if (_host.Operations.Find(number) is { } operation)
+        {
+            HostResult result = _host.Operations.ToEvent(operation, recorded.ToData());
+            // The event loop takes results, timers and calls in the order of their times.
+            result.At = Math.Max(recorded.At, operation.StartedAt);
+            Record(new ProgramEvent { OperationCompleted = result });
+            Poll();
+        }
+        else if (_host.Pending is not null && number == _executor.Current!.HostCalls + 1)
+        {
+            CompleteHostCall(recorded.ToData());
+        }
     }
 
     /// <summary>Lets a copy draw the same random numbers as another one.</summary>

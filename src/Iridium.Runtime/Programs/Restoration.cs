@@ -14,12 +14,12 @@ internal static class Restoration
     /// An activation may have made more host calls than the journal shows, and their numbers must not be used
     /// again.
     /// </summary>
-    private const long NumberGap = 1L << 32;
+    public const long NumberGap = 1L << 32;
 
     /// <summary>
     /// The same for the numbers of messages, which must not get far ahead of the clock's microseconds.
     /// </summary>
-    private const long MessageGap = 1L << 20;
+    public const long MessageGap = 1L << 20;
 
     /// <summary>
     /// Returns a service to the state before the plain call or step that it is in, and drops that call.
@@ -113,7 +113,7 @@ internal static class Restoration
             call.Message = ++past.Messages;
     }
 
-    private static void Replace<T>(RepeatedField<T> field, IEnumerable<T> items)
+    public static void Replace<T>(RepeatedField<T> field, IEnumerable<T> items)
     {
         T[] kept = [.. items];
         field.Clear();

@@ -76,7 +76,9 @@ internal sealed class Timeline(
         string upgrade = $"version {from} to {to}{(migrations.Length == 0 ? "" : $", migrated by {migrations}")}";
         return new TimelineEntry(
             restore is null ? TimelineEntryKind.Upgrade : TimelineEntryKind.Restore,
-            restore is null ? upgrade : $"restored to event {restore.Point}, on version {to}",
+            restore is null ? upgrade
+                : restore.Retry is { } retry ? $"retried {retry.Function}(), on version {to}"
+                : $"restored to event {restore.Point}, on version {to}",
             next.Position,
             next.Position
         )

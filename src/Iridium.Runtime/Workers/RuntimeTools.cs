@@ -7,7 +7,8 @@ using Iridium.Vm.Image;
 namespace Iridium.Runtime.Workers;
 
 /// <summary>
-/// Answers the requests that concern no active program: those of deploys, plans, searches, restores and the debugger.
+/// Answers the requests that concern no active program: those of deploys, plans, searches, restores, retries and the
+/// debugger.
 /// </summary>
 internal sealed class RuntimeTools(ImageCache images, IEngine engine)
 {
@@ -34,6 +35,7 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
             RestorePast restore => RestorerOf(restore.History).Restore(restore.Snapshot, restore.Change, restore.Now),
             TryDraft draft => new DraftCall(draft, images, engine).Run(cancellationToken),
             RunTests tests => new DraftTestRun(tests).Run(engine, cancellationToken),
+            TryRetry retry => new HistoryRetrier(retry, images, engine, cancellationToken).Run(),
             OpenHistory open => _histories.Value.Open(open),
             UseHistory use => _histories.Value.Use(use, cancellationToken),
             _ => throw new InvalidOperationException($"A worker does not handle {request.GetType().Name}."),

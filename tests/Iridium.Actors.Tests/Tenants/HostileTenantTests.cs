@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Iridium.Actors.Client;
+using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Palladium;
 

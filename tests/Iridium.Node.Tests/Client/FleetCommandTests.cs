@@ -36,6 +36,32 @@ public sealed class FleetCommandTests(Daemon node) : IClassFixture<Daemon>
     }
 
     [Fact]
+    public async Task A_failed_call_is_retried_or_sent_again()
+    {
+        await PlaceAsync("retry", -1, -2);
+        Assert.Contains("Fails again:  ValueError", (await node.RunAsync("retry", "retry/0", "--dry-run")).Output);
+        await PlaceFixAsync();
+
+        Assert.Contains("Nothing was changed.", await RunAsync("retry", "retry/0", "--dry-run"));
+        JsonElement retried = JsonElement.Parse(await RunAsync("retry", "retry/0", "--output=json"));
+        string call = retried.GetProperty("call").GetString()!;
+        Assert.Equal("-1", await RunAsync("result", call));
+        Assert.Contains("has succeeded", (await node.RunAsync("retry", call)).Failed());
+
+        await RunAsync("call", "retry/1", "place", "3");
+        Assert.Matches("(?s)accepted a call of place.*--again", (await node.RunAsync("retry", "retry/1")).Failed());
+        Assert.Contains("--yes", (await node.RunAsync("retry", "retry/1", "--again")).Errors);
+        Assert.Matches(
+            "(?s)Had changed:  cents: 0 -> 3.*Sent place",
+            await RunAsync("retry", "retry/1", "--again", "--yes")
+        );
+        Assert.Empty(await IdsAsync("ps", "retry", "--status", "failed"));
+
+        Task PlaceFixAsync() =>
+            RunAsync("deploy", node.Folder.File("retry.py", Order.Replace("if amount < 0: raise", "return amount  #")));
+    }
+
+    [Fact]
     public async Task Failures_are_listed_in_groups_that_lead_to_their_programs()
     {
         await PlaceAsync("group", -1, 5, -2);

@@ -11,7 +11,13 @@ namespace Iridium.Simulator.Scenarios;
 internal sealed record Scenario(string Name, Func<ScenarioRun, Task<string[]>> PlayAsync, string Expected)
 {
     public static IReadOnlyList<Scenario> All { get; } =
-    [.. ServiceScenarios.All, .. ScriptScenarios.All, .. WorkflowScenarios.All, .. UpgradeScenarios.All];
+    [
+        .. ServiceScenarios.All,
+        .. ScriptScenarios.All,
+        .. WorkflowScenarios.All,
+        .. UpgradeScenarios.All,
+        .. RetryScenarios.All,
+    ];
 
     /// <summary>Changes the options of all nodes.</summary>
     public Action<IridiumOptions>? Configure { get; init; }

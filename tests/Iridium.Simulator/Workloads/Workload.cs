@@ -27,6 +27,7 @@ internal abstract partial class Workload(Simulation world, Clients clients)
             new LedgerWorkload(world, clients),
             new RetryWorkload(world, clients),
             new SagaWorkload(world, clients),
+            new FixWorkload(world, clients),
             new RestoreWorkload(world, clients),
             new DeletionWorkload(world, clients),
             new RecreationWorkload(world, clients),

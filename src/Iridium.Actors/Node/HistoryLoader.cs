@@ -1,8 +1,7 @@
 using Google.Protobuf;
-using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 
-namespace Iridium.Actors.Client;
+namespace Iridium.Actors.Node;
 
 /// <summary>
 /// Gathers a program's retained history and the code of every version that it ran on, for a worker to replay.

@@ -1,0 +1,412 @@
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Protocol;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>
+/// Resumes failed calls. It works on the store and on copies in the tenant's worker. It is thread-safe.
+/// </summary>
+/// <remarks>
+/// <para>
+/// A worker prepares the new state from the program's history. The commit of that state requires the row's epoch and
+/// the end of that history, and takes the row from any activation. So a retry is atomic, a rejection disturbs nothing,
+/// and a program that has done anything meanwhile is examined again.
+/// </para>
+/// <para>
+/// If the failed step was a call to another program, all programs are prepared first, and callees commit before their
+/// callers. After a crash in between, the caller is still failed, and its next retry finds the callee's call in
+/// progress or completed.
+/// </para>
+/// </remarks>
+internal sealed class Retrier(NodeServices node, IProgramStore store)
+{
+    /// <summary>The most programs that one retry examines.</summary>
+    private const int MaxPrograms = 100;
+
+    /// <summary>How often a retry is prepared for programs that change meanwhile.</summary>
+    private const int MaxAttempts = 10;
+
+    private static readonly TimeSpan HostCallWait = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Decides whether a program is still to be retried, after its row has changed.</summary>
+    public Func<ProgramRecord, bool>? Matches { get; init; }
+
+    /// <param name="where">A Python expression that the program's variables must satisfy; null for none.</param>
+    /// <returns>Null if the program does not satisfy it, or <see cref="Matches"/>.</returns>
+    /// <exception cref="RetryRejectedException">The retry is not safe.</exception>
+    public async Task<RetryResult?> RetryAsync(
+        ProgramRecord program,
+        RetryOptions options,
+        string? where,
+        CancellationToken cancellationToken
+    )
+    {
+        var order = new Order(RetryMode.Resume, options.Call?.Key) { Key = options.IdempotencyKey, Filter = where };
+        DateTimeOffset patience = node.Clock.Now + node.Options.Limits.CallTimeout / 2;
+        for (int attempts = 0; attempts < MaxAttempts; )
+        {
+            var plan = new Plan(cancellationToken);
+            RetryResult? result = await PlanAsync(plan, program, order).ConfigureAwait(false);
+            if (result is null || options.DryRun)
+                return result;
+            // Taking the row would interrupt a parallel step, which would then be called a second time.
+            if (plan.Changes.Exists(change => change.InterruptsHostCall) && node.Clock.Now < patience)
+                await Task.Delay(HostCallWait, node.Environment.Time, cancellationToken).ConfigureAwait(false);
+            else if (await TryCommitAsync(plan).ConfigureAwait(false))
+                return result;
+            else
+                attempts++;
+            ProgramRecord? current = await store.FindProgramAsync(program.Id).ConfigureAwait(false);
+            if (current?.Instance != program.Instance)
+                throw new ProgramNotFoundException($"'{program.Id}' was deleted meanwhile.");
+            program = current;
+            if (Matches?.Invoke(program) == false)
+                return null;
+        }
+        throw RetryRules.Reject(program.Id, RetryRejection.ProgramContinued, "it keeps changing");
+    }
+
+    /// <summary>Finds a failed call, so that it can be sent again.</summary>
+    /// <exception cref="RetryRejectedException">There is none.</exception>
+    public async Task<RetryVerdict.Found> FindAsync(
+        ProgramRecord program,
+        CallId? call,
+        CancellationToken cancellationToken
+    )
+    {
+        var order = new Order(RetryMode.Again, call?.Key);
+        Trial trial = await TryAsync(program, order, cancellationToken).ConfigureAwait(false);
+        return trial.Verdict as RetryVerdict.Found ?? throw FailureOf(trial);
+    }
+
+    private static Exception FailureOf(Trial trial) =>
+        trial.Verdict is RetryVerdict.Rejected rejected
+            ? RetryRules.Reject(trial.Program.Id, rejected.Reason, rejected.Message, rejected.Difference)
+            : Impossible($"it answered with {trial.Verdict.GetType().Name}");
+
+    private static ProgramRejectedException Impossible(string violation) =>
+        new($"The worker's answer is impossible, so nothing was changed: {violation}.");
+
+    private async Task<RetryResult?> PlanAsync(Plan plan, ProgramRecord program, Order order)
+    {
+        Trial trial = await TryAsync(program, order, plan.Cancellation).ConfigureAwait(false);
+        switch (trial.Verdict)
+        {
+            case RetryVerdict.Unmatched:
+                return null;
+            case RetryVerdict.Repeated repeated:
+                return RetryRules.ResultOf(program.Id, repeated.Summary, program.Origin.Version);
+            case RetryVerdict.HasCaller caller when plan.Callers++ < MaxPrograms:
+                return await PlanCallerAsync(plan, program.Id, caller, order.Key).ConfigureAwait(false);
+            case RetryVerdict.Prepared:
+                Change change = await AddAsync(plan, trial).ConfigureAwait(false);
+                RetryResult result = RetryRules.ResultOf(
+                    program.Id,
+                    change.Summary,
+                    change.Commit.Program.Origin.Version
+                );
+                return result with { Callees = [.. plan.Changes.SkipLast(1).Select(one => one.Before.Id.Name)] };
+            default:
+                throw FailureOf(trial);
+        }
+    }
+
+    /// <summary>Retries the caller of a failed call, provided that it has only failed with it.</summary>
+    private async Task<RetryResult> PlanCallerAsync(
+        Plan plan,
+        ProgramId callee,
+        RetryVerdict.HasCaller has,
+        string? key
+    )
+    {
+        string why = $"its caller '{has.Program}' has already acted on the failure";
+        string? difference = null;
+        try
+        {
+            if (await FindAsync(callee.Tenant, has.Program).ConfigureAwait(false) is { } caller)
+            {
+                var order = new Order(RetryMode.Resume, Call: null) { Key = key };
+                RetryResult? result = await PlanAsync(plan, caller, order).ConfigureAwait(false);
+                if (plan.Calls.Contains((callee.Name, has.Message)))
+                    return result!;
+            }
+        }
+        catch (RetryRejectedException rejected)
+            when (rejected.Reason
+                    is RetryRejection.NoFailure
+                        or RetryRejection.ProgramContinued
+                        or RetryRejection.EffectAfterFailure
+                        or RetryRejection.NotRetryable
+                && plan.Calls.Count == 0
+            )
+        {
+            difference = rejected.Difference;
+        }
+        throw RetryRules.Reject(callee, RetryRejection.CallerContinued, why, difference);
+    }
+
+    /// <summary>Adds a prepared retry to the plan, after those of its callees.</summary>
+    private async Task<Change> AddAsync(Plan plan, Trial trial)
+    {
+        ProgramRecord program = trial.Program;
+        // Two retries of one program would each be prepared without the other.
+        if (!plan.Programs.Add(program.Id.Name))
+            throw RetryRules.Reject(program.Id, RetryRejection.NotRetryable, "more than one failed step has called it");
+        List<(long, CallResult)> results = [];
+        foreach (ReopenedCall call in ((RetryVerdict.Prepared)trial.Verdict).Callees)
+        {
+            if (!plan.Calls.Add((call.Program, call.Message)) || plan.Calls.Count > MaxPrograms)
+                throw RetryRules.Reject(
+                    program.Id,
+                    RetryRejection.NotRetryable,
+                    $"more than {MaxPrograms} calls have failed"
+                );
+            if (await PlanCalleeAsync(plan, program, call).ConfigureAwait(false) is { } result)
+                results.Add((call.Message, result));
+        }
+        if (results.Count > 0)
+        {
+            // The commit is guarded by the history for which the callees were examined.
+            TryRetry request = trial.Request with { CalleeResults = [.. results] };
+            trial = await AskAsync(program, () => Task.FromResult(request), plan.Cancellation).ConfigureAwait(false);
+        }
+        Change change = ChangeOf(trial, trial.Verdict as RetryVerdict.Prepared ?? throw FailureOf(trial));
+        plan.Changes.Add(change);
+        return change;
+    }
+
+    /// <returns>The call's result if it has one that is no failure; null if the caller is to wait for it.</returns>
+    private async Task<CallResult?> PlanCalleeAsync(Plan plan, ProgramRecord caller, ReopenedCall call)
+    {
+        if (await FindAsync(caller.Id.Tenant, call.Program).ConfigureAwait(false) is not { } callee)
+        {
+            return call.MayBeUnknown
+                ? null
+                : throw RetryRules.Reject(caller.Id, RetryRejection.HistoryGone, $"'{call.Program}' has been deleted");
+        }
+        var order = new Order(RetryMode.ResumeForCaller, CallKey.Of(caller.Sender, call.Message, null).ToString());
+        Trial trial = await TryAsync(callee, order, plan.Cancellation).ConfigureAwait(false);
+        switch (trial.Verdict)
+        {
+            case RetryVerdict.NotFailed settled:
+                return settled.Result;
+            case RetryVerdict.Rejected { Reason: RetryRejection.NoFailure } when call.MayBeUnknown:
+                return null;
+            case RetryVerdict.Rejected { Reason: RetryRejection.NoFailure }:
+                throw RetryRules.Reject(caller.Id, RetryRejection.HistoryGone, $"'{call.Program}' has been replaced");
+            case RetryVerdict.Prepared:
+                await AddAsync(plan, trial).ConfigureAwait(false);
+                return null;
+            default:
+                throw FailureOf(trial);
+        }
+    }
+
+    private async Task<ProgramRecord?> FindAsync(string tenant, string name)
+    {
+        try
+        {
+            return ProgramId.Parse(tenant, name) is { Node: null } id
+                ? await store.FindProgramAsync(id).ConfigureAwait(false)
+                : null;
+        }
+        catch (ArgumentException)
+        {
+            throw Impossible("it names an invalid program");
+        }
+    }
+
+    private async Task<Trial> TryAsync(ProgramRecord program, Order order, CancellationToken cancellationToken)
+    {
+        RetryRules.RequireRetryable(program);
+        try
+        {
+            OfferedVersion? target = await FindTargetAsync(program).ConfigureAwait(false);
+            return await AskAsync(program, () => PrepareAsync(target), cancellationToken).ConfigureAwait(false);
+        }
+        catch (InvalidDataException damaged)
+        {
+            throw RetryRules.Reject(program.Id, RetryRejection.HistoryGone, "its history is damaged", damaged.Message);
+        }
+
+        async Task<TryRetry> PrepareAsync(OfferedVersion? target)
+        {
+            RecordedHistory history = await HistoryLoader.LoadAsync(node, store, program).ConfigureAwait(false);
+            return new TryRetry(history, target, order.Mode, node.Clock.Now)
+            {
+                Call = order.Call,
+                PrefersUnobserved = program.OpenFailures > 0,
+                IdempotencyKey = order.Key,
+                Filter = order.Filter,
+            };
+        }
+    }
+
+    /// <summary>Has a worker try a retry, and bills its fuel.</summary>
+    private async Task<Trial> AskAsync(
+        ProgramRecord program,
+        Func<Task<TryRetry>> prepare,
+        CancellationToken cancellationToken
+    )
+    {
+        Tenant tenant = await node.Tenants.GetAsync(program.Id.Tenant).ConfigureAwait(false);
+        if (tenant.FuelDelay is { Ticks: > 0 } delay)
+            await Task.Delay(delay, node.Environment.Time, cancellationToken).ConfigureAwait(false);
+        TryRetry? request = null;
+        RetryTried answer = await new TenantTools(node.Workers, tenant)
+            .AskAsync<RetryTried>(async () => request = await prepare().ConfigureAwait(false), cancellationToken)
+            .ConfigureAwait(false);
+        if (RetryRules.Check(answer, request!.History.Stored) is { } violation)
+            throw Impossible(violation);
+        tenant.FuelRate?.Spend(answer.Fuel);
+        await store.AddUsageAsync(tenant.Name, 0, answer.Fuel).ConfigureAwait(false);
+        cancellationToken.ThrowIfCancellationRequested();
+        return new Trial(program, request, answer.Verdict);
+    }
+
+    /// <summary>Returns the version that the program should run, even if it runs it already.</summary>
+    private async Task<OfferedVersion?> FindTargetAsync(ProgramRecord program)
+    {
+        ProgramId id = program.Id;
+        ProgramOrigin origin = program.Origin;
+        if (origin.Deployment.Length == 0)
+            return null;
+        OfferedVersion? latest = await node
+            .Upgrades.FindAsync(id, origin.Deployment, origin.Version - 1)
+            .ConfigureAwait(false);
+        bool wasRestored = latest?.Version <= program.State.HeldVersion && program.State.Rejection is null;
+        if (latest is not null && !wasRestored)
+            return latest;
+        DeploymentRecord? own = await store
+            .FindDeploymentAsync(id.Tenant, origin.Deployment, origin.Version)
+            .ConfigureAwait(false);
+        if (own is null)
+            return null;
+        StoredVersion code = await node.Catalog.GetVersionAsync(id.Tenant, own.Template.Hex).ConfigureAwait(false);
+        return await node.Upgrades.OfferAsync(id, code).ConfigureAwait(false);
+    }
+
+    private Change ChangeOf(Trial trial, RetryVerdict.Prepared prepared)
+    {
+        ProgramRecord program = trial.Program;
+        if (prepared.Interrupted.FirstOrDefault(IsAtMostOnce) is { } function)
+            throw RetryRules.Reject(
+                program.Id,
+                RetryRejection.EffectAfterFailure,
+                "a step that runs at most once was cancelled, and may have taken effect",
+                $"{function}()"
+            );
+        Template template = trial
+            .Request.History.Versions.FirstOrDefault(one => one.Template.Hash == prepared.Template)
+            ?.Template
+            ?? throw Impossible("the state belongs to none of the program's versions");
+        IReadOnlyList<ReadOnlyMemory<byte>> blobs = [];
+        if (prepared.IsUpgraded)
+        {
+            OfferedVersion target = trial.Request.Target ?? throw Impossible("no version had been offered");
+            Blob? linked = prepared.LinkedImage is null ? null : Blob.Of(prepared.LinkedImage);
+            (template, blobs) = CatalogRow.Upgrade(template, target, linked, prepared.SourceHash);
+        }
+        DateTimeOffset now = node.Clock.Now;
+        ProgramRecord next = program.WithNewEpoch(node.Environment.Random) with
+        {
+            Origin = Activation.OriginOf(template, template.Hash, program.Origin.CreatedAt),
+        };
+        bool isHeld = template.Version < program.State.HeldVersion;
+        ProgramCommit commit = CatalogRow.CommitOf(
+            next,
+            CommitKind.Activate,
+            prepared.Commit,
+            now,
+            node.Options.Store
+        ) with
+        {
+            PreviousEpoch = program.Epoch,
+            PreviousFuel = program.State.Fuel,
+            OriginBlobs = blobs,
+            PinsHistory = true,
+            ReopenedCall = prepared.Summary.Call.Length > 0 ? prepared.Summary.Call : null,
+            ClosesFailure = prepared.Summary.IsUnobserved,
+            State = ActivationFailure.Interrupted(program.State, now) with
+            {
+                Status = StoredStatus.Passivated,
+                Owner = null,
+                Detail = null,
+                HeldVersion = isHeld ? program.State.HeldVersion : 0,
+                Rejection = isHeld ? program.State.Rejection : null,
+            },
+        };
+        return new Change(program, commit, prepared.Summary, prepared.IsCallingHost && program.State.Owner is not null);
+
+        bool IsAtMostOnce(string name) => node.Host.Function(name) is { Options.IsAtMostOnce: true };
+    }
+
+    /// <returns>False if a program has changed since it was examined.</returns>
+    private async Task<bool> TryCommitAsync(Plan plan)
+    {
+        foreach (Change change in plan.Changes)
+        {
+            if (await store.CommitAsync(change.Commit).ConfigureAwait(false) != CommitOutcome.Committed)
+                return false;
+            await ReleaseAsync(change.Before).ConfigureAwait(false);
+            // The scheduler does this too, if this node fails first.
+            await node.Outbox.WakeAsync(change.Before.Id).ConfigureAwait(false);
+        }
+        return true;
+    }
+
+    /// <summary>Ends the activation that had the row. One that misses this is fenced at its next commit.</summary>
+    private async Task ReleaseAsync(ProgramRecord before)
+    {
+        if (node.Membership.View.Nodes.FirstOrDefault(peer => peer.Profile.Id == before.State.Owner) is not { } owner)
+            return;
+        try
+        {
+            await node
+                .Outbox.SendToNodeAsync(
+                    owner.Profile.Alias,
+                    before.Id.Tenant,
+                    new Release(before.Id.Name),
+                    node.Options.Node.ListTimeout,
+                    CancellationToken.None
+                )
+                .ConfigureAwait(false);
+        }
+        catch (IridiumTimeoutException)
+        {
+            // The retry is committed, whether or not that node replies.
+        }
+    }
+
+    /// <summary>Which failure of a program to retry, and how.</summary>
+    /// <param name="Call">A <see cref="CallKey"/>; null for the latest failure.</param>
+    private sealed record Order(RetryMode Mode, string? Call)
+    {
+        public string? Key { get; init; }
+
+        public string? Filter { get; init; }
+    }
+
+    private sealed record Trial(ProgramRecord Program, TryRetry Request, RetryVerdict Verdict);
+
+    private sealed record Change(
+        ProgramRecord Before,
+        ProgramCommit Commit,
+        RetrySummary Summary,
+        bool InterruptsHostCall
+    );
+
+    /// <summary>The commits of one retry, and what it has examined.</summary>
+    private sealed record Plan(CancellationToken Cancellation)
+    {
+        /// <summary>Callees come before their callers.</summary>
+        public List<Change> Changes { get; } = [];
+
+        public HashSet<string> Programs { get; } = [];
+
+        public HashSet<(string Callee, long Message)> Calls { get; } = [];
+
+        /// <summary>How often the retry has been passed on to a caller.</summary>
+        public int Callers { get; set; }
+    }
+}

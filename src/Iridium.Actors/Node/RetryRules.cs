@@ -1,0 +1,90 @@
+using System.Collections.Immutable;
+using Iridium.Actors.Persistence;
+
+namespace Iridium.Actors.Node;
+
+/// <summary>The decisions of a <see cref="Retrier"/> that need no store and no worker.</summary>
+internal static class RetryRules
+{
+    /// <exception cref="RetryRejectedException">The program has no call that could continue.</exception>
+    public static void RequireRetryable(ProgramRecord program)
+    {
+        string? obstacle = program switch
+        {
+            { Origin.IsDurable: false } => "it is in memory only, and has no history",
+            { Origin.Kind: not ProgramKind.Service } => "it is a script, and has no calls",
+            { State.Status: >= ProgramStatus.Completed } => "it has ended",
+            { State.Status: ProgramStatus.Faulted } => "it is faulted, and must be resumed first",
+            { Suspension: not null } => "it is suspended, and must be resumed first",
+            { State.ReservedUntil: not null } => "it is being restored",
+            _ => null,
+        };
+        if (obstacle is not null)
+            throw Reject(program.Id, RetryRejection.NotRetryable, obstacle);
+    }
+
+    /// <param name="why">A clause without a final period.</param>
+    public static RetryRejectedException Reject(
+        ProgramId program,
+        RetryRejection reason,
+        string why,
+        string? difference = null
+    )
+    {
+        string detail = difference is null ? "" : $": {difference.TrimEnd('.')}";
+        return new RetryRejectedException(
+            $"'{program}' cannot be retried: {why}{detail}. Nothing was changed.",
+            reason,
+            difference
+        );
+    }
+
+    /// <summary>Returns what cannot be true in a worker's answer; null if it can.</summary>
+    public static string? Check(RetryTried answer, StoredHistory stored)
+    {
+        if (answer.Fuel is < 0 or > StepCheck.MaxIncrease)
+            return "it reports an impossible amount of fuel";
+        return answer.Verdict switch
+        {
+            RetryVerdict.Prepared { Commit.Snapshot: null } => "it has no state",
+            RetryVerdict.Prepared prepared when !AreShort(prepared.Interrupted.Add(prepared.SourceHash), extra: 1) =>
+                TooLong,
+            RetryVerdict.Prepared prepared => Check(prepared.Summary)
+                ?? new StepCheck(isDurable: true, stored.LastSequence, stored.OutputEnd, fuel: 0).Check(
+                    prepared.Commit
+                ),
+            RetryVerdict.Found found when !AreShort([found.IdempotencyKey]) => TooLong,
+            RetryVerdict.Found found => Check(found.Summary),
+            RetryVerdict.Repeated repeated => Check(repeated.Summary),
+            RetryVerdict.Rejected rejected when !AreShort([rejected.Message, rejected.Difference ?? ""]) => TooLong,
+            _ => null,
+        };
+    }
+
+    public static RetryResult ResultOf(ProgramId program, RetrySummary summary, int version) =>
+        new(program.Name, summary.Function, version)
+        {
+            Call = summary.Call.Length == 0 ? null : new CallId(program.Name, summary.Call),
+            Failure = summary.Failure,
+            Effects = summary.Effects,
+            Changes = summary.Changes,
+            Next = summary.Next,
+            Outcome = summary.Outcome,
+            FailsAgain = summary.FailsAgain,
+        };
+
+    private static string TooLong => "its texts are too long";
+
+    private static string? Check(RetrySummary summary)
+    {
+        bool isShort =
+            AreShort([summary.Function, summary.Call, summary.Failure, summary.Outcome ?? ""])
+            && AreShort(summary.Effects)
+            && AreShort(summary.Changes)
+            && AreShort(summary.Next);
+        return isShort ? null : TooLong;
+    }
+
+    private static bool AreShort(ImmutableArray<string> lines, int extra = 0) =>
+        lines.Length <= RetrySummary.MaxLines + extra && lines.All(line => line.Length <= RetrySummary.MaxText);
+}

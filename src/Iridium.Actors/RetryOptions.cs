@@ -1,0 +1,69 @@
+using System.Collections.Immutable;
+
+namespace Iridium.Actors;
+
+/// <summary>Options for <see cref="IProgramHandle.RetryAsync"/>.</summary>
+public sealed record RetryOptions
+{
+    /// <summary>
+    /// The call that has failed. With <see langword="null"/>, it is the program's latest open failure, or else its
+    /// latest failure.
+    /// </summary>
+    public CallId? Call { get; init; }
+
+    /// <summary>
+    /// Whether to send the same call anew, on the program's present variables, instead of resuming it. Its effects then
+    /// happen again. A failure is sent again at most once.
+    /// </summary>
+    public bool Again { get; init; }
+
+    /// <summary>Whether to try the retry on a copy, and change nothing.</summary>
+    public bool DryRun { get; init; }
+
+    /// <summary>
+    /// If a call of the program has been resumed with this key, nothing happens, and the result names that call. It has
+    /// no effect with <see cref="Again"/>.
+    /// </summary>
+    public string? IdempotencyKey { get; init; }
+}
+
+/// <summary>A retry that has been committed, or that a dry run has found possible.</summary>
+/// <param name="Program">
+/// The name of the program whose call is retried. It is the caller's, if another program had made the call.
+/// </param>
+/// <param name="Function">The function that had failed.</param>
+/// <param name="Version">The deployment's version on which it continues.</param>
+public sealed record RetryResult(string Program, string Function, int Version)
+{
+    /// <summary>
+    /// The id under which the call's result can be awaited; <see langword="null"/> for a timer, a background task and
+    /// another program's <c>send()</c>.
+    /// </summary>
+    public CallId? Call { get; init; }
+
+    /// <summary>The first line of the failure.</summary>
+    public string Failure { get; init; } = "";
+
+    /// <summary>
+    /// What the program has done outside since the call began, such as <c>payments.charge('ada', 1200)</c>. Only
+    /// <see cref="RetryOptions.Again"/> repeats it. Like the other lists, it has at most 50 lines.
+    /// </summary>
+    public ImmutableArray<string> Effects { get; init; } = [];
+
+    /// <summary>The variables whose previews have changed since the call began, each with both values.</summary>
+    public ImmutableArray<string> Changes { get; init; } = [];
+
+    /// <summary>The requests with which the program continues.</summary>
+    public ImmutableArray<string> Next { get; init; } = [];
+
+    /// <summary>
+    /// A preview of the call's result or its new failure, if it ends without waiting; otherwise <see langword="null"/>.
+    /// </summary>
+    public string? Outcome { get; init; }
+
+    /// <summary>Whether the <see cref="Outcome"/> is a failure.</summary>
+    public bool FailsAgain { get; init; }
+
+    /// <summary>The programs in which a failed step is retried too.</summary>
+    public ImmutableArray<string> Callees { get; init; } = [];
+}

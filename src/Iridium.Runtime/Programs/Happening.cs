@@ -1,0 +1,88 @@
+using Iridium.Runtime.Protocol;
+
+namespace Iridium.Runtime.Programs;
+
+/// <summary>One item of a <see cref="HistoryRecording"/>.</summary>
+internal abstract record Happening
+{
+    /// <summary>The time has advanced. A reading without a count has fired timers and deadlines.</summary>
+    public sealed record TimeRead(ClockReading Reading) : Happening;
+
+    /// <summary>A call has been accepted, cancelled or withdrawn, or its caller has stopped waiting.</summary>
+    public sealed record Input(ProgramEvent Event) : Happening;
+
+    /// <summary>A timer of the program or of its event loop has fired.</summary>
+    public sealed record TimerFired : Happening;
+
+    public sealed record Requested(RecordedStep Step) : Happening;
+
+    /// <summary>A step's result has reached the program.</summary>
+    public sealed record Answered(RecordedStep Step) : Happening;
+
+    /// <summary>The code that waited for a step has got its result, or has given up on it.</summary>
+    public sealed record Taken(RecordedStep Step) : Happening;
+
+    /// <param name="Segment">The index of the segment in which the call began.</param>
+    /// <param name="Ordinal">How many calls had begun in that segment before.</param>
+    /// <param name="Tasks">The names of the coroutines that were tasks already.</param>
+    public sealed record Started(Call Call, int Segment, int Ordinal, IReadOnlySet<string> Tasks) : Happening;
+
+    /// <param name="Call">Null for a background task.</param>
+    /// <param name="Steps">The program's <see cref="Progress.Steps"/> at that point.</param>
+    public sealed record Ended(Call? Call, string Function, CallResult Result, long Steps) : Happening
+    {
+        /// <summary>A call that was cancelled has done what it was asked to.</summary>
+        public bool IsFailure => Result.Failure != 0 && Result.Type != CallResult.Cancelled;
+
+        /// <summary>Whether no caller was waiting for it, so that a failure makes the program failed.</summary>
+        public bool IsUnobserved =>
+            Call is null or { CallMode: not CallMode.Call } or { IsRetained: true, IdempotencyKey: "" };
+
+        /// <summary>Whether someone outside the program can have its result.</summary>
+        public bool IsDelivered => Call is { Sender: not 0 } and ({ IsRetained: true } or { CallMode: CallMode.Call });
+
+        /// <summary>The idempotency key under which a failed call is sent again.</summary>
+        public string AgainKey => $"again-{Steps}";
+
+        public string Summary => Result.Message.Split('\n')[0];
+    }
+
+    /// <summary>An earlier retry has postponed the timers of the event loop by this many microseconds.</summary>
+    public sealed record Postponed(long Delay) : Happening;
+}
+
+/// <summary>A request that a program has made, and what became of it.</summary>
+internal sealed class RecordedStep(OutsideRequest request, string text)
+{
+    /// <summary>A retry can give the request a new number.</summary>
+    public OutsideRequest Request { get; set; } = request;
+
+    public string Text => text;
+
+    /// <summary>Null if it has none, because it is in flight or the program has given up on it.</summary>
+    public HostResult? Result { get; set; }
+
+    /// <summary>Whether the program continued only after its result. That is optional for a message.</summary>
+    public bool IsAwaited { get; set; } = !request.IsMessage;
+
+    /// <summary>The exception that the requesting code was handling; otherwise null.</summary>
+    public (string Type, string Message)? Handling { get; init; }
+
+    /// <summary>
+    /// Whether it failed before it could have an effect: its arguments did not fit, its approval was refused, or its
+    /// recipient lacked the function.
+    /// </summary>
+    public bool HadNoEffect =>
+        Request.IsLookup
+        || Result switch
+        {
+            { Origin.Length: > 0 } => false,
+            { Type: "AttributeError" } => Request.Message != 0,
+            { Type: "HostRejected" } => true,
+            { Type: "TypeError" } failure => failure.Message.StartsWith(
+                $"{Request.Function.Split('.')[^1]}()",
+                StringComparison.Ordinal
+            ),
+            _ => false,
+        };
+}

@@ -1,0 +1,293 @@
+using System.Text;
+using Google.Protobuf;
+
+namespace Iridium.Runtime.Programs;
+
+/// <summary>
+/// Replays the latest segments of a history on the code that wrote them, and lists in order what reached the program
+/// and what it did to the outside.
+/// </summary>
+/// <remarks>
+/// The list continues across upgrades. It also continues across an earlier retry, as if the attempt that was retried
+/// had never failed: its failure and the failures of its steps are left out.
+/// </remarks>
+internal sealed class HistoryRecording : IRequestTracker
+{
+    /// <summary>The characters of output that are kept, to recognize what the new code would print again.</summary>
+    private const int MaxOutput = 64 << 10;
+
+    private static readonly HashSet<string> NoTasks = [];
+
+    private readonly IReadOnlyList<HistorySegment> _segments;
+    private readonly RetryBudget _budget;
+    private readonly Dictionary<Guid, RecordedStep> _byCause = [];
+    private readonly Dictionary<long, RecordedStep> _byNumber = [];
+    private readonly StringBuilder _output = new();
+    private int _segment;
+    private int _started;
+    private long _outputEnd;
+    private long _endedSteps = -1;
+
+    /// <param name="segments">Consecutive ones that end with the present, and that no restore separates.</param>
+    /// <exception cref="ReplayDivergenceException">This engine cannot replay them.</exception>
+    public HistoryRecording(IReadOnlyList<HistorySegment> segments, RetryBudget budget)
+    {
+        _segments = segments;
+        _budget = budget;
+        for (_segment = 0; _segment < segments.Count; _segment++)
+            Record(segments[_segment]);
+    }
+
+    public List<Happening> Items { get; } = [];
+
+    /// <summary>The program after its last event, when it has done all that it can without another.</summary>
+    public ProgramRuntime Present { get; private set; } = null!;
+
+    /// <summary>Returns what the program has printed from an offset on; empty if that is not known.</summary>
+    public string OutputFrom(long offset) =>
+        _outputEnd - offset is > 0 and var length && length <= _output.Length
+            ? _output.ToString(_output.Length - (int)length, (int)length)
+            : "";
+
+    /// <summary>
+    /// Returns the state just before a call began, and how often it had yet to read its current time.
+    /// </summary>
+    public (ProgramSnapshot State, int Reads) Rewind(Happening.Started start)
+    {
+        ProgramRuntime copy = Open(_segments[start.Segment], out Queue<JournalEntry> entries, out _);
+        var rewinder = new Rewinder(copy, start.Ordinal);
+        copy.Observer = rewinder;
+        while (rewinder.Found is null && TryAdvance(copy, entries, end: long.MaxValue))
+            DiscardEffects(copy);
+        return rewinder.Found ?? throw new InvalidOperationException("A replay has not repeated the previous one.");
+    }
+
+    public void Replaying(ProgramEvent happened)
+    {
+        if (happened.ClockRead is { } reading)
+        {
+            Items.Add(new Happening.TimeRead(reading));
+        }
+        else if (happened.HostResult is { RetryDue: 0 } result)
+        {
+            if (_byNumber.TryGetValue(result.Number, out RecordedStep? step))
+                Answer(step, result);
+        }
+        else if (happened.HasTimerFired)
+        {
+            LoopTimerFired();
+        }
+        else if (IsInput(happened))
+        {
+            // The runtime changes an accepted call as it runs.
+            Items.Add(new Happening.Input(happened.Clone()));
+        }
+    }
+
+    public void Requested(OutsideRequest request)
+    {
+        bool isKnown = _byCause.TryGetValue(request.Cause, out RecordedStep? step);
+        if (step is null)
+        {
+            ProgramMachine program = Present.Execution.Current!;
+            step = new RecordedStep(request, request.ToText(program)) { Handling = program.Calls!.HandledException };
+            Items.Add(new Happening.Requested(step));
+            if (request.Cause != Guid.Empty)
+                _byCause.Add(request.Cause, step);
+        }
+        if (request.IsMessage)
+            return;
+        bool wasInFlight = _byNumber.Remove(step.Request.Number) && step.Result is null;
+        step.Request = request;
+        _byNumber[request.Number] = step;
+        if (!isKnown || wasInFlight)
+            return;
+        // Only a retry can have put a step in flight again.
+        step.Result = null;
+        Items.RemoveAll(item => item is Happening.Answered or Happening.Taken && StepOf(item) == step);
+    }
+
+    public void HostCallStarted(long number)
+    {
+        if (Items is not [.., Happening.Requested { Step: var step }] || !Present.IsWaitingForDelivery(step.Request))
+            return;
+        step.IsAwaited = true;
+        _byNumber[number] = step;
+    }
+
+    public void HostCallCompleted(HostResult result)
+    {
+        if (_byNumber.Remove(result.Number, out RecordedStep? step))
+            Items.Add(new Happening.Taken(step));
+    }
+
+    public void LoopTimerFired() => Items.Add(new Happening.TimerFired());
+
+    public void CallStarted(Call call)
+    {
+        HashSet<string> tasks = Present.Execution.Current!.Calls!.Loop is { TaskCount: > 0 } loop
+            ? loop.ListFunctions()
+            : NoTasks;
+        _budget.Spend(Present.Execution.Current.Calls.Loop.TaskCount);
+        Items.Add(new Happening.Started(call, _segment, _started, tasks));
+        _started++;
+    }
+
+    public void CallFinished(Call? call, CallResult result)
+    {
+        // The replay of a segment can run into the next one.
+        if (call is null || Present.Steps <= _endedSteps)
+            return;
+        _endedSteps = Present.Steps;
+        Items.Add(new Happening.Ended(call, call.Function, result, Present.Steps));
+    }
+
+    public void TaskFailed(string function, CallResult result) =>
+        Items.Add(new Happening.Ended(null, function, result, Present.Steps));
+
+    private static bool IsInput(ProgramEvent happened) =>
+        happened
+            is { CallAccepted: not null }
+                or { CallWithdrawn: not null }
+                or { ResultRetained: not null }
+                or { HasCancellationRequested: true };
+
+    private static bool IsRunning(ProgramRuntime copy) => copy.Execution.Current!.IsRunning;
+
+    private static bool IsChange(ProgramEvent happened) => happened is { Upgraded: not null } or { Restored: not null };
+
+    private static RecordedStep? StepOf(Happening item) =>
+        item switch
+        {
+            Happening.Requested requested => requested.Step,
+            Happening.Answered answered => answered.Step,
+            Happening.Taken taken => taken.Step,
+            _ => null,
+        };
+
+    private static void DiscardEffects(ProgramRuntime copy)
+    {
+        while (copy.TryTakeEffect(out _))
+            continue;
+    }
+
+    /// <param name="entries">Those that have yet to be loaded.</param>
+    /// <param name="rest">The upgrade or retry that ends the segment, and what follows it in its entry.</param>
+    private static ProgramRuntime Open(HistorySegment segment, out Queue<JournalEntry> entries, out ProgramEvent[] rest)
+    {
+        JournalEntry[] parsed = [.. segment.Entries.Select(entry => JournalEntry.Parser.ParseFrom(entry.Data.Span))];
+        rest = [.. parsed.LastOrDefault()?.Events.SkipWhile(happened => !IsChange(happened)) ?? []];
+        if (rest.Length > 0)
+            Restoration.Replace(parsed[^1].Events, parsed[^1].Events.SkipLast(rest.Length));
+        entries = new Queue<JournalEntry>(parsed);
+        return ProgramRuntime.Recover(
+            segment.Context,
+            segment.Snapshot?.Data,
+            segment.Snapshot?.SequenceNr ?? 0,
+            segment.Snapshot is null ? [entries.Dequeue().ToByteArray()] : [],
+            storedOutputEnd: 0
+        );
+    }
+
+    /// <summary>
+    /// Replays a slice, or loads the next entry. A recovery applies events as early as it can. Loading each entry only
+    /// when the previous one has been replayed keeps an event after the failure that it has followed.
+    /// </summary>
+    /// <param name="end">The fuel up to which the copy runs beyond its last entry.</param>
+    /// <returns>False at the end of the segment.</returns>
+    private bool TryAdvance(ProgramRuntime copy, Queue<JournalEntry> entries, long end)
+    {
+        // No entry proves that a background task has ended, so its step is finished.
+        bool isInTask = copy is { Pending: 0, Execution.Current: { IsRunning: true, Function: not null } };
+        if ((copy.IsRecovering || isInTask) && _budget.Replay(copy))
+            return true;
+        if (!entries.TryDequeue(out JournalEntry? entry))
+            return copy.Execution.Fuel <= end && _budget.Replay(copy);
+        copy.Load(entry);
+        return true;
+    }
+
+    private void Record(HistorySegment segment)
+    {
+        Present = Open(segment, out Queue<JournalEntry> entries, out ProgramEvent[] rest);
+        _started = 0;
+        bool followsRetry = _segment > 0 && _segments[_segment - 1].FinalRestore is not null;
+        Present.Track(this, includesMessages: followsRetry);
+        // A snapshot can have been taken after work that needed no event, but an upgrade comes before any new call.
+        long end =
+            rest.Length > 0 ? -1
+            : _segment + 1 < _segments.Count ? _segments[_segment + 1].Position
+            : long.MaxValue;
+        while (TryAdvance(Present, entries, end) || (end < 0 && IsRunning(Present) && _budget.Replay(Present)))
+            KeepOutput();
+        KeepOutput();
+        foreach (ProgramEvent happened in rest)
+        {
+            if (happened.Restored?.Retry is { } retry)
+                Undo(retry);
+            else
+                Replaying(happened);
+        }
+    }
+
+    private void Answer(RecordedStep step, HostResult result)
+    {
+        step.Result = result;
+        Items.Add(new Happening.Answered(step));
+    }
+
+    /// <summary>Takes back what an earlier retry has taken back.</summary>
+    private void Undo(RetryRecord retry)
+    {
+        HashSet<RecordedStep?> replaced =
+        [
+            .. retry
+                .Dropped.Concat(retry.Answered.Select(result => result.Cause))
+                .Select(cause => _byCause.GetValueOrDefault(Causes.FromBytes(cause)))
+                .OfType<RecordedStep>(),
+        ];
+        Items.RemoveAll(item =>
+            item switch
+            {
+                Happening.Ended ended => ended.Steps == retry.Steps
+                    && ended.Function.StartsWith(retry.Function.TrimEnd('…'), StringComparison.Ordinal),
+                Happening.TimeRead { Reading: var time } => time.Wall + time.Skew > retry.ContinuesAt,
+                Happening.Requested { Step: var step } => retry.Dropped.Contains(Causes.ToBytes(step.Request.Cause)),
+                _ => replaced.Contains(StepOf(item)),
+            }
+        );
+        foreach (HostResult result in retry.Answered)
+        {
+            if (_byCause.TryGetValue(Causes.FromBytes(result.Cause), out RecordedStep? step))
+                Answer(step, result);
+        }
+        Items.Add(new Happening.Postponed(retry.Postponed));
+    }
+
+    private void KeepOutput()
+    {
+        while (Present.TryTakeEffect(out ProgramEffect? effect))
+        {
+            if (effect is not ProgramEffect.Print { Chunk: var chunk } || chunk.End <= _outputEnd)
+                continue;
+            if (chunk.Offset > _outputEnd || _output.Length > MaxOutput)
+                _output.Clear();
+            _output.Append(chunk.Text.AsSpan((int)Math.Max(0, _outputEnd - chunk.Offset)));
+            _outputEnd = chunk.End;
+        }
+    }
+
+    private sealed class Rewinder(ProgramRuntime copy, int ordinal) : IRuntimeObserver
+    {
+        private int _started;
+
+        public (ProgramSnapshot State, int Reads)? Found { get; private set; }
+
+        public void CallStarted(Call call)
+        {
+            if (_started == ordinal)
+                Found = copy.ForkBeforeCall();
+            _started++;
+        }
+    }
+}

@@ -1,0 +1,63 @@
+using System.Text;
+using Iridium.Palladium.Debugging;
+
+namespace Iridium.Runtime.Programs;
+
+/// <summary>Runs a copy of a retried program until it waits, to tell what the real one will do first.</summary>
+internal sealed class RetryPreview : IRequestTracker
+{
+    /// <summary>The real program repeats this work, so a long computation is not followed to its end.</summary>
+    private const long MaxFuel = 5_000_000;
+
+    private readonly ProgramRuntime _copy;
+    private readonly Happening.Ended _failure;
+    private readonly StringBuilder _output = new();
+
+    public RetryPreview(ProgramRuntime copy, Happening.Ended failure, DateTimeOffset now, RetryBudget budget)
+    {
+        _copy = copy;
+        _failure = failure;
+        copy.Track(this, includesMessages: false);
+        copy.Activate(now);
+        copy.Tick(now);
+        for (long limit = budget.Fuel + MaxFuel; copy.CanRun && budget.Fuel < limit; )
+            budget.Run(copy);
+        while (copy.TryTakeEffect(out ProgramEffect? effect))
+            _output.Append((effect as ProgramEffect.Print)?.Chunk.Text);
+    }
+
+    public List<string> Requests { get; } = [];
+
+    /// <summary>The call's result, if it ends without waiting.</summary>
+    public CallResult? Result { get; private set; }
+
+    public void Requested(OutsideRequest request) => Requests.Add(request.ToText(_copy.Execution.Current!));
+
+    public void CallFinished(Call? call, CallResult result)
+    {
+        if (call is not null && _failure.Call is { } failed && FailedAttempt.IsSame(call, failed))
+            Result = result;
+    }
+
+    public void TaskFailed(string function, CallResult result)
+    {
+        if (_failure.Call is null && function == _failure.Function)
+            Result = result;
+    }
+
+    public string Describe(CallResult result) =>
+        result.Failure == 0
+            ? new DataPreview(_copy.Execution.Current!.Machine).Value(result.Value.Memory)
+            : result.Message.Split('\n')[0];
+
+    /// <summary>
+    /// Returns the length of the whole lines with which the output repeats that of the failed attempt.
+    /// </summary>
+    public int CountRepeatedOutput(string printed)
+    {
+        string traceback = _failure.Result.Traceback;
+        int end = traceback.Length == 0 ? -1 : printed.IndexOf(traceback, StringComparison.Ordinal);
+        ReadOnlySpan<char> before = end < 0 ? printed : printed.AsSpan(0, end);
+        return before[..before.CommonPrefixLength(_output.ToString())].LastIndexOf('\n') + 1;
+    }
+}

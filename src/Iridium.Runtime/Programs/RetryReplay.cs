@@ -1,0 +1,329 @@
+using Iridium.Palladium.Debugging;
+using Iridium.Runtime.Protocol;
+
+namespace Iridium.Runtime.Programs;
+
+/// <summary>
+/// Steers a live copy of a rewound program through a <see cref="FailedAttempt"/>, with the recorded inputs, times and
+/// results. Nothing leaves the copy. It stops as soon as the copy has repeated everything that the outside has seen, so
+/// that the rest runs in the real program.
+/// </summary>
+/// <remarks>
+/// A request repeats a recorded one if it asks the same of the same recipient, at whatever position. It then takes over
+/// the recorded cause and message number, so a step that continues live keeps its idempotency key.
+/// </remarks>
+internal sealed class RetryReplay : IRequestTracker
+{
+    /// <summary>How many waits of its own the new code can add before it repeats an effect.</summary>
+    private const int MaxExtraWaits = 100;
+
+    private readonly ProgramRuntime _copy;
+    private readonly FailedAttempt _attempt;
+    private readonly RetryBudget _budget;
+    private readonly IReadOnlySet<long> _inFlight;
+    private readonly Dictionary<object, Queue<RecordedStep>> _candidates = [];
+    private readonly Dictionary<Guid, RecordedStep> _earlier = [];
+    private readonly Dictionary<RecordedStep, OutsideRequest> _repeated = [];
+    private readonly HashSet<RecordedStep> _answered = [];
+    private readonly Queue<RecordedStep> _ready = [];
+
+    /// <summary>The steps that the copy has yet to repeat.</summary>
+    private readonly HashSet<RecordedStep> _owedSteps = [];
+
+    /// <summary>The results of overlapping calls that the copy has yet to repeat.</summary>
+    private readonly Dictionary<CallKey, Happening.Ended> _owedResults = [];
+    private readonly List<(OutsideRequest Request, string Text)> _new = [];
+    private readonly HashSet<string> _withdrawn;
+    private readonly HashSet<string> _failedBefore;
+    private RetryRefusal? _refusal;
+    private int _position = -1;
+    private long _readsLeft;
+    private bool _isOutOfReads;
+
+    /// <param name="copy">The live copy, on the new code, just before the failed call.</param>
+    /// <param name="inFlight">The numbers of the host calls that the present program waits for.</param>
+    public RetryReplay(ProgramRuntime copy, FailedAttempt attempt, IReadOnlySet<long> inFlight, RetryBudget budget)
+    {
+        _copy = copy;
+        _attempt = attempt;
+        _inFlight = inFlight;
+        _budget = budget;
+        foreach (RecordedStep step in attempt.EarlierSteps)
+            _earlier[step.Request.Cause] = step;
+        // A failed step that had no effect can be requested anew, with any arguments.
+        foreach (RecordedStep step in attempt.Steps.Where(one => !(one.HadNoEffect && IsFailed(one))))
+        {
+            _candidates.TryAdd(step.Request.Content, []);
+            _candidates[step.Request.Content].Enqueue(step);
+            if (!step.HadNoEffect)
+                _owedSteps.Add(step);
+        }
+        Happening.Ended[] others = [.. attempt.Items.OfType<Happening.Ended>().Where(one => one != attempt.Failure)];
+        foreach (Happening.Ended ended in others.Where(one => one.IsDelivered))
+            _owedResults[KeyOf(ended.Call!)] = ended;
+        _failedBefore = [.. others.Where(one => one.IsFailure).Select(one => one.Function)];
+        _withdrawn = [.. Inputs.Select(input => input.CallWithdrawn?.Key).OfType<string>()];
+    }
+
+    /// <summary>The results of the calls that have ended in the copy, and had none before.</summary>
+    public List<(Call Call, CallResult Result)> NewResults { get; } = [];
+
+    /// <summary>The retried call's result, if it has ended in the copy.</summary>
+    public CallResult? Result { get; private set; }
+
+    /// <summary>The recorded steps that the copy has repeated, each with the copy's own request.</summary>
+    public IReadOnlyDictionary<RecordedStep, OutsideRequest> Repeated => _repeated;
+
+    public bool IsPaused => _refusal is not null || (_position >= _attempt.Turn && OwesNothing);
+
+    private bool OwesNothing => _owedSteps.Count == 0 && _owedResults.Count == 0;
+
+    private IEnumerable<ProgramEvent> Inputs => _attempt.Items.OfType<Happening.Input>().Select(input => input.Event);
+
+    private DataDifference Difference => new(_copy.Execution.Current!.Machine.Values!);
+
+    /// <param name="reads">How often the failed attempt read its first time.</param>
+    /// <param name="hostFunctions">Those that the new code can call.</param>
+    /// <exception cref="RetryRefusal">The new code does not repeat what has happened.</exception>
+    public void Run(int reads, DateTimeOffset now, ICollection<string> hostFunctions)
+    {
+        _copy.Track(this, includesMessages: false);
+        foreach (ProgramEvent withdrawal in Inputs.Where(input => input.CallWithdrawn is not null))
+            _copy.Repeat(withdrawal);
+        Continue(ReadsAt(reads));
+        for (_position = 0; _position < _attempt.Items.Count && _refusal is null; _position++)
+            Apply(_attempt.Items[_position]);
+        Continue(long.MaxValue);
+        for (int waits = 0; waits < MaxExtraWaits && !IsPaused && _new.Count == 0; waits++)
+        {
+            if (_copy.NextWakeUp is not { } due || due > now)
+                break;
+            _copy.Tick(due > _copy.Now ? due : _copy.Now);
+            Continue(long.MaxValue);
+        }
+        if ((FindMissingStep(hostFunctions) ?? _refusal ?? FindMissingResult()) is { } refusal)
+            throw refusal;
+    }
+
+    /// <summary>Gives a failed step the result that its callee has had since.</summary>
+    public void Answer(RecordedStep step, HostResult result) => _copy.Repeat(_repeated[step].Number, result);
+
+    /// <summary>Returns whether a step was in flight when the program stopped, and so simply continues.</summary>
+    public bool IsInFlight(RecordedStep step) => step.Result is null && _inFlight.Contains(step.Request.Number);
+
+    public bool TryReadClock()
+    {
+        _isOutOfReads = _readsLeft == 0;
+        if (!_isOutOfReads)
+            _readsLeft--;
+        return !_isOutOfReads;
+    }
+
+    public void Requested(OutsideRequest request)
+    {
+        if (!request.IsMessage && _earlier.Remove(request.Cause, out RecordedStep? earlier))
+        {
+            _repeated[earlier] = request;
+            return;
+        }
+        if (_candidates.GetValueOrDefault(request.Content) is not { Count: > 0 } same)
+        {
+            _new.Add((request, request.ToText(_copy.Execution.Current!)));
+            return;
+        }
+        RecordedStep step = same.Dequeue();
+        _owedSteps.Remove(step);
+        _repeated[step] = TakeOverIdentity(request, step);
+        if (!step.IsAwaited || _answered.Contains(step))
+            _ready.Enqueue(step);
+    }
+
+    public void CallFinished(Call? call, CallResult result)
+    {
+        if (_owedResults.Remove(KeyOf(call!), out Happening.Ended? before))
+        {
+            CompareResults(before, result);
+            return;
+        }
+        var ended = new Happening.Ended(call, call!.Function, result, 0);
+        bool isRetried = _attempt.Failure.Call is { } failed && FailedAttempt.IsSame(call, failed);
+        if (isRetried)
+            Result = result;
+        if (ended.IsFailure && (isRetried || ended.IsDelivered || !_failedBefore.Contains(call.Function)))
+            RefuseFailure(ended);
+        else if (ended.IsDelivered)
+            NewResults.Add((call, result));
+    }
+
+    public void TaskFailed(string function, CallResult result)
+    {
+        if (!_failedBefore.Contains(function))
+            RefuseFailure(new Happening.Ended(null, function, result, 0));
+    }
+
+    private static CallKey KeyOf(Call call) => CallKey.Of(call.Sender, call.Number, idempotencyKey: null);
+
+    private bool IsFailed(RecordedStep step) => _attempt.FailedSteps.Contains(step);
+
+    private OutsideRequest TakeOverIdentity(OutsideRequest request, RecordedStep step)
+    {
+        OutsideRequest recorded = step.Request;
+        if (request.Pending is { } pending)
+        {
+            pending.Cause = Causes.ToBytes(recorded.Cause);
+            pending.Message = recorded.Message;
+        }
+        if (request.Operation is not { } operation)
+            return request.IsMessage ? request : request with { Message = recorded.Message };
+        operation.Cause = Causes.ToBytes(recorded.Cause);
+        operation.Message = recorded.Message;
+        // The store's rows of a host call, such as its approval, belong to its number. A step that is in flight keeps
+        // them. A step that has failed needs new ones, because its old ones are closed.
+        if (IsInFlight(step))
+            operation.Number = recorded.Number;
+        return OutsideRequest.Of(operation);
+    }
+
+    private void Apply(Happening item)
+    {
+        // From here on the program's time stands still, so that no timeout ends a step that continues live.
+        bool isOver = _position > _attempt.Turn && OwesNothing;
+        switch (item)
+        {
+            case Happening.TimeRead { Reading: var reading } when !isOver:
+                _copy.Repeat(reading);
+                Continue(ReadsAt(reading.Count));
+                break;
+            case Happening.Postponed postponed when !isOver:
+                _copy.Execution.Current!.Calls!.Loop.Postpone(postponed.Delay);
+                break;
+            case Happening.Input { Event: { CallWithdrawn: null } input }:
+                if (input.CallAccepted is not { } call || !_withdrawn.Contains(call.Key.ToString()))
+                    _copy.Repeat(input.Clone());
+                Continue(reads: 0);
+                break;
+            case Happening.Answered { Step: var step } when !IsFailed(step):
+                _answered.Add(step);
+                if (_repeated.ContainsKey(step))
+                    _ready.Enqueue(step);
+                Continue(reads: 0);
+                break;
+        }
+    }
+
+    /// <summary>
+    /// Returns how often the copy may read the current time. Changed code can need more reads, so they are limited only
+    /// where the failed attempt went on computing at a later time.
+    /// </summary>
+    private long ReadsAt(int recorded)
+    {
+        if (recorded == 0)
+            return 0;
+        for (int index = _position + 1; index < _attempt.Items.Count; index++)
+        {
+            if (_attempt.Items[index] is Happening.TimeRead { Reading.Count: > 0 })
+                return recorded;
+            if (_attempt.Items[index] is Happening.TimeRead or Happening.Input or Happening.Answered)
+                break;
+        }
+        return long.MaxValue;
+    }
+
+    /// <summary>Runs the copy, and gives it the results that had arrived by now, until it waits for more.</summary>
+    private void Continue(long reads)
+    {
+        _readsLeft = reads;
+        _isOutOfReads = false;
+        while (true)
+        {
+            while (_ready.TryDequeue(out RecordedStep? step))
+            {
+                OutsideRequest request = _repeated[step];
+                if (request.IsMessage)
+                    _copy.CompleteMessage(request.Message, new Accepted(), _copy.Now);
+                else
+                    _copy.Repeat(request.Number, step.Result!);
+            }
+            if (IsPaused || _isOutOfReads || !_copy.CanRun)
+                return;
+            _budget.Run(_copy);
+            while (_copy.TryTakeEffect(out _))
+                continue;
+        }
+    }
+
+    private void CompareResults(Happening.Ended before, CallResult result)
+    {
+        CallResult was = before.Result;
+        bool isSame =
+            was.Failure == result.Failure && (was.Failure == 0 ? was.Value == result.Value : was.Type == result.Type);
+        if (isSame)
+            return;
+        string difference =
+            was.Failure == 0 && result.Failure == 0
+                ? Difference.Of("result", was.Value.Memory, result.Value.Memory)
+                : $"{Describe(was)} -> {Describe(result)}";
+        _refusal ??= new RetryRefusal(
+            RetryRejection.EffectNotRepeated,
+            $"the new code would change the result that {before.Function}() has delivered",
+            difference
+        );
+
+        string Describe(CallResult outcome) =>
+            outcome.Failure == 0
+                ? new DataPreview(_copy.Execution.Current!.Machine).Value(outcome.Value.Memory)
+                : outcome.Message.Split('\n')[0];
+    }
+
+    private void RefuseFailure(Happening.Ended ended) =>
+        _refusal ??= new RetryRefusal(
+            RetryRejection.EffectNotRepeated,
+            "the new code fails before it has repeated what has happened",
+            $"{ended.Function}() raises {ended.Summary}"
+        );
+
+    /// <summary>
+    /// A step whose outcome is open need not be repeated, if the new code cannot request it later under another key.
+    /// </summary>
+    private bool MayBeLeftOut(RecordedStep step, ICollection<string> hostFunctions)
+    {
+        bool isOpen = IsFailed(step) || (step is { Result: null, Request.IsMessage: false } && !IsInFlight(step));
+        bool isGone =
+            step.Request is { Program: "", Target.IsEmpty: true } request && !hostFunctions.Contains(request.Function);
+        return isOpen && (Result is { Failure: 0 } || isGone);
+    }
+
+    private RetryRefusal? FindMissingStep(ICollection<string> hostFunctions)
+    {
+        foreach (RecordedStep step in _attempt.Steps.Where(_owedSteps.Contains))
+        {
+            if (_new.Find(made => made.Request.Name == step.Request.Name) is ({ } changed, var text))
+                return new RetryRefusal(
+                    RetryRejection.ArgumentsChanged,
+                    "the new code would change the arguments of a step that may have taken effect",
+                    text != step.Text
+                        ? $"calls {text}, was {step.Text}"
+                        : $"calls {changed.Name}() differently: "
+                            + Difference.OfArguments(step.Request.Arguments.Memory, changed.Arguments.Memory)
+                );
+            if (MayBeLeftOut(step, hostFunctions))
+                continue;
+            return _refusal
+                ?? new RetryRefusal(
+                    RetryRejection.EffectNotRepeated,
+                    $"the new code would not repeat an effect that {(IsFailed(step) ? "may have" : "has")} happened",
+                    _new is [var first, ..] ? $"calls {first.Text}, was {step.Text}" : $"no longer calls {step.Text}"
+                );
+        }
+        return null;
+    }
+
+    private RetryRefusal? FindMissingResult() =>
+        _owedResults.Values.MinBy(ended => ended.Steps) is { } first
+            ? new RetryRefusal(
+                RetryRejection.EffectNotRepeated,
+                "the new code would not repeat a result that an overlapping call has delivered",
+                $"{first.Function}() has not ended where the retry continues"
+            )
+            : null;
+}

@@ -1,0 +1,266 @@
+using System.Collections.Immutable;
+using Google.Protobuf;
+using Iridium.Palladium.Exchange;
+using Iridium.Runtime.Programs;
+
+namespace Iridium.Runtime.Workers;
+
+/// <summary>
+/// Rewinds a copy of a program to the start of a failed call, upgrades it, has it repeat the failed attempt, and
+/// returns the commit that makes it the present.
+/// </summary>
+internal sealed class RetryBuilder(
+    TryRetry request,
+    ProgramContext context,
+    HistoryRecording recording,
+    FailedAttempt attempt,
+    RetryBudget budget
+)
+{
+    private const int MaxComparedVariables = 1000;
+
+    private ProgramRuntime Present => recording.Present;
+
+    private Happening.Ended Failure => attempt.Failure;
+
+    public static string Shorten(string text) =>
+        (text.Length <= RetrySummary.MaxText ? text : $"{text[..(RetrySummary.MaxText - 1)]}…").AsStored();
+
+    /// <summary>Describes the failed call, so that it can be sent again.</summary>
+    public RetryVerdict.Found Describe()
+    {
+        if (Failure.Call is null)
+            throw new RetryRefusal(RetryRejection.NotRetryable, "a background task has failed, and not a call");
+        bool wasSent = attempt.Items.Exists(item =>
+            item is Happening.Input { Event.CallAccepted: { } call } && call.IdempotencyKey == Failure.AgainKey
+        );
+        if (wasSent)
+            throw new RetryRefusal(RetryRejection.NoFailure, "the call has been sent again already");
+        RetrySummary summary = Summarize(Open(recording.Rewind(attempt.Start).State, context), attempt.Steps);
+        return new RetryVerdict.Found(summary, attempt.Start.Call.Arguments.ToByteArray(), Failure.AgainKey);
+    }
+
+    /// <exception cref="RetryRefusal">The retry would repeat an effect, or take one back.</exception>
+    public RetryVerdict.Prepared Build(UpgradeOffer? target)
+    {
+        attempt.RequireUntouched();
+        ProgramSnapshot present = ProgramSnapshot.Parser.ParseFrom(Present.Fork().Snapshot);
+        if (present.Exit is not null || present.Ending is not null)
+            throw new RetryRefusal(RetryRejection.NotRetryable, "the program has ended");
+        (ProgramSnapshot past, int reads) = recording.Rewind(attempt.Start);
+        Resumption.Prepare(past, present, Failure.Call, request.Mode == RetryMode.ResumeForCaller);
+        ProgramRuntime copy = Open(past, context);
+        RetrySummary summary = Summarize(copy, attempt.Steps.Except(attempt.FailedSteps));
+
+        // A call that never reads the clock leaves no time in the journal but that of its arrival.
+        var arrival = DateTimeOffset.FromUnixTimeMilliseconds(attempt.Start.Call.At);
+        copy.Activate(arrival > copy.Now && reads == 0 ? arrival : copy.Now);
+        int startVersion = copy.Version;
+        UpgradeOutcome? upgrade = target?.Version > startVersion ? Upgrade(copy, target) : null;
+        copy.SetRandomPosition(past.RandomNumbers);
+        ProgramContext upgraded = upgrade?.Code is var (template, image)
+            ? context with
+            {
+                Template = template,
+                Image = image,
+            }
+            : context.For(past.Identity);
+
+        HashSet<long> inFlight = [.. present.Loop?.Operations.Select(operation => operation.Number) ?? []];
+        var replay = new RetryReplay(copy, attempt, inFlight, budget);
+        replay.Run(reads, request.Now, upgraded.Template.HostFunctions);
+        RetryRecord record = RecordOf(summary, replay, copy);
+        ProgramSnapshot state = ProgramSnapshot.Parser.ParseFrom(copy.Fork().Snapshot);
+        KeepDeferredRequests(state, present, startVersion, copy.Version);
+        RecordedStep[] reopened = FindReopened(replay, state);
+        string printed = recording.OutputFrom(state.OutputEnd);
+        RuntimeCommit commit = Commit(record, replay, state, copy.Version);
+
+        var preview = new RetryPreview(Open(state, upgraded), Failure, request.Now, budget);
+        // The next activation drops output below the stored offset, so no line is printed twice.
+        state.OutputEnd -= preview.CountRepeatedOutput(printed);
+        CallResult? outcome = replay.Result ?? preview.Result;
+        summary = summary with
+        {
+            Next = Lines(preview.Requests),
+            Outcome = outcome is null ? null : Shorten(preview.Describe(outcome)),
+            FailsAgain = outcome is { Failure: not 0 },
+        };
+        commit = commit with { Snapshot = state.ToByteArray() };
+        return new RetryVerdict.Prepared(summary, commit, past.Identity.Template, IsUpgraded: upgrade is not null)
+        {
+            LinkedImage = upgrade?.LinkedImage,
+            IsCallingHost = Present.IsCallingHost,
+            SourceHash = upgraded.Template.SourceHash,
+            Callees = [.. reopened.Where(step => step.Request.Message != 0).Select(CallOf)],
+            Interrupted = Lines(
+                reopened
+                    .Where(step => step is { Result: null, Request.Message: 0 })
+                    .Select(step => step.Request.Name)
+                    .Distinct()
+            ),
+        };
+    }
+
+    private static ProgramRuntime Open(ProgramSnapshot state, ProgramContext context) =>
+        ProgramRuntime.Recover(context, state.ToByteArray(), 0, [], storedOutputEnd: 0);
+
+    private static ImmutableArray<string> Lines(IEnumerable<string> lines)
+    {
+        string[] all = [.. lines];
+        return all.Length <= RetrySummary.MaxLines
+            ? [.. all.Select(Shorten)]
+            :
+            [
+                .. all.Take(RetrySummary.MaxLines - 1).Select(Shorten),
+                $"and {all.Length - RetrySummary.MaxLines + 1:N0} more",
+            ];
+    }
+
+    private static ReopenedCall CallOf(RecordedStep step) =>
+        new(step.Request.Program, step.Request.Message, MayBeUnknown: step.Result is not { Origin.Length: > 0 });
+
+    /// <summary>Returns the steps that had ended, and that the copy has in flight again.</summary>
+    private static RecordedStep[] FindReopened(RetryReplay replay, ProgramSnapshot state)
+    {
+        HashSet<ByteString?> open = [.. state.Loop?.Operations.Select(one => one.Cause) ?? [], state.Pending?.Cause];
+        return
+        [
+            .. replay.Repeated.Keys.Where(step =>
+                !step.Request.IsMessage && open.Contains(Causes.ToBytes(step.Request.Cause)) && !replay.IsInFlight(step)
+            ),
+        ];
+    }
+
+    private static Dictionary<string, ProgramVariable> VariablesOf(ProgramRuntime program) =>
+        VariableReader
+            .Read(program.Execution.Current!.Machine, 0, new VariableQuery(Count: MaxComparedVariables))
+            .Variables.DistinctBy(variable => variable.Name)
+            .ToDictionary(variable => variable.Name);
+
+    private RetrySummary Summarize(ProgramRuntime past, IEnumerable<RecordedStep> steps)
+    {
+        Dictionary<string, ProgramVariable> before = VariablesOf(past);
+        IEnumerable<string> changes =
+            from now in VariablesOf(Present).Values
+            let was = before.GetValueOrDefault(now.Name)
+            where was is not null && (was.Value, was.Count) != (now.Value, now.Count)
+            select $"{now.Name}: {was.Value} -> {now.Value}";
+        string call = Failure.IsDelivered ? Failure.Call!.Key.ToString() : "";
+        return new RetrySummary(Shorten(Failure.Function), call, Shorten(Failure.Summary), Failure.IsUnobserved)
+        {
+            Effects = Lines(steps.Where(step => !step.HadNoEffect).Select(step => step.Text)),
+            Changes = Lines(changes),
+        };
+    }
+
+    private UpgradeOutcome Upgrade(ProgramRuntime copy, UpgradeOffer target)
+    {
+        copy.Upgrades.ClearInheritedCall();
+        copy.Upgrades.Offer(target);
+        if (copy.Upgrades.IsDue)
+            budget.Run(copy);
+        UpgradeOutcome? outcome = copy.Upgrades.TakeOutcome();
+        budget.Spend(outcome?.Fuel ?? 0);
+        return outcome is { Rejection: null }
+            ? outcome
+            : throw new RetryRefusal(
+                RetryRejection.UpgradeRejected,
+                $"its state at the start of the call rejects version {target.Version}",
+                outcome?.Rejection
+            );
+    }
+
+    /// <summary>The watches and starts of migrations that the program has run already must not be made again.</summary>
+    private void KeepDeferredRequests(ProgramSnapshot state, ProgramSnapshot present, int from, int to)
+    {
+        if (Present.Version == to)
+            Restoration.Replace(state.Deferred, present.Deferred);
+        else if (Present.Version != from && state.Deferred.Any(deferred => deferred.Module.Length == 0))
+            throw new RetryRefusal(
+                RetryRejection.UpgradeRejected,
+                $"a migration would set its watches twice; upgrade the program to version {to} first"
+            );
+    }
+
+    /// <summary>Makes the last changes to the copy, and notes what a later retry must know about them.</summary>
+    private RetryRecord RecordOf(RetrySummary summary, RetryReplay replay, ProgramRuntime copy)
+    {
+        var record = new RetryRecord
+        {
+            IdempotencyKey = request.IdempotencyKey ?? "",
+            Function = summary.Function,
+            Call = summary.Call,
+            Failure = summary.Failure,
+            Steps = Failure.Steps,
+            ContinuesAt = copy.Monotonic,
+        };
+        foreach (RecordedStep step in attempt.Steps.Where(step => !replay.Repeated.ContainsKey(step)))
+            record.Dropped.Add(Causes.ToBytes(step.Request.Cause));
+        foreach ((long message, CallResult result) in request.CalleeResults)
+        {
+            if (replay.Repeated.Keys.FirstOrDefault(one => one.Request.Message == message) is not { } step)
+                continue;
+            HostResultData data = HostCallBroker.ToResult(result.ToResponse(), step.Request.Program);
+            HostResult answer = HostResult.Of(0, 0, data, 0, new ProgramClock(null));
+            answer.Cause = Causes.ToBytes(step.Request.Cause);
+            replay.Answer(step, answer);
+            record.Answered.Add(answer);
+        }
+        // The time until the retry does not count against the call's timeouts. The event loop has one clock, so the
+        // timers of other tasks are spared unless a timeout would end the call at once.
+        ProgramLoop loop = copy.Execution.Current!.Calls!.Loop;
+        long delay = Math.Max(0, (request.Now - copy.Now).Ticks / TimeSpan.TicksPerMicrosecond);
+        bool hasOtherTimers = Present.Execution.Current!.Calls!.Loop.NextTimer is not null;
+        if (loop.NextTimer is { } due && (!hasOtherTimers || due <= copy.Monotonic + delay))
+        {
+            record.Postponed = delay;
+            loop.Postpone(delay);
+        }
+        return record;
+    }
+
+    /// <summary>
+    /// Ends the present, and carries it into the copy's state. The commit has the present's snapshot.
+    /// </summary>
+    private RuntimeCommit Commit(RetryRecord record, RetryReplay replay, ProgramSnapshot state, int version)
+    {
+        var change = new VersionChange
+        {
+            From = Present.Version,
+            To = version,
+            Retry = record,
+        };
+        RuntimeCommit commit = Present.EndForRetry(change, request.Now);
+        ProgramSnapshot present = ProgramSnapshot.Parser.ParseFrom(commit.Snapshot);
+        long storedEnd = request.History.Stored.OutputEnd;
+        present.OutputEnd = Math.Max(present.OutputEnd, storedEnd);
+        HashSet<long> sent =
+        [
+            .. replay.Repeated.Where(one => !replay.IsInFlight(one.Key)).Select(one => one.Value.Message),
+        ];
+        Resumption.Combine(state, present, sent);
+        if (Failure.Call is { } failed)
+            Resumption.Reopen(state, failed, request.Now);
+        foreach ((_, CallResult result) in replay.NewResults)
+            result.At = request.Now.ToUnixTimeMilliseconds();
+        return commit with
+        {
+            Results =
+            [
+                .. commit.Results.Where(one => one.Key != Failure.Call?.Key),
+                .. replay.NewResults.Select(one => (one.Call.Key, one.Result)),
+            ],
+            Output = [.. commit.Output.Where(chunk => chunk.End > storedEnd).Select(Unstored)],
+        };
+
+        OutputChunk Unstored(OutputChunk chunk) =>
+            chunk.Offset >= storedEnd
+                ? chunk
+                : chunk with
+                {
+                    Offset = storedEnd,
+                    Text = chunk.Text[(int)(storedEnd - chunk.Offset)..],
+                };
+    }
+}

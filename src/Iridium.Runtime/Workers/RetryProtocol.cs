@@ -1,0 +1,106 @@
+using System.Collections.Immutable;
+using Iridium.Runtime.Programs;
+
+namespace Iridium.Runtime.Workers;
+
+/// <summary>
+/// Prepares the retry of a failed call on copies of its program. The answer is <see cref="RetryTried"/>.
+/// </summary>
+/// <param name="Target">The version to continue on; null for a program without a deployment.</param>
+internal sealed record TryRetry(RecordedHistory History, OfferedVersion? Target, RetryMode Mode, DateTimeOffset Now)
+    : WorkerRequest
+{
+    /// <summary>The <see cref="Protocol.CallKey"/> of the call; null for the latest failure.</summary>
+    public string? Call { get; init; }
+
+    /// <summary>Whether the latest failure is the latest of those that no caller has seen.</summary>
+    public bool PrefersUnobserved { get; init; }
+
+    /// <summary>A retry that has been committed with this key is not repeated.</summary>
+    public string? IdempotencyKey { get; init; }
+
+    /// <summary>A Python expression that the program's variables must satisfy.</summary>
+    public string? Filter { get; init; }
+
+    /// <summary>The results that the callees of failed steps have had since, by the numbers of those calls.</summary>
+    public ImmutableArray<(long Message, CallResult Result)> CalleeResults { get; init; } = [];
+}
+
+internal enum RetryMode
+{
+    Resume,
+
+    /// <summary>Resumes a call of another program, which is being retried itself.</summary>
+    ResumeForCaller,
+
+    /// <summary>Only finds the failed call, so that it can be sent again.</summary>
+    Again,
+}
+
+/// <param name="Fuel">The fuel that all copies have used.</param>
+internal sealed record RetryTried(long Fuel, RetryVerdict Verdict) : WorkerResponse;
+
+/// <summary>Describes a retry for people. No text is longer than <see cref="MaxText"/>.</summary>
+/// <param name="Call">The <see cref="Protocol.CallKey"/> under which a result can be had; otherwise empty.</param>
+/// <param name="IsUnobserved">Whether the failure is one of those that make its program failed.</param>
+internal sealed record RetrySummary(string Function, string Call, string Failure, bool IsUnobserved)
+{
+    public const int MaxText = 1000;
+
+    public const int MaxLines = 50;
+
+    public ImmutableArray<string> Effects { get; init; } = [];
+
+    public ImmutableArray<string> Changes { get; init; } = [];
+
+    public ImmutableArray<string> Next { get; init; } = [];
+
+    public string? Outcome { get; init; }
+
+    public bool FailsAgain { get; init; }
+}
+
+/// <summary>A call to another program with which a retry continues.</summary>
+/// <param name="MayBeUnknown">Whether it can have failed without reaching its callee.</param>
+internal sealed record ReopenedCall(string Program, long Message, bool MayBeUnknown);
+
+internal abstract record RetryVerdict
+{
+    /// <param name="Commit">Replaces the program's state.</param>
+    /// <param name="Template">The hash of the template that the failed call began on.</param>
+    /// <param name="IsUpgraded">Whether the state has been upgraded from that to the target.</param>
+    public sealed record Prepared(RetrySummary Summary, RuntimeCommit Commit, string Template, bool IsUpgraded)
+        : RetryVerdict
+    {
+        /// <inheritdoc cref="UpgradeOutcome.LinkedImage"/>
+        public byte[]? LinkedImage { get; init; }
+
+        public string SourceHash { get; init; } = "";
+
+        public ImmutableArray<ReopenedCall> Callees { get; init; } = [];
+
+        /// <summary>The host functions that were cancelled in flight, and are called again.</summary>
+        public ImmutableArray<string> Interrupted { get; init; } = [];
+
+        /// <summary>Whether the present program has a host function in flight.</summary>
+        public bool IsCallingHost { get; init; }
+    }
+
+    /// <summary>The answer to <see cref="RetryMode.Again"/>.</summary>
+    public sealed record Found(RetrySummary Summary, byte[] Arguments, string IdempotencyKey) : RetryVerdict;
+
+    /// <summary>A retry with the same idempotency key has been committed.</summary>
+    public sealed record Repeated(RetrySummary Summary) : RetryVerdict;
+
+    public sealed record Rejected(RetryRejection Reason, string Message, string? Difference) : RetryVerdict;
+
+    /// <summary>The program does not satisfy the filter.</summary>
+    public sealed record Unmatched : RetryVerdict;
+
+    /// <summary>The call's failure has gone to another program, with which its retry must begin.</summary>
+    public sealed record HasCaller(string Program, long Message) : RetryVerdict;
+
+    /// <summary>A call that its caller is retrying has not failed.</summary>
+    /// <param name="Result">Null while it is in progress.</param>
+    public sealed record NotFailed(CallResult? Result) : RetryVerdict;
+}

@@ -1,0 +1,221 @@
+using System.Text;
+using Iridium.Palladium;
+
+namespace Iridium.Actors.Tests.Programs;
+
+/// <summary>
+/// Generated workflows fail at each of their steps, by a bug or by an outage. They are fixed and retried, with crashes
+/// in between. No effect happens twice, and each ends like a run that never failed, unless it has compensated.
+/// </summary>
+public sealed class RetryPropertyTests
+{
+    private const string Reference = "reference";
+
+    [Theory, InlineData(1), InlineData(2)]
+    public Task A_retried_workflow_ends_like_one_that_never_failed(int seed) => CheckAsync(seed, statements: 9);
+
+    [Theory, MemberData(nameof(Seeds)), Trait("Category", "Long")]
+    public Task Many_retried_workflows_end_like_ones_that_never_failed(int seed) => CheckAsync(seed, statements: 14);
+
+    public static TheoryData<int> Seeds() => [.. Enumerable.Range(3, 12)];
+
+    private static async Task CheckAsync(int seed, int statements)
+    {
+        var random = new Random(seed);
+        var workflow = new GeneratedWorkflow(random, statements);
+        await using var shop = new RetryShop();
+        shop.Configure = options =>
+        {
+            // Small slices and early passivation put snapshots and new times in the middle of the steps.
+            options.Vm.SliceFuel = random.Next(2) == 0 ? 2000 : 50_000;
+            options.Node.PassivateAfter = random.Next(2) == 0 ? TimeSpan.FromMilliseconds(5) : TimeSpan.FromHours(1);
+        };
+        await shop.StartAsync();
+        await DeployAsync(hasBugs: true);
+        string expected = await shop.ResultAsync<string>(await PlaceAsync(Reference));
+        Dictionary<Fault, CallId> calls = [];
+        foreach (Fault fault in workflow.Faults)
+        {
+            shop.Break($"{fault.Key}:{fault.Key}");
+            calls[fault] = await PlaceAsync(fault.Key);
+        }
+        foreach (Fault fault in workflow.Faults)
+            await TestNode.Until(OrderOf(fault.Key), order => order is { OpenFailures: 1 });
+        await shop.CrashAsync();
+        // A crash can repeat a parallel step that was in flight, with the same key. Nothing repeats the others.
+        shop.Repair();
+        await DeployAsync(hasBugs: false);
+
+        Fault[] faults = [.. workflow.Faults];
+        random.Shuffle(faults);
+        HashSet<Fault> rejected = [];
+        foreach (Fault[] part in faults.Chunk(faults.Length / 2 + 1))
+        {
+            foreach (Fault fault in part)
+            {
+                Exception? failure = await Record.ExceptionAsync(() => OrderOf(fault.Key).RetryAsync());
+                bool isExpected = fault.Compensates
+                    ? failure is RetryRejectedException { Reason: RetryRejection.EffectAfterFailure }
+                    : failure is null;
+                Assert.True(isExpected, $"Seed {seed}, {fault}: {failure}\n{workflow.Order(hasBugs: true)}");
+                if (failure is not null)
+                    rejected.Add(fault);
+            }
+            await shop.CrashAsync();
+        }
+
+        foreach (Fault fault in faults.Except(rejected))
+        {
+            string result = await shop.ResultAsync<string>(calls[fault]);
+            Assert.Equal(expected, result.Replace($"{fault.Key}:", $"{Reference}:"));
+            Assert.Equal(EffectsOf(Reference), EffectsOf(fault.Key));
+            string charge = $"{fault.Key}:charge";
+            Assert.Single(shop.Effects(), effect => effect.StartsWith(charge, StringComparison.Ordinal));
+        }
+        foreach (Fault fault in rejected)
+            await Assert.ThrowsAsync<UncaughtException>(() => shop.ResultAsync<string>(calls[fault]));
+        shop.AssertKeysAreStable();
+        Assert.Empty((await shop.Node.Cluster.VerifyStoreAsync()).Findings);
+
+        IProgramHandle OrderOf(string key) => shop.Client.GetProgram("order", key);
+
+        async Task<CallId> PlaceAsync(string key)
+        {
+            CallId call = await OrderOf(key).SendAsync("place", [key]);
+            await TestNode.Until(async () => await OrderOf(key).Call<bool>("approve"));
+            return call;
+        }
+
+        async Task DeployAsync(bool hasBugs)
+        {
+            await shop.DeployAsync("child", workflow.Child(hasBugs));
+            await shop.DeployAsync("order", workflow.Order(hasBugs));
+        }
+
+        // What follows a space is a time or a random number.
+        string[] EffectsOf(string key) =>
+            [
+                .. shop.Effects(program => program.Split('/')[1].Split('-')[0] == key)
+                    .Distinct()
+                    .Select(effect => effect[key.Length..].Split(' ')[0])
+                    .Order(StringComparer.Ordinal),
+            ];
+    }
+
+    /// <summary>One way to fail. The order of that key meets the bug or the outage of that name.</summary>
+    /// <param name="Compensates">Whether the workflow refunds when it fails there.</param>
+    private sealed record Fault(string Key, bool Compensates);
+
+    private sealed class GeneratedWorkflow
+    {
+        private const int Kinds = 9;
+
+        private const string Header = """
+            import asyncio, host, time, uuid
+            from iridium import HostError, call, instance, send, until
+            log = []
+
+            """;
+
+        private readonly StringBuilder _order = new();
+        private readonly StringBuilder _child = new();
+        private bool _isInSaga;
+
+        public GeneratedWorkflow(Random random, int statements)
+        {
+            int[] kinds = [.. Enumerable.Range(0, statements).Select(index => index % Kinds)];
+            random.Shuffle(kinds);
+            foreach (int kind in kinds)
+            {
+                AddStatement(kind);
+                Line(Bug());
+            }
+        }
+
+        public List<Fault> Faults { get; } = [];
+
+        public string Order(bool hasBugs) =>
+            Fix(
+                $$"""
+                {{Header}}
+                is_waiting = is_approved = False
+                def approve():
+                    global is_approved
+                    is_approved = is_waiting
+                    return is_approved
+                async def place(key):
+                    global is_waiting
+                    await call(host.step, f"{key}:charge {uuid.uuid4()}")
+                    is_waiting = True
+                    await until(lambda: is_approved)
+                {{_order}}
+                    return " ".join(log)
+                """,
+                hasBugs
+            );
+
+        public string Child(bool hasBugs) => Fix($"{Header}def note(text): host.step(text)\n{_child}", hasBugs);
+
+        private static string Fix(string source, bool hasBugs) =>
+            string.Join('\n', source.Split('\n').Where(line => hasBugs || !line.Contains("raise KeyError")));
+
+        private void Line(string text) => _order.Append(' ', _isInSaga ? 8 : 4).Append(text).Append('\n');
+
+        private string NextFault(string kind)
+        {
+            Faults.Add(new Fault($"{kind}{Faults.Count}", _isInSaga));
+            return Faults[^1].Key;
+        }
+
+        private string Bug() => $"if key == '{NextFault("bug")}': raise KeyError(key)";
+
+        private string Step() => $"f'{{key}}:{NextFault("outage")}'";
+
+        private void AddStatement(int kind)
+        {
+            int name = Faults.Count;
+            switch (kind)
+            {
+                case 0:
+                    Line($"log.append(await call(host.step, {Step()}))");
+                    break;
+                case 1:
+                    Line($"log.append(host.step({Step()}))");
+                    break;
+                case 2:
+                    Line($"log.extend(await asyncio.gather(call(host.step, {Step()}), call(host.step, {Step()})))");
+                    break;
+                case 3:
+                    Line("await asyncio.sleep(0.01)");
+                    Line($"await call(host.step, f'{{key}}:stamp{name} {{time.time()}} {{uuid.uuid4()}}')");
+                    break;
+                case 4:
+                    Line($"send(instance('child', key + '-mail').note, f'{{key}}:mail{name}')");
+                    Line($"log.append(str(instance('child', key + '-mail').note(f'{{key}}:read{name}')))");
+                    break;
+                case 5 or 6:
+                    string wait = kind == 5 ? "await call(host.step, " : "host.step(";
+                    _child.Append($"{(kind == 5 ? "async " : "")}def work{name}(key):\n");
+                    _child.Append($"    log.append({wait}{Step()}))\n    {Bug()}\n    log.append({wait}{Step()}))\n");
+                    _child.Append("    return ' '.join(log)\n");
+                    string work = $"instance('child', key + '-work').work{name}";
+                    Line(kind == 5 ? $"log.append({work}(key))" : $"log.append(await call({work}, key))");
+                    break;
+                case 7:
+                    Line("try:");
+                    _isInSaga = true;
+                    AddStatement(0);
+                    Line(Bug());
+                    _isInSaga = false;
+                    Line("except Exception:");
+                    Line("    await call(host.step, f'{key}:refund')");
+                    Line("    raise");
+                    break;
+                default:
+                    Line("async with asyncio.timeout(3600):");
+                    Line($"    log.append(await call(host.step, {Step()}))");
+                    break;
+            }
+        }
+    }
+}

@@ -1,0 +1,128 @@
+using Iridium.Palladium;
+
+namespace Iridium.Actors.Tests.Programs;
+
+/// <summary>
+/// A node whose host functions record their effects, for tests of retries. It can crash and start again.
+/// </summary>
+internal sealed class RetryShop : IAsyncDisposable
+{
+    private readonly TestStore _store = new();
+    private readonly List<(string Program, string Effect, IdempotencyKey Key, bool HasFailed)> _calls = [];
+    private readonly HashSet<string> _broken = [];
+
+    public TestNode Node { get; private set; } = null!;
+
+    public IIridiumClient Client => Node.Client;
+
+    public TestStore Store => _store;
+
+    /// <summary>Lets <c>host.slow()</c> return.</summary>
+    public TaskCompletionSource Slow { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public Action<IridiumOptions>? Configure { get; set; }
+
+    public async Task StartAsync() =>
+        Node = await TestNode.StartAsync(_store.Location, configure: Configure, build: iridium =>
+            iridium.AddHostFunctions(AddFunctions)
+        );
+
+    public async Task CrashAsync()
+    {
+        await Node.CrashAsync();
+        await Node.DisposeAsync();
+        _store.ExpireLeases();
+        await StartAsync();
+    }
+
+    /// <summary>Makes an effect fail until <see cref="Repair"/>.</summary>
+    public void Break(string effect)
+    {
+        lock (_calls)
+            _broken.Add(effect);
+    }
+
+    public void Repair()
+    {
+        lock (_calls)
+            _broken.Clear();
+    }
+
+    /// <summary>Returns the host calls that have succeeded, in order, with their repetitions.</summary>
+    public string[] Effects(Func<string, bool>? ofProgram = null)
+    {
+        lock (_calls)
+            return
+            [
+                .. _calls
+                    .Where(one => !one.HasFailed && ofProgram?.Invoke(one.Program) != false)
+                    .Select(one => one.Effect),
+            ];
+    }
+
+    /// <summary>Checks that each effect has had one idempotency key, and each key one effect.</summary>
+    public void AssertKeysAreStable()
+    {
+        lock (_calls)
+        {
+            Assert.DoesNotContain(_calls.GroupBy(one => one.Effect), same =>
+                same.DistinctBy(one => one.Key).Count() > 1
+            );
+            Assert.DoesNotContain(_calls.GroupBy(one => one.Key), same =>
+                same.DistinctBy(one => one.Effect).Count() > 1
+            );
+        }
+    }
+
+    public Task DeployAsync(string name, string source) =>
+        Client.DeployAsync(name, new ProgramSource(source, $"{name}.py"), new DeployOptions { SkipPlan = true });
+
+    public Task<T> ResultAsync<T>(CallId call) => Client.GetResultAsync<T>(call).WaitAsync(TestNode.Patience);
+
+    public async ValueTask DisposeAsync()
+    {
+        Slow.TrySetResult();
+        await Node.DisposeAsync();
+        _store.Dispose();
+    }
+
+    private void AddFunctions(HostFunctions functions)
+    {
+        functions.Add("step", (HostCallContext context, IdempotencyKey key, string what) =>
+            Perform(context, key, what)
+        );
+        functions.Add("other", (HostCallContext context, IdempotencyKey key, string what) =>
+            Perform(context, key, what)
+        );
+        functions.Add("slow", async (HostCallContext context, IdempotencyKey key, string what) =>
+        {
+            string receipt = Perform(context, key, what);
+            await Slow.Task;
+            return receipt;
+        });
+        functions.Add(
+            "once",
+            async (HostCallContext context, IdempotencyKey key, string what) =>
+            {
+                Perform(context, key, what);
+                await Slow.Task;
+            },
+            new HostFunctionOptions { IsAtMostOnce = true }
+        );
+        functions.Add(
+            "approved",
+            (HostCallContext context, IdempotencyKey key, string what) => Perform(context, key, what),
+            new HostFunctionOptions { RequiresApproval = true }
+        );
+    }
+
+    private string Perform(HostCallContext context, IdempotencyKey key, string effect)
+    {
+        lock (_calls)
+        {
+            bool isBroken = _broken.Contains(effect);
+            _calls.Add((context.Program, effect, key, isBroken));
+            return isBroken ? throw new HostException($"{effect} is down") : $"did {effect}";
+        }
+    }
+}

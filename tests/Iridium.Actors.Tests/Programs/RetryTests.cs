@@ -1,0 +1,502 @@
+using Iridium.Palladium;
+
+namespace Iridium.Actors.Tests.Programs;
+
+/// <summary>What a retry repeats, what it leaves alone, and when it is rejected.</summary>
+/// <remarks>A line that ends with <c># bug</c> is missing from the fix.</remarks>
+public sealed class RetryTests : IAsyncLifetime
+{
+    private const string Header = """
+        import asyncio, host, time, uuid
+        from iridium import HostError, call, instance, migration, send, until
+        log = []
+        def state(): return " ".join(log)
+
+        """;
+
+    private const string Charging = """
+        async def place():
+            log.append("placed")
+            receipt = await call(host.step, "charge")
+            raise KeyError("sku")  # bug
+            await call(host.step, "ship")
+            return receipt
+        """;
+
+    private const string Shipping = """
+        async def place():
+            await call(host.step, "charge")
+            return await call(host.step, "ship")
+        """;
+
+    private const string Parcel = """
+        def send_parcel():
+            log.append("packed")
+            host.step("pack")
+            raise KeyError("label")  # bug
+            return host.step("post")
+        """;
+
+    private const string WithParcel = """
+        async def place():
+            await call(host.step, "charge")
+            return await call(instance("parcel").send_parcel)
+        """;
+
+    private readonly RetryShop _shop = new();
+
+    private IProgramHandle Order => _shop.Client.GetProgram("order");
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await _shop.DisposeAsync();
+
+    [Fact]
+    public async Task A_workflow_continues_after_its_charge_on_the_fixed_code_across_crashes()
+    {
+        CallId call = await FailAsync(Charging);
+        await _shop.CrashAsync();
+        await FixAsync(Charging);
+        await _shop.CrashAsync();
+
+        RetryResult tried = await Order.RetryAsync(new RetryOptions { DryRun = true });
+        Assert.Equal(ProgramStatus.Failed, (await Order.DescribeAsync()).Status);
+        RetryResult retry = await Order.RetryAsync(new RetryOptions { Call = call });
+
+        Assert.Equal(("order", "place", 2, call), (retry.Program, retry.Function, retry.Version, retry.Call));
+        Assert.Equal("KeyError: 'sku'", retry.Failure);
+        Assert.Equal<string>(["host.step('charge')"], tried.Effects);
+        Assert.Equal<string>(["host.step('ship')"], tried.Next);
+        Assert.Equal<string>(["log: [] -> ['placed']"], tried.Changes);
+        Assert.Equal("did charge", await _shop.ResultAsync<string>(call));
+        await _shop.CrashAsync();
+        Assert.Equal("did charge", await _shop.ResultAsync<string>(call));
+        Assert.Equal("placed", await Order.Call<string>("state"));
+        Assert.Equal(["charge", "ship"], _shop.Effects());
+        await TestNode.Until(Order, order => order is { Status: ProgramStatus.Idle, OpenFailures: 0, Version: 2 });
+        await RejectedAsync(RetryRejection.NoFailure);
+        Assert.Empty((await _shop.Node.Cluster.VerifyStoreAsync()).Findings);
+        IProgramHistory history = await Order.OpenHistoryAsync();
+        Assert.Contains(history.GetTimeline(), entry => entry.Name == "retried place(), on version 2");
+    }
+
+    [Fact]
+    public async Task Times_random_numbers_sleeps_and_output_are_those_of_the_failed_attempt()
+    {
+        const string Source = """
+            async def place():
+                print("placing")
+                began = time.time()
+                sum(range(300_000))
+                reference = f"{uuid.uuid4()} {began} {time.time()}"
+                await call(host.step, reference)
+                await asyncio.sleep(0.05)
+                time.sleep(0.01)
+                host.step(f"later {time.time()}")
+                print("charged")
+                raise KeyError("sku")  # bug
+                print("shipped")
+                return reference
+            """;
+        CallId call = await FailAsync(Source);
+        await FixAsync(Source.Replace("    began =", "    instance('other'); time.monotonic()\n    began ="));
+
+        RetryResult retry = await Order.RetryAsync();
+
+        Assert.Equal(_shop.Effects()[0], await _shop.ResultAsync<string>(call));
+        Assert.Equal($"'{_shop.Effects()[0]}'"[..30], retry.Outcome![..30]);
+        Assert.Equal(2, _shop.Effects().Length);
+        List<OutputChunk> output = await Order.ReadOutputAsync().Where(chunk => !chunk.IsError).ToListAsync();
+        Assert.Equal("placing\ncharged\nshipped\n", string.Concat(output.Select(chunk => chunk.Text)));
+    }
+
+    [Theory]
+    [InlineData("await call(host.step, 'ship')")]
+    [InlineData("host.step('ship')")]
+    [InlineData("await asyncio.wait_for(call(host.step, 'ship'), 3600)")]
+    public async Task A_failed_step_is_called_again_with_its_key_until_it_succeeds(string step)
+    {
+        string source = $"async def place():\n    await call(host.step, 'charge')\n    return {step}\n";
+        _shop.Break("ship");
+        CallId call = await FailAsync(source);
+
+        await Order.RetryAsync();
+        await TestNode.Until(Order, order => order is { Failures: 2, OpenFailures: 1 });
+        _shop.Repair();
+        // The fix moves every host call to another position.
+        await FixAsync(source.Replace("place():", "place():\n    send(state, after=3600)"));
+        await Order.RetryAsync();
+
+        Assert.Equal("did ship", await _shop.ResultAsync<string>(call));
+        Assert.Equal(["charge", "ship"], _shop.Effects());
+        _shop.AssertKeysAreStable();
+    }
+
+    [Fact]
+    public async Task A_step_that_has_timed_out_gets_its_time_again()
+    {
+        CallId call = await FailAsync("async def place(): return await asyncio.wait_for(call(host.slow, 'ship'), 2)");
+        _shop.Slow.SetResult();
+
+        RetryResult retry = await Order.RetryAsync();
+
+        Assert.Equal<string>(["host.slow('ship')"], retry.Next);
+        Assert.False(retry.FailsAgain);
+        Assert.Equal("did ship", await _shop.ResultAsync<string>(call));
+        _shop.AssertKeysAreStable();
+    }
+
+    [Fact]
+    public async Task Without_a_fix_the_call_fails_again_and_can_still_be_retried()
+    {
+        CallId call = await FailAsync(Charging);
+        var once = new RetryOptions { IdempotencyKey = "first" };
+
+        Assert.True(await Order.RetryAsync(once) is { FailsAgain: true, Outcome: "KeyError: 'sku'" });
+        await TestNode.Until(Order, order => order is { Failures: 2, OpenFailures: 1 });
+        await FixAsync(Charging);
+        Assert.Equal(call, (await Order.RetryAsync(once)).Call);
+        Assert.Equal(1, (await Order.DescribeAsync()).OpenFailures);
+        await Order.RetryAsync();
+
+        Assert.Equal("did charge", await _shop.ResultAsync<string>(call));
+        Assert.Equal(["charge", "ship"], _shop.Effects());
+    }
+
+    [Fact]
+    public async Task Overlapping_calls_are_replayed_and_must_keep_their_results()
+    {
+        const string Source = """
+            async def place():
+                await until(lambda: log)
+                await call(host.step, f"charge for {log[0]}")
+                raise KeyError("sku")  # bug
+                return state()
+            def approve(name):
+                log.append(name)
+                return len(log)
+            """;
+        CallId call = await SendAsync(Source);
+        Assert.Equal(1, await Order.Call<int>("approve", "ada"));
+        await UntilFailedAsync();
+
+        await FixAsync(Source.Replace("len(log)", "len(log) + 1"));
+        await RejectedAsync(RetryRejection.EffectNotRepeated, "1");
+        await FixAsync(Source);
+        await Order.RetryAsync();
+
+        Assert.Equal("ada", await _shop.ResultAsync<string>(call));
+        Assert.Equal(["charge for ada"], _shop.Effects());
+    }
+
+    [Fact]
+    public async Task A_parallel_step_keeps_its_result_or_its_pending_approval()
+    {
+        const string Source = """
+            async def place():
+                return " ".join(await asyncio.gather(call(host.slow, "a"), call(host.approved, "b"), call(host.step, "c")))
+            """;
+        _shop.Break("c");
+        CallId call = await FailAsync(Source);
+        _shop.Repair();
+        await TestNode.Until(async () => await _shop.Client.PendingCalls.ListAsync().CountAsync() == 1);
+        PendingCall approval = await _shop.Client.PendingCalls.ListAsync().SingleAsync();
+        await FixAsync(Source.Replace("place():", "place():\n    send(state, after=3600)"));
+
+        Task retry = Order.RetryAsync();
+        _shop.Slow.SetResult();
+        await retry;
+        await _shop.Client.PendingCalls.CompleteAsync(approval.Id);
+
+        Assert.Equal("did a did b did c", await _shop.ResultAsync<string>(call));
+        Assert.Equal(["a", "b", "c"], _shop.Effects().Order());
+    }
+
+    [Fact]
+    public async Task An_approved_step_that_has_failed_asks_again()
+    {
+        _shop.Break("refund");
+        CallId call = await SendAsync("async def place(): return await call(host.approved, 'refund')");
+        await ApproveAsync();
+        await UntilFailedAsync();
+        _shop.Repair();
+
+        await Order.RetryAsync();
+        await ApproveAsync();
+
+        Assert.Equal("did refund", await _shop.ResultAsync<string>(call));
+
+        async Task ApproveAsync()
+        {
+            await TestNode.Until(async () => await _shop.Client.PendingCalls.ListAsync().AnyAsync());
+            await _shop.Client.PendingCalls.CompleteAsync(
+                (await _shop.Client.PendingCalls.ListAsync().SingleAsync()).Id
+            );
+        }
+    }
+
+    [Theory]
+    [InlineData("send(work)", "def work():\n    host.step('charge')")]
+    [InlineData("asyncio.create_task(work())", "async def work():\n    await call(host.step, 'charge')")]
+    public async Task A_timer_or_a_background_task_is_retried(string start, string work)
+    {
+        string source = $"async def place(): {start}\n{work}\n    raise KeyError()  # bug\n    host.step('ship')\n";
+        await FailAsync(source);
+        await FixAsync(source);
+
+        Assert.True(await Order.RetryAsync() is { Function: "work", Call: null });
+
+        await TestNode.Until(() => _shop.Effects().Length > 1);
+        Assert.Equal(["charge", "ship"], _shop.Effects());
+    }
+
+    [Fact]
+    public async Task A_message_is_not_sent_twice_and_a_migration_runs_once()
+    {
+        const string Source = """
+            async def place():
+                send(instance("mail").note, "first")
+                raise KeyError("sku")  # bug
+                await call(instance("mail").note, "second")
+            """;
+        await _shop.StartAsync();
+        await _shop.DeployAsync("mail", Header + "def note(text): log.append(text)");
+        CallId call = await FailAsync(Source);
+        await FixAsync(Source + "\n@migration\ndef mark(old): log.append('migrated')\n");
+
+        await Order.RetryAsync();
+
+        await _shop.ResultAsync<object?>(call);
+        Assert.Equal("first second", await _shop.Client.GetProgram("mail").Call<string>("state"));
+        Assert.Equal("migrated", await Order.Call<string>("state"));
+    }
+
+    [Theory]
+    [InlineData("order", "await call(instance('parcel').send_parcel)")]
+    [InlineData("order", "instance('parcel').send_parcel()")]
+    [InlineData("parcel", "await call(instance('parcel').send_parcel)")]
+    public async Task A_failed_call_to_another_program_is_retried_in_the_callee(string retried, string step)
+    {
+        await _shop.StartAsync();
+        await _shop.DeployAsync("parcel", Header + Parcel);
+        CallId call = await FailAsync($"async def place():\n    await call(host.step, 'charge')\n    return {step}\n");
+        await FixAsync(Parcel, "parcel");
+
+        RetryResult retry = await _shop.Client.GetProgram(retried).RetryAsync();
+
+        Assert.Equal(("order", "parcel"), (retry.Program, Assert.Single(retry.Callees)));
+        Assert.Equal("did post", await _shop.ResultAsync<string>(call));
+        Assert.Equal(["charge", "pack", "post"], _shop.Effects());
+        Assert.Equal("packed", await _shop.Client.GetProgram("parcel").Call<string>("state"));
+    }
+
+    [Fact]
+    public async Task A_callee_that_has_continued_or_whose_caller_has_rejects_the_retry()
+    {
+        await _shop.StartAsync();
+        await _shop.DeployAsync("parcel", Header + Parcel);
+        await FailAsync(WithParcel);
+        await FixAsync(Parcel, "parcel");
+        IProgramHandle parcel = _shop.Client.GetProgram("parcel");
+
+        await parcel.Call("state");
+        Assert.Contains("'parcel' cannot be retried", (await RejectedAsync(RetryRejection.ProgramContinued)).Message);
+        await Order.Call("state");
+        var rejected = await Assert.ThrowsAsync<RetryRejectedException>(() => parcel.RetryAsync());
+
+        Assert.Equal(RetryRejection.CallerContinued, rejected.Reason);
+        Assert.Equal(["charge", "pack"], _shop.Effects());
+    }
+
+    [Fact]
+    public async Task A_callee_that_has_completed_after_a_timeout_is_not_called_again()
+    {
+        _shop.Configure = options => options.Limits.CallTimeout = TimeSpan.FromSeconds(5);
+        await _shop.StartAsync();
+        await _shop.DeployAsync("parcel", Header + "def send_parcel(): return host.slow('post')");
+        CallId call = await FailAsync("def place(): return instance('parcel').send_parcel()");
+        _shop.Slow.SetResult();
+        await TestNode.Until(_shop.Client.GetProgram("parcel"), parcel => parcel is { Calls: 1, Pending: 0 });
+
+        await Order.RetryAsync();
+
+        Assert.Equal("did post", await _shop.ResultAsync<string>(call));
+        Assert.Equal(["post"], _shop.Effects());
+    }
+
+    [Theory]
+    [InlineData(
+        "'charge'",
+        "'charge twice'",
+        RetryRejection.ArgumentsChanged,
+        "calls host.step('charge twice'), was host.step('charge')"
+    )]
+    [InlineData("'ship'", "'fly'", RetryRejection.ArgumentsChanged, "calls host.step('fly'), was host.step('ship')")]
+    [InlineData(
+        "host.step, 'charge'",
+        "host.other, 'check'",
+        RetryRejection.EffectNotRepeated,
+        "calls host.other('check'), was host.step('charge')"
+    )]
+    [InlineData(
+        "await call(host.step, 'charge')",
+        "return",
+        RetryRejection.EffectNotRepeated,
+        "no longer calls host.step('charge')"
+    )]
+    [InlineData("await call(host.step, 'charge')", "1 / 0", RetryRejection.EffectNotRepeated, "ZeroDivisionError")]
+    [InlineData(
+        "async def",
+        "@migration\ndef bad(old): 1 / 0\nasync def",
+        RetryRejection.UpgradeRejected,
+        "ZeroDivisionError"
+    )]
+    public async Task A_fix_that_changes_what_has_happened_is_rejected_with_the_difference(
+        string before,
+        string after,
+        RetryRejection reason,
+        string difference
+    )
+    {
+        _shop.Break("ship");
+        await FailAsync(Shipping);
+        _shop.Repair();
+        await FixAsync(Shipping.Replace('"', '\'').Replace(before, after));
+
+        await RejectedAsync(reason, difference);
+
+        Assert.Equal(["charge"], _shop.Effects());
+        Assert.Equal(1, (await Order.DescribeAsync()).OpenFailures);
+    }
+
+    [Fact]
+    public async Task A_step_that_its_arguments_have_kept_from_running_can_get_others()
+    {
+        const string Source = "async def place(): return await call(host.step, [0][0] or 5)";
+        CallId call = await FailAsync(Source);
+        await FixAsync(Source.Replace("5", "'ship'"));
+
+        await Order.RetryAsync();
+
+        Assert.Equal("did ship", await _shop.ResultAsync<string>(call));
+    }
+
+    [Theory]
+    [InlineData(
+        "await call(host.step, 'ship')",
+        "except HostError:\n        await call(host.step, 'refund')\n        raise"
+    )]
+    [InlineData("await call(host.step, 'ship')", "finally:\n        host.step('refund')")]
+    [InlineData("{}['sku']", "finally:\n        await call(host.step, 'refund')")]
+    public async Task An_effect_after_the_failure_rejects_the_retry(string step, string compensation)
+    {
+        _shop.Break("ship");
+        await FailAsync($"async def place():\n    host.step('charge')\n    try:\n        {step}\n    {compensation}\n");
+        _shop.Repair();
+
+        await RejectedAsync(RetryRejection.EffectAfterFailure, "host.step('refund')");
+    }
+
+    [Fact]
+    public async Task A_cancelled_step_that_runs_at_most_once_rejects_the_retry()
+    {
+        await FailAsync("async def place(): await asyncio.wait_for(call(host.once, 'wire'), 0.05)");
+
+        await RejectedAsync(RetryRejection.EffectAfterFailure, "host.once()");
+    }
+
+    [Theory]
+    [InlineData("send(tick, after=1)")]
+    [InlineData("asyncio.get_running_loop().call_later(1, tick)")]
+    public async Task A_timer_after_the_failure_rejects_the_retry(string timer)
+    {
+        await FailAsync($"def tick(): host.step('tick')\nasync def place():\n    {timer}\n    raise KeyError()\n");
+        await TestNode.Until(() => _shop.Effects().Length > 0);
+
+        await RejectedAsync(RetryRejection.ProgramContinued);
+    }
+
+    [Fact]
+    public async Task After_another_call_a_failed_call_can_only_be_sent_again_once()
+    {
+        await FailAsync(Charging);
+        await FixAsync(Charging);
+        Assert.Equal("placed", await Order.QueryAsync<string>("state()"));
+        await Order.RetryAsync(new RetryOptions { DryRun = true });
+        await Order.Call("state");
+        Assert.Contains("accepted a call of state()", (await RejectedAsync(RetryRejection.ProgramContinued)).Message);
+
+        RetryResult again = await Order.RetryAsync(new RetryOptions { Again = true });
+
+        Assert.Equal("did charge", await _shop.ResultAsync<string>(again.Call!));
+        Assert.Equal(["charge", "charge", "ship"], _shop.Effects());
+        Assert.Equal("placed placed", await Order.Call<string>("state"));
+        Assert.Equal(0, (await Order.DescribeAsync()).OpenFailures);
+        await Assert.ThrowsAsync<RetryRejectedException>(() => Order.RetryAsync(new RetryOptions { Again = true }));
+    }
+
+    [Fact]
+    public async Task A_call_without_its_history_or_in_memory_cannot_be_retried()
+    {
+        await FailAsync(Charging);
+        await FixAsync(Charging);
+        await TestNode.Until(Order, order => order.Version == 2);
+        _shop.Store.Execute("DELETE FROM iridium_journal WHERE sequence = 1");
+        IProgramHandle cache = await _shop.Node.DeployAsync("cache", "def fail(): 1 / 0", isDurable: false);
+        await Assert.ThrowsAsync<UncaughtException>(() => cache.Call("fail"));
+
+        await RejectedAsync(RetryRejection.HistoryGone);
+        Assert.Equal(
+            RetryRejection.NotRetryable,
+            (await Assert.ThrowsAsync<RetryRejectedException>(() => cache.RetryAsync())).Reason
+        );
+    }
+
+    [Fact]
+    public async Task Of_concurrent_retries_one_wins()
+    {
+        CallId call = await FailAsync(Charging);
+        await FixAsync(Charging);
+
+        Task[] retries = [.. Enumerable.Range(0, 6).Select(_ => Order.RetryAsync())];
+        await Task.WhenAll(retries)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+
+        Assert.Equal(1, retries.Count(retry => retry.IsCompletedSuccessfully));
+        Assert.Equal("did charge", await _shop.ResultAsync<string>(call));
+        Assert.Equal(["charge", "ship"], _shop.Effects());
+    }
+
+    private async Task<CallId> SendAsync(string source)
+    {
+        if (_shop.Node is null)
+            await _shop.StartAsync();
+        await _shop.DeployAsync("order", Header + source);
+        return await Order.SendAsync("place", []);
+    }
+
+    private async Task<CallId> FailAsync(string source)
+    {
+        CallId call = await SendAsync(source);
+        await UntilFailedAsync();
+        return call;
+    }
+
+    private Task<ProgramDescription> UntilFailedAsync() => TestNode.Until(Order, order => order.OpenFailures == 1);
+
+    private Task FixAsync(string source, string name = "order") =>
+        _shop.DeployAsync(
+            name,
+            Header
+                + string.Join('\n', source.Split('\n').Where(line => !line.EndsWith("# bug", StringComparison.Ordinal)))
+        );
+
+    private async Task<RetryRejectedException> RejectedAsync(RetryRejection reason, string? difference = null)
+    {
+        var rejected = await Assert.ThrowsAsync<RetryRejectedException>(() => Order.RetryAsync());
+        Assert.True(reason == rejected.Reason, $"{rejected.Reason}: {rejected.Message}");
+        if (difference is not null)
+            Assert.Contains(difference, rejected.Difference);
+        return rejected;
+    }
+}
