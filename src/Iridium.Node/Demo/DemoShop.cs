@@ -1,16 +1,27 @@
+using System.Text;
 using System.Text.Json;
 using Iridium.Actors;
+using Iridium.Vm.Image;
 
 namespace Iridium.Node.Demo;
 
 /// <summary>
-/// The shop of <c>iridium dev --demo</c>: carts, orders and subscriptions under light load. One subscription fails,
-/// because of a bug to find.
+/// The shop of <c>iridium dev --demo</c>: carts, orders and a bank under light load. Some orders wait for approval, and
+/// some have failed after their charge, because of a bug to find.
 /// </summary>
 internal sealed class DemoShop(IIridiumClient client, IIridiumCluster cluster)
 {
+    /// <summary>The orders that the shop has when it opens.</summary>
+    private const int FirstOrders = 240;
+
+    /// <summary>One order in this many goes to a flat, whose address <c>order.py</c> misreads.</summary>
+    private const int OrdersPerFlat = 6;
+
+    /// <summary>Orders that are placed together share their commits.</summary>
+    private const int ConcurrentOrders = 32;
+
     /// <summary>
-    /// After this many orders the customers only browse, so that a demo that is left running does not keep growing.
+    /// After this many further orders the customers only browse, so that a demo that is left running stops growing.
     /// </summary>
     private const int MaxOrders = 500;
 
@@ -34,6 +45,15 @@ internal sealed class DemoShop(IIridiumClient client, IIridiumCluster cluster)
         "tony",
     ];
 
+    private static readonly string[] Addresses =
+    [
+        "12 Mill Lane, Leeds, UK",
+        "Lindenweg 4, Bremen, Germany",
+        "8 rue des Lilas, Lyon, France",
+        "3 Castle Street, York, UK",
+        "Am Markt 17, Kassel, Germany",
+    ];
+
     private static readonly string[] Items = ["tea", "tea", "coffee", "coffee", "mug", "kettle"];
 
     /// <summary>Opens the shop, and sends customers until it is cancelled.</summary>
@@ -53,8 +73,8 @@ internal sealed class DemoShop(IIridiumClient client, IIridiumCluster cluster)
                 await Task.Delay(Pace, cancellationToken);
             await OpenAsync(cancellationToken);
             report(
-                "The demo shop is open. One subscription keeps failing: open it from the dashboard's overview, "
-                    + "and find out why."
+                "The demo shop is open. Some orders have failed after their charge: find the bug from the dashboard's "
+                    + "overview, fix it, and retry them."
             );
             await SendCustomersAsync(cancellationToken);
         }
@@ -68,37 +88,55 @@ internal sealed class DemoShop(IIridiumClient client, IIridiumCluster cluster)
     private async Task<int> CountNodesAsync(CancellationToken cancellationToken) =>
         (await cluster.GetMembersAsync(cancellationToken)).Count(member => member is { Status: "Up", Alias: not null });
 
-    private async Task OpenAsync(CancellationToken cancellationToken)
+    /// <summary>Deploys the shop, and places its first orders.</summary>
+    public async Task OpenAsync(CancellationToken cancellationToken)
     {
         // A data directory that the user chose may hold the shop already, with the user's fix.
-        if (await client.GetDeploymentAsync("subscription", cancellationToken) is not null)
+        if (await client.GetDeploymentAsync("order", cancellationToken) is not null)
             return;
-        foreach (string name in (string[])["order", "cart", "subscription"])
+        var tests = FileBundle.Create([new("test_order.py", Encoding.UTF8.GetBytes(Read("test_order.py")))]);
+        var options = new DeployOptions { Author = "the demo", Note = "Opens the shop" };
+        await client.DeployAsync("bank", SourceOf("bank.py"), options, cancellationToken);
+        await client.DeployAsync("cart", SourceOf("cart.py"), options, cancellationToken);
+        ProgramSource order = SourceOf("order.py") with { Files = new ProgramFiles([tests]) };
+        await client.DeployAsync("order", order, options, cancellationToken);
+        var together = new ParallelOptions
         {
-            using var source = new StreamReader(typeof(DemoShop).Assembly.GetManifestResourceStream($"{name}.py")!);
-            await client.DeployAsync(
-                name,
-                new ProgramSource(await source.ReadToEndAsync(cancellationToken), $"{name}.py"),
-                null,
-                cancellationToken
-            );
-        }
-        foreach ((int index, string customer) in Customers[..6].Index())
+            MaxDegreeOfParallelism = ConcurrentOrders,
+            CancellationToken = cancellationToken,
+        };
+        await Parallel.ForAsync(1, FirstOrders + 1, together, PlaceAsync);
+    }
+
+    private static ProgramSource SourceOf(string file) => new(Read(file), file);
+
+    private static string Read(string file)
+    {
+        using var text = new StreamReader(typeof(DemoShop).Assembly.GetManifestResourceStream(file)!);
+        return text.ReadToEnd();
+    }
+
+    /// <summary>Places one of the first orders, and waits until it has shipped or failed, unless it is large.</summary>
+    private async ValueTask PlaceAsync(int number, CancellationToken cancellationToken)
+    {
+        // Flats have even numbers and large orders odd ones, so no order meets the bug only after its approval.
+        string flat = number % OrdersPerFlat == 0 ? $"Flat {1 + number % 7}, " : "";
+        bool isLarge = number % 10 == 3;
+        int cents = (isLarge ? 7800 : 450) + 440 * (number % 9);
+        object[] arguments = [Customers[number % 11], flat + Addresses[number % Addresses.Length], cents];
+        CallId call = await client
+            .GetProgram("order", $"{1000 + number}")
+            .SendAsync("place", arguments, null, cancellationToken);
+        if (isLarge)
+            return;
+        try
         {
-            await CallAsync(
-                "subscription",
-                customer,
-                "subscribe",
-                [index % 2 == 0 ? "small" : "large"],
-                cancellationToken
-            );
-            await CallAsync("subscription", customer, "renew", [], cancellationToken);
+            await client.GetResultAsync<string>(call, cancellationToken);
         }
-        await CallAsync("subscription", "grace", "apply_coupon", ["WELCOME20"], cancellationToken);
-        await client.GetProgram("subscription", "grace").SendAsync("renew", [], null, cancellationToken);
-        // Random customers seldom spend enough to need an approval.
-        await CallAsync("cart", "ada", "add", ["kettle", 2], cancellationToken);
-        await CallAsync("cart", "ada", "checkout", [], cancellationToken);
+        catch (Palladium.UncaughtException) when (flat.Length > 0)
+        {
+            // This is the failure that the visitor is to find.
+        }
     }
 
     private async Task SendCustomersAsync(CancellationToken cancellationToken)

@@ -1,5 +1,5 @@
 """A customer's shopping cart. Each key is one customer: cart/ada."""
-from iridium import info, instance
+from iridium import info, instance, send
 
 PRICES = {"tea": 450, "coffee": 890, "mug": 1200, "kettle": 3900}
 
@@ -20,12 +20,12 @@ def total() -> int:
     return sum(PRICES[item] * count for item, count in items.items())
 
 
-def checkout() -> str:
+def checkout(address: str = "12 Mill Lane, Leeds, UK") -> str:
     """Places an order for everything in the cart, and returns its number."""
     global orders
     orders += 1
     number = f"{info().key}-{orders}"
-    instance("order", number).place(info().key, items, total())
+    send(instance("order", number).place, info().key, address, total())
     print(f"Placed order {number} for {total() / 100:.2f}")
     items.clear()
     return number

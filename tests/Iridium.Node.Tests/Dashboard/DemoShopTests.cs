@@ -1,0 +1,46 @@
+using System.Text.Json;
+using Iridium.Actors;
+using Iridium.Node.Demo;
+using Iridium.Node.Tests.Client;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Iridium.Node.Tests.Dashboard;
+
+/// <summary>The story of the demo without a browser. <see cref="DemoBrowserTests"/> clicks through it.</summary>
+public sealed class DemoShopTests(DashboardHost host) : IClassFixture<DashboardHost>
+{
+    [Fact]
+    public async Task The_orders_that_failed_after_their_charge_ship_after_a_fix_and_nobody_pays_twice()
+    {
+        IIridiumClient shop = host.Acme.ForTenant("shop");
+        using var patience = new CancellationTokenSource(3 * Daemon.Patience);
+        await new DemoShop(shop, host.Services.GetRequiredService<IIridiumCluster>()).OpenAsync(patience.Token);
+        IDeploymentHandle orders = shop.GetDeploymentHandle("order");
+        IProgramHandle bank = shop.GetProgram("bank");
+        var failed = new ProgramQuery { Deployment = "order", Status = ProgramStatus.Failed };
+        await UntilAsync(async () => await shop.CountProgramsAsync(failed) == 40);
+        string charges = (await bank.QueryAsync<JsonElement>("charges")).GetRawText();
+        Assert.Equal(216, await bank.QueryAsync<int>("len(charges)"));
+
+        ProgramSource source = (await orders.GetSourceAsync())!;
+        ProgramSource corrected = source with { Text = source.Text.Replace("[2]", "[-1]") };
+        Assert.Equal([true, false], (await orders.RunTestsAsync(source)).Select(test => test.HasPassed));
+        Assert.Equal([true, true], (await orders.RunTestsAsync(corrected)).Select(test => test.HasPassed));
+        await shop.DeployAsync("order", corrected);
+        JobDescription job = await shop.Jobs.StartAsync(new Batch(JobAction.Retry, failed));
+        job = await shop.Jobs.WaitAsync(job.Id, null, patience.Token);
+
+        Assert.Equal((40, 0), (job.Succeeded, job.Failed));
+        for (int number = 1006; number <= 1240; number += 6)
+            await UntilAsync(() => shop.GetProgram("order", $"{number}").QueryAsync<bool>("status == 'shipped'"));
+        Assert.Equal(charges, (await bank.QueryAsync<JsonElement>("charges")).GetRawText());
+        Assert.Empty(await bank.QueryAsync<string[]>("charged_twice"));
+
+        async Task UntilAsync(Func<Task<bool>> condition)
+        {
+            using var poll = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
+            while (!await condition())
+                await poll.WaitForNextTickAsync(patience.Token);
+        }
+    }
+}
