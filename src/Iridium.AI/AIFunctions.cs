@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Iridium.Palladium;
+using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Host;
 using Iridium.Palladium.Syntax;
 using Microsoft.Extensions.AI;

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Iridium.Palladium.Errors;
 using Iridium.Palladium.Host;
 
 namespace Iridium.Palladium;
@@ -110,9 +111,7 @@ public sealed record HostCallContext(IdempotencyKey IdempotencyKey)
                 $"{function}() was not called: its arguments have {bytes:N0} bytes, and those of a call that waits for "
                     + $"a decision can have {MaxArgumentBytes:N0}. Pass less at once"
             );
-        string description = options.Description ?? Describe(function, arguments);
-        if (description.Length > MaxDescriptionLength)
-            description = $"{description.AsSpan(0, MaxDescriptionLength - 1)}…";
+        string description = Excerpt.Within(options.Description ?? Describe(function, arguments), MaxDescriptionLength);
         return new PendingCallDraft(function, arguments, description, options.Timeout);
     }
 }

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Iridium.Palladium.Code;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
-using Iridium.Palladium.Library;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Palladium.Names;
 using Iridium.Palladium.Syntax;
@@ -42,13 +41,14 @@ public sealed class InteractivePython
     /// <param name="id">The machine's identifier in events.</param>
     public InteractivePython(Vm.Isa.Limits? limits = null, Guid id = default)
     {
-        (_limits, _id) = (limits, id);
+        _limits = limits;
+        _id = id;
         Machine = NewMachine();
         while (!Interpreter.Instance.Run(Machine, long.MaxValue / 64, []).Ended) { }
     }
 
     /// <summary>The current machine. It is replaced after each added input.</summary>
-    public Machine Machine { get; private set; }
+    public PythonMachine Machine { get; private set; }
 
     /// <summary>
     /// Whether an input is ready to run or the prompt must read more lines. A block ends with an empty line.
@@ -79,20 +79,23 @@ public sealed class InteractivePython
         {
             Machine.Abandon();
             var state = new ByteWriter();
-            SnapshotWriter.Write(Machine.Values!, state);
+            SnapshotWriter.Write(Machine.Values, state);
             _state = state.ToBytes();
         }
         Machine = NewMachine();
-        SnapshotReader.Fill(Machine.Values!, new ByteReader(_state));
-        Machine.Begin(Machine.Values!.PreludeFunction("run_input"), [source, File]);
+        SnapshotReader.Fill(Machine.Values, new ByteReader(_state));
+        Machine.Begin(Machine.Values.Prelude.Get("run_input"), [source, File]);
         return [];
     }
 
     /// <summary>Returns the variables defined so far, with abbreviated values.</summary>
     public ImmutableArray<(string Name, string Value)> Variables()
     {
-        ValueMachine values = Machine.Values!;
-        DictObject globals = values.GlobalsOf(values.ModuleOf(ProgramCompiler.MainModule)!, HostMeter.Create());
+        ValueMachine values = Machine.Values;
+        DictObject globals = values.Modules.GlobalsOf(
+            values.Modules.Find(ProgramCompiler.MainModule)!,
+            HostMeter.Create()
+        );
         var variables = ImmutableArray.CreateBuilder<(string, string)>();
         for (int index = 0; index < globals.End; index++)
             if (globals.IsAt(index) && globals.KeyAt(index).String is { } name && !name.StartsWith('_'))
@@ -105,7 +108,7 @@ public sealed class InteractivePython
         Words.Keyword(word) is not null || StandardLibrary.Instance.BuiltIns.ContainsKey(word);
 
     /// <summary>Whether an earlier input has defined this name.</summary>
-    public bool HasVariable(string name) => Machine.Values!.FindVariable(name).IsBound;
+    public bool HasVariable(string name) => Machine.Values.FindVariable(name).IsBound;
 
     /// <summary>
     /// Returns the undefined names whose attributes an input accesses. They might be the names of programs.
@@ -128,13 +131,13 @@ public sealed class InteractivePython
     }
 
     /// <summary>Binds a name in the last input to the program with that name.</summary>
-    public void AddProgram(string name) => Machine.Values!.SetVariable(name, new ProgramObject(name));
+    public void AddProgram(string name) => Machine.Values.SetVariable(name, new ProgramObject(name));
 
     /// <summary>Returns completions for a partial name, such as <c>order.cou</c>, without running user code.</summary>
     /// <returns>The sorted completions, each including the part before the last dot.</returns>
     public ImmutableArray<string> Complete(string typed)
     {
-        ValueMachine values = Machine.Values!;
+        ValueMachine values = Machine.Values;
         string[] parts = typed.Split('.');
         string start = parts[^1];
         IEnumerable<string> names;
@@ -152,12 +155,12 @@ public sealed class InteractivePython
                 owner = owner.Ref switch
                 {
                     InstanceObject instance => instance.GetAttribute(part),
-                    ModuleObject module => values.GlobalsOf(module, HostMeter.Create()).Get(part),
+                    ModuleObject module => values.Modules.GlobalsOf(module, HostMeter.Create()).Get(part),
                     _ => default,
                 };
             if (!owner.IsBound)
                 return [];
-            names = values.NamesOf(owner).Select(name => name.String!);
+            names = values.Introspection.NamesOf(owner).Select(name => name.String!);
         }
         string before = typed[..^start.Length];
         return
@@ -172,9 +175,9 @@ public sealed class InteractivePython
         ];
     }
 
-    private bool ExceededMemory => Machine.State.Fault == Fault.HeapLimit || Machine.Values!.IsOutOfMemory;
+    private bool ExceededMemory => Machine.State.Fault == Fault.HeapLimit || Machine.Values.IsOutOfMemory;
 
-    private Machine NewMachine() => new(Image.Value, _limits) { Id = _id };
+    private PythonMachine NewMachine() => new(Image.Value, _limits) { Id = _id };
 
     /// <summary>Finds syntax errors, and uses of what the library lacks.</summary>
     private static ImmutableArray<SourceError> Check(string source)
@@ -231,7 +234,7 @@ public sealed class InteractivePython
             isBlock =
                 BlockWords.Contains(token.Text)
                 || EndsWithColon(tokens, index)
-                || isBlock && Words.ContinuesBlock(token.Text);
+                || isBlock && SourceText.ContinuesBlock(token.Text);
         }
         return isBlock;
     }

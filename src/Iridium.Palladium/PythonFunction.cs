@@ -8,8 +8,11 @@ public sealed class PythonFunction
 {
     private readonly SchemaWriter _schemas;
 
-    internal PythonFunction(FunctionSignature definition, SchemaWriter schemas) =>
-        (Definition, _schemas) = (definition, schemas);
+    internal PythonFunction(FunctionSignature definition, SchemaWriter schemas)
+    {
+        Definition = definition;
+        _schemas = schemas;
+    }
 
     /// <summary>The function's name.</summary>
     public string Name => Definition.Name;

@@ -21,7 +21,7 @@ public static class PythonListing
         if (image.Values is null)
             return null;
         var text = new StringBuilder();
-        ValueMachine reader = new Vm.Execution.Machine(image).Values!;
+        ValueMachine reader = new PythonMachine(image).Values;
         foreach ((ModuleCode module, FunctionCode function) in Functions(image))
         {
             text.Append(CultureInfo.InvariantCulture, $"{module.File}: {function.QualifiedName}\n");

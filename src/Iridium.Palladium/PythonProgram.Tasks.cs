@@ -60,10 +60,11 @@ public sealed partial class PythonProgram
         var usage = new CallUsage
         {
             Fuel = Math.Min(_limits.Fuel, long.MaxValue / 2) - (_fuelEnd - _machine.FuelUsed),
-            Output = _machine.Values!.Output,
+            Output = _machine.Values.Output,
         };
         var caller = new LocalTasks.Caller(value => Convert<T>(value)) { Usage = usage };
-        (long call, long began) = (Tasks.Add(caller), _callBegan);
+        long call = Tasks.Add(caller);
+        long began = _callBegan;
         (LoopStep Step, long Argument) next = (LoopStep.Adopt, call);
         for (int streak = 1; ; streak++)
         {
@@ -182,7 +183,8 @@ public sealed partial class PythonProgram
         };
         bool isOwn = owner != 0 && owner == driver;
         CallUsage? ofOwner = Tasks.UsageOf(owner);
-        (CallUsage usage, long before) = (ofOwner ?? ofDriver, FuelUsed);
+        CallUsage usage = ofOwner ?? ofDriver;
+        long before = FuelUsed;
         if (next.Step != LoopStep.Adopt)
             BeginBudget(_limits.Fuel - (ofOwner?.Fuel ?? 0));
         if (isOwn)
@@ -190,7 +192,7 @@ public sealed partial class PythonProgram
         try
         {
             _calls.BeginStep(next.Step, next.Argument);
-            _machine.Values!.Output = usage.Output;
+            _machine.Values.Output = usage.Output;
             await Finish(blocks, isOwn ? cancellationToken : CancellationToken.None).ConfigureAwait(false);
             usage.Output = _machine.Values.Output;
         }
@@ -204,7 +206,7 @@ public sealed partial class PythonProgram
             if (isUndone)
             {
                 Tasks.Undo();
-                _undoFuel += _machine.Values!.Meter.Used / UndoneBytesPerFuel;
+                _undoFuel += _machine.Values.Meter.Used / UndoneBytesPerFuel;
             }
             StepFailure outcome = LoopDriver.Recover(_calls, next.Argument, isUndone);
             if (Tasks.Remove(outcome.Call) is { } caller)
@@ -348,7 +350,8 @@ public sealed partial class PythonProgram
     /// </summary>
     private void PrintError(string text)
     {
-        if ((_reportedBytes += System.Text.Encoding.UTF8.GetByteCount(text)) > _limits.Output)
+        _reportedBytes += System.Text.Encoding.UTF8.GetByteCount(text);
+        if (_reportedBytes > _limits.Output)
             return;
         _effects.Add(new VmEffect.Print(text) { IsError = true });
         Perform();

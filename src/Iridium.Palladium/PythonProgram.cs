@@ -28,7 +28,7 @@ public sealed partial class PythonProgram
     private static readonly AsyncLocal<PythonProgram?> Calling = new();
 
     private readonly SemaphoreSlim _callLock = new(1);
-    private Machine _machine;
+    private PythonMachine _machine;
     private readonly Limits _limits;
     private readonly PythonHost _host;
     private ProgramCalls _calls;
@@ -45,12 +45,12 @@ public sealed partial class PythonProgram
 
     internal PythonProgram(VerifiedImage image, string name, Limits limits, PythonHost host, HostFunctions? functions)
     {
-        _machine = new Machine(image, limits.ForMachine()) { Backstop = new ThreadBackstop() };
+        _machine = new PythonMachine(image, limits.ForMachine()) { Backstop = new ThreadBackstop() };
         _limits = limits;
         _host = host;
         Engine = host.Engine ?? new JitEngine(static compile => Task.Run(compile));
         _calls = new ProgramCalls(_machine, limits, host.Json, functions);
-        _machine.Values!.SetVariable("__name__", name);
+        _machine.Values.SetVariable("__name__", name);
     }
 
     /// <summary>Tests replace it, to make the host fail.</summary>
@@ -197,7 +197,8 @@ public sealed partial class PythonProgram
                 Program = _calls.Host.Program,
                 HostCallCount = _calls.HostCallCount,
             };
-            (_machine, _version) = (upgraded.Machine, _version + 1);
+            _machine = upgraded.Machine;
+            _version = _version + 1;
             _calls.Loop.NoteChange();
             return upgraded.Report;
         }
@@ -249,7 +250,7 @@ public sealed partial class PythonProgram
             T result =
                 _calls.HasReturnedCoroutine ? await RunTask<T>(blocks, cancellationToken).ConfigureAwait(false)
                 : _calls.Exit() is { } exit ? throw exit
-                : Convert<T>(_machine.Values!.Result);
+                : Convert<T>(_machine.Values.Result);
             if (_calls.Loop.Exists)
                 await CatchUp(fuelBefore, blocks).ConfigureAwait(false);
             if (_calls.ChargedBytes - bytesBefore >= LargeCallBytes)
@@ -304,7 +305,8 @@ public sealed partial class PythonProgram
     /// <summary>Starts counting the fuel and the time of a call or step.</summary>
     private void BeginBudget(long fuel)
     {
-        (_fuelEnd, _callBegan) = (_machine.FuelUsed + Math.Min(fuel, long.MaxValue / 2), _host.Time.GetTimestamp());
+        _fuelEnd = _machine.FuelUsed + Math.Min(fuel, long.MaxValue / 2);
+        _callBegan = _host.Time.GetTimestamp();
         _tasks?.Mark(_calls.HostCallCount);
     }
 
@@ -337,7 +339,10 @@ public sealed partial class PythonProgram
             if (_machine.PendingRequest is not { } request)
                 continue;
             if (_calls.Loop.Exists)
-                (_undoFuel, _fuelEnd) = (_undoFuel + RequestFuel, _fuelEnd - RequestFuel);
+            {
+                _undoFuel = _undoFuel + RequestFuel;
+                _fuelEnd = _fuelEnd - RequestFuel;
+            }
             if (request.Kind != HostRequestKind.Function)
             {
                 _machine.Reply(ReplyTo(request));

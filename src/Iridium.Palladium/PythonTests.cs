@@ -25,7 +25,11 @@ public sealed class PythonTests
     private readonly PythonScript _script;
     private readonly PythonModule _source;
 
-    private PythonTests(PythonScript script, PythonModule source) => (_script, _source) = (script, source);
+    private PythonTests(PythonScript script, PythonModule source)
+    {
+        _script = script;
+        _source = source;
+    }
 
     /// <summary>All compile errors. If there are any, no test can run.</summary>
     public ImmutableArray<SourceError> Errors => _script.Errors;

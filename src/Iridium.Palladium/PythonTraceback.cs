@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Palladium.Tracebacks;
@@ -33,12 +34,14 @@ public static class PythonTraceback
     /// <returns>Null if the program completed normally or is not a Python program.</returns>
     public static string? Of(Machine machine)
     {
-        if (machine.Values is not { } values)
+        if (machine is not PythonMachine { Values: var values })
             return null;
         RunResult state = machine.State;
         if (state.Stop == Stop.Crashed)
             return $"{LocationOf(machine)}The program was aborted: {state.Fault.ToText()}.\n";
-        return values.Uncaught is { } exception ? Of(values, exception, values.Report, hasFrames: true) : null;
+        return values.Exceptions.Uncaught is { } exception
+            ? Of(values, exception, values.Exceptions.Report, hasFrames: true)
+            : null;
     }
 
     /// <summary>
@@ -119,13 +122,13 @@ public static class PythonTraceback
 
     /// <summary>Returns the file and line that a Python program is at, or an empty string if there is none.</summary>
     public static string LocationOf(Machine machine) =>
-        machine.Values is not null && PythonLocation.Of(machine) is { } place
+        machine is PythonMachine python && PythonLocation.Of(python) is { } place
             ? Location(place.File, place.Line, place.Source)
             : "";
 
     /// <summary>Like <see cref="LocationOf(Machine)"/>, for the line that raised an exception.</summary>
     internal static string LocationOf(ValueMachine values, ExceptionObject exception) =>
-        values.TraceOf(exception).LastOrDefault() is { } line
+        values.Introspection.TraceOf(exception).LastOrDefault() is { } line
             ? Location(line.File, line.Position.Line, line.Source)
             : "";
 
@@ -137,13 +140,13 @@ public static class PythonTraceback
     /// </summary>
     public static string? StateOf(Machine machine)
     {
-        if (machine.Values is null)
+        if (machine is not PythonMachine)
             return null;
         if (Of(machine) is { } traceback)
             return traceback;
         // Listing the globals can create the module's object, and inspection must not change the program, so use a
         // copy.
-        Machine? copy = Snapshot.Restore(Snapshot.Take(machine), machine.Image, machine.Limits).Machine;
+        var copy = (PythonMachine?)Snapshot.Restore(Snapshot.Take(machine), machine.Image, machine.Limits).Machine;
         string[] lines = copy is null
             ? []
             :
@@ -164,15 +167,14 @@ public static class PythonTraceback
     /// </summary>
     /// <exception cref="InvalidOperationException">The program did not end with an exception.</exception>
     public static string MessageOf(Machine machine) =>
-        machine.Values is { Uncaught: { } exception } values
-            ? MessageOf(values, exception, values.Report, 0, hasFrames: true)
+        machine is PythonMachine { Values: { Exceptions.Uncaught: { } exception } values }
+            ? MessageOf(values, exception, values.Exceptions.Report, 0, hasFrames: true)
             : throw new InvalidOperationException("The program ended without an exception.");
 
     /// <summary>
     /// A message can be as large as the program's memory, and a report copies it several times without being charged.
     /// </summary>
-    private static string Shortened(string message) =>
-        message.Length <= MaxMessageLength ? message : $"{message.AsSpan(0, MaxMessageLength - 1)}…";
+    private static string Shortened(string message) => Excerpt.Within(message, MaxMessageLength);
 
     private const int MaxMessageLength = 100_000;
 
@@ -194,7 +196,7 @@ public static class PythonTraceback
         );
         DictObject near =
             hasFrames && number == 0 && values.Depth > 0
-                ? values.LocalsOf(values.Depth, HostMeter.Create())
+                ? values.Introspection.LocalsOf(values.Depth, HostMeter.Create())
                 : new DictObject(Meter.Unlimited());
         return EscapeControls(message + NameSuggestion.For(values, exception, near));
     }
@@ -290,7 +292,7 @@ public static class PythonTraceback
         return before + new string('^', Math.Max(1, end - start));
     }
 
-    private static string Truncate(string line) => line.Length <= MaxLineLength ? line : line[..MaxLineLength] + "…";
+    private static string Truncate(string line) => Excerpt.Of(line, MaxLineLength);
 
     /// <summary>Escapes control characters so that a program's text cannot control the terminal.</summary>
     private static string EscapeControls(string text)

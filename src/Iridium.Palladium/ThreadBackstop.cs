@@ -74,7 +74,9 @@ public sealed class ThreadBackstop : IBackstop
     {
         _carried = (Math.Max(0, _overdrawn.Nanoseconds), Math.Max(0, _overdrawn.Bytes));
         _start = SampleAt(_tick = Environment.TickCount64);
-        (_nanoseconds, _allocatedEarlier, _allocated) = (0, AllocatedBytes, 0);
+        _allocatedEarlier = AllocatedBytes;
+        _nanoseconds = 0;
+        _allocated = 0;
         _allocatedAtStart = GC.GetAllocatedBytesForCurrentThread();
     }
 

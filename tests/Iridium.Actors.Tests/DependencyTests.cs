@@ -4,7 +4,8 @@ using System.Xml.Linq;
 namespace Iridium.Actors.Tests;
 
 /// <summary>
-/// Dependencies point in one direction, between the packages and between the folders of Iridium.Actors.
+/// Dependencies point in one direction, between the packages and between their folders. No library affects its whole
+/// process, and none knows the code that it runs.
 /// </summary>
 public sealed class DependencyTests
 {
@@ -24,6 +25,30 @@ public sealed class DependencyTests
         "Protocol",
         "Diagnostics",
     ];
+
+    /// <summary>The same for the two lowest packages, whose folders have subfolders by topic.</summary>
+    private static readonly Dictionary<string, string[]> Layers = new()
+    {
+        ["Iridium.Vm"] = ["Values", "Interactive", "Jit", "Execution", "Assembly", "Image", "Isa"],
+        ["Iridium.Palladium"] =
+        [
+            "Upgrades",
+            "Queries",
+            "Debugging",
+            "Packages",
+            "Signatures",
+            "Tracebacks",
+            "Exchange",
+            "Host",
+            "Analysis",
+            "Code",
+            "Names",
+            "Syntax",
+            "Library",
+            "Linkage",
+            "Errors",
+        ],
+    };
 
     /// <summary>What each package may reference, directly or not.</summary>
     private static readonly Dictionary<string, string[]> Packages = new()
@@ -49,6 +74,9 @@ public sealed class DependencyTests
     };
 
     private static readonly string Sources = FindSources();
+
+    /// <summary>The packages that run inside someone else's application.</summary>
+    private static IEnumerable<string> Libraries => Packages.Keys.Except(["Iridium.Node", "Iridium.Analyzers"]);
 
     [Fact]
     public void Each_folder_uses_only_the_folders_after_it()
@@ -84,6 +112,76 @@ public sealed class DependencyTests
         Assert.Empty(
             Folders.Skip(1).SelectMany(folder => Uses(folder, $@"^namespace (?!Iridium\.Actors\.{folder}[.;]).*"))
         );
+
+    [Theory]
+    [InlineData(typeof(Vm.Execution.Machine))]
+    [InlineData(typeof(Palladium.PythonScript))]
+    public void The_folders_of_the_vm_and_the_compiler_are_layers(Type ofPackage)
+    {
+        string package = ofPackage.Assembly.GetName().Name!;
+        string[] layers = Layers[package];
+        IEnumerable<string?> folders = Directory
+            .GetDirectories(Path.Combine(Sources, package))
+            .Select(Path.GetFileName);
+        Assert.Equal(layers.Order(), folders.Except(["bin", "obj"]).Order());
+        foreach ((int index, string layer) in layers.Index())
+        {
+            string folder = $"../{package}/{layer}";
+            Assert.Empty(Uses(folder, $@"^namespace (?!{package}\.{layer}[.;]).*"));
+            foreach (string above in layers[..index])
+            {
+                IEnumerable<string> types =
+                    from type in ofPackage.Assembly.GetTypes()
+                    where
+                        !type.IsNested
+                        && $"{type.Namespace}.".StartsWith($"{package}.{above}.", StringComparison.Ordinal)
+                    select Regex.Escape(type.FullName![(package.Length + 1)..].Split('`')[0]);
+                Assert.Empty(Uses(folder, $@"\b{package}\.{above}\b|(?<![.\w])({string.Join('|', types)})\b"));
+            }
+        }
+    }
+
+    [Fact]
+    public void No_library_has_an_effect_on_its_whole_process()
+    {
+        // A worker owns its process. BlockingThreads queues a call only for a thread that is already idle.
+        string[] exempt = ["WorkerProgram.cs", "StartupHook.cs", "BlockingThreads.cs"];
+        string pattern = string.Join(
+            '|',
+            @"\bGC\.(Collect|WaitForPendingFinalizers|TryStartNoGCRegion)\b|\bGCSettings\.\w+ =",
+            @"\b(ThreadPool|AppContext|Console|Environment|Directory)\.Set[A-Z]|\bEnvironment\.(Exit|FailFast)\(",
+            @"\bCultureInfo\.DefaultThread|\.UnhandledException\b",
+            @"\bstatic (readonly )?(Lock|SemaphoreSlim|Mutex|(\w*Queue|BlockingCollection|Channel)<.*>) \w+( =|;)"
+        );
+
+        IEnumerable<string> uses = Libraries.SelectMany(package => Uses($"../{package}", pattern));
+
+        Assert.Equal(exempt.Order(), uses.Select(use => use.Split(':')[0]).Distinct().Order());
+    }
+
+    [Fact]
+    public void No_code_knows_a_third_party_package_or_a_benchmark()
+    {
+        const string PackageNames =
+            "attrs|babel|dateutil|jinja2|markupsafe|networkx|phonenumbers|pydantic|pytz|six|slugify|sympy|tenacity"
+            + "|typing_extensions|yaml";
+        string[] benchmarks = Directory.GetFiles(
+            Path.Combine(Sources, "../tests/Iridium.Benchmarks/Palladium/Programs"),
+            "*.py",
+            SearchOption.AllDirectories
+        );
+        string names = $"{PackageNames}|{string.Join('|', benchmarks.Select(Path.GetFileNameWithoutExtension))}";
+        var mention = new Regex($"(\"|'|\\bimport |\\bfrom )({names})(\"|'|\\.\\w| import|$)");
+
+        Assert.NotEmpty(benchmarks);
+        Assert.Empty(
+            from package in Libraries
+            from file in SourceFiles($"../{package}", "*.cs").Concat(SourceFiles($"../{package}", "*.py"))
+            from line in File.ReadLines(file)
+            where mention.IsMatch(line)
+            select $"{Path.GetFileName(file)}: {line}"
+        );
+    }
 
     [Fact]
     public void The_runtime_uses_no_actors_clocks_threads_randomness_or_io() =>
@@ -136,16 +234,23 @@ public sealed class DependencyTests
         var forbidden = new Regex(pattern);
         return
         [
-            .. from file in Directory.GetFiles(
-                Path.Combine(Sources, "Iridium.Actors", folder),
-                "*.cs",
-                SearchOption.AllDirectories
-            )
+            .. from file in SourceFiles(folder, "*.cs")
             from line in File.ReadLines(file).Index()
             let match = forbidden.Match(Regex.Replace(line.Item, "(?<!\\$)\"[^\"]*\"|//.*", ""))
             where match.Success
             select $"{Path.GetFileName(file)}:{line.Index + 1} {match.Value}",
         ];
+    }
+
+    /// <param name="folder">A path relative to Iridium.Actors.</param>
+    private static IEnumerable<string> SourceFiles(string folder, string pattern)
+    {
+        string root = Path.Combine(Sources, "Iridium.Actors", folder);
+        return Directory
+            .GetFiles(root, pattern, SearchOption.AllDirectories)
+            .Where(file =>
+                Path.GetRelativePath(root, file).Split(Path.DirectorySeparatorChar)[0] is not ("bin" or "obj")
+            );
     }
 
     private static string FindSources()

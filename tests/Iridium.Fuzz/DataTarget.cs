@@ -3,6 +3,7 @@ using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Workers;
 using Iridium.Vm.Execution;
+using Iridium.Vm.Values;
 
 namespace Iridium.Fuzz;
 
@@ -56,7 +57,7 @@ internal sealed class DataTarget : IFuzzTarget
     private static byte[] Serialize(string expression)
     {
         PythonScript script = PythonScript.Compile($"{Prelude}def create(): return {expression}");
-        var machine = new Machine(new ImageCache().Verify(Blob.Of(script.Image)));
+        var machine = new PythonMachine(new ImageCache().Verify(Blob.Of(script.Image)));
         var calls = new ProgramCalls(machine, Limits.Default, JsonSerializerOptions.Default, host: null);
         Interpreter.Instance.Run(machine, int.MaxValue, []);
         calls.Begin("create", ProgramCalls.Arguments(ValueReader.For(Naming.Default), []), isInternal: true);

@@ -11,6 +11,8 @@ public sealed class BoundaryTests
     private static readonly string[] Forbidden =
     [
         "Machine",
+        "AssemblyMachine",
+        "PythonMachine",
         "ValueMachine",
         "VerifiedImage",
         "Verifier",

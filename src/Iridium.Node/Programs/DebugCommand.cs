@@ -6,6 +6,7 @@ using Iridium.Palladium;
 using Iridium.Palladium.Tracebacks;
 using Iridium.Vm.Assembly;
 using Iridium.Vm.Execution;
+using Iridium.Vm.Values;
 
 namespace Iridium.Node.Programs;
 
@@ -92,7 +93,7 @@ public sealed class DebugCommand(
 
     private void Restart()
     {
-        _machine = new Machine(_file.Image);
+        _machine = Machine.Create(_file.Image);
         _calls = new StandaloneCalls(_machine, _host);
         Print(Next());
     }
@@ -154,8 +155,8 @@ public sealed class DebugCommand(
             case "registers" when IsPython:
                 PrintVariables();
                 break;
-            case "registers":
-                output.Write(CrashReport.RegisterText(_machine.Registers, _machine.FloatRegisters));
+            case "registers" when _machine is AssemblyMachine assembly:
+                output.Write(CrashReport.RegisterText(assembly.Registers, assembly.FloatRegisters));
                 break;
             case "trace":
                 foreach (TraceEntry entry in _debugger.Trace)
@@ -306,7 +307,7 @@ public sealed class DebugCommand(
 
     private void PrintVariables()
     {
-        foreach ((string name, string value) in PythonLocation.Variables(_machine))
+        foreach ((string name, string value) in PythonLocation.Variables((PythonMachine)_machine))
             Print($"  {name} = {value}");
     }
 

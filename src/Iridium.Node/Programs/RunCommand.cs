@@ -13,6 +13,7 @@ using Iridium.Runtime.Prompt;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
 using Iridium.Vm.Jit;
+using Iridium.Vm.Values;
 using Limits = Iridium.Vm.Isa.Limits;
 
 namespace Iridium.Node.Programs;
@@ -86,7 +87,8 @@ public sealed class RunCommand(
         if (HostedScript.IsNeededFor(file.Image))
             return RunHosted(path, file.Image, arguments, interrupted);
         limits = limits with { InstructionFuel = Math.Min(limits.InstructionFuel, Fuel ?? long.MaxValue) };
-        var machine = new Machine(file.Image, limits) { Id = NewId(), Backstop = new ThreadBackstop() };
+        var machine = Machine.Create(file.Image, limits, NewId());
+        machine.Backstop = new ThreadBackstop();
         using var printed = new StringWriter();
         using var printedErrors = new StringWriter();
         var host = new ConsoleHost(
@@ -99,7 +101,7 @@ public sealed class RunCommand(
         )
         {
             // sys.argv[0] is the program's name.
-            Arguments = machine.Values is null ? arguments : [path, .. arguments],
+            Arguments = machine is AssemblyMachine ? arguments : [path, .. arguments],
             Environment = Environment,
         };
         ImmutableArray<VmEvent> events = [VmEvent.Started(machine, time.GetUtcNow())];
@@ -124,11 +126,11 @@ public sealed class RunCommand(
                 printedErrors.Write(reason);
             ProgramOutcome outcome = OutcomeOf(path, result, machine.FuelUsed, printed, printedErrors);
             WriteJson(
-                machine.Values is null
+                machine is AssemblyMachine assembly
                     ? outcome with
                     {
-                        Registers = [.. machine.Registers],
-                        Floats = [.. machine.FloatRegisters],
+                        Registers = [.. assembly.Registers],
+                        Floats = [.. assembly.FloatRegisters],
                     }
                     : outcome
             );
@@ -137,7 +139,9 @@ public sealed class RunCommand(
         {
             Report(path, machine, host, result, events);
         }
-        return machine.Values is { WasInterrupted: true } ? ExitCode.Interrupted : CodeOf(result, interrupted);
+        return machine is PythonMachine { Values.WasInterrupted: true }
+            ? ExitCode.Interrupted
+            : CodeOf(result, interrupted);
     }
 
     private ExitCode RunHosted(
@@ -244,11 +248,11 @@ public sealed class RunCommand(
         ImmutableArray<VmEvent> events
     )
     {
-        bool isPython = machine.Values is not null;
+        bool isPython = machine is PythonMachine;
         if (!isPython || !result.Ended)
             host.FreshLine();
         host.Flush();
-        if (machine.Values is { WasReportedByExceptHook: true })
+        if (machine is PythonMachine { Values.WasReportedByExceptHook: true })
             return;
         if (ReasonOf(path, machine, result) is { } reason)
         {
@@ -267,7 +271,8 @@ public sealed class RunCommand(
         }
         if (result.Ended)
             output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"The program {result.ToText()}."));
-        output.Write(CrashReport.RegisterText(machine.Registers, machine.FloatRegisters));
+        var assembly = (AssemblyMachine)machine;
+        output.Write(CrashReport.RegisterText(assembly.Registers, assembly.FloatRegisters));
         output.Flush();
     }
 
@@ -283,7 +288,7 @@ public sealed class RunCommand(
                 : $"{PythonTraceback.LocationOf(machine)}The program was stopped after {machine.FuelUsed} "
                     + $"instructions: the fuel limit (--fuel) is {Fuel}.\n";
         }
-        if (machine.Values is null || LimitTexts.Traceback(machine) is not { } traceback)
+        if (LimitTexts.Traceback(machine) is not { } traceback)
             return null;
         // Repeat the exception after a long traceback, because users read the last line first.
         return result.Stop != Stop.Raised

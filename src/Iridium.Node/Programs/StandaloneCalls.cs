@@ -1,5 +1,6 @@
 using Iridium.Palladium.Exchange;
 using Iridium.Vm.Execution;
+using Iridium.Vm.Values;
 
 namespace Iridium.Node.Programs;
 
@@ -14,7 +15,7 @@ internal sealed class StandaloneCalls(Machine machine, ConsoleHost host)
     public void Complete(CancellationToken interrupted)
     {
         host.Flush();
-        _calls ??= new ProgramCalls(machine, Palladium.Limits.Default, Naming.Default, host: null);
+        _calls ??= new ProgramCalls((PythonMachine)machine, Palladium.Limits.Default, Naming.Default, host: null);
         Task<object?> call = _calls.CallHost(CancellationToken.None);
         Task.WaitAny([call], interrupted);
         _calls.CompleteHostCall(call);

@@ -224,7 +224,8 @@ internal sealed partial class FunctionCompiler
         Evaluate(call.Function, callee);
         Load(NameResolver.ClassCell, Temporary());
         // An enclosing comprehension does not know the parameter unless it mentions it.
-        (Scope inner, _scope) = (_scope, _frame);
+        Scope inner = _scope;
+        _scope = _frame;
         Load(_frame.FirstParameter!, Temporary());
         _scope = inner;
         At(call.Span);

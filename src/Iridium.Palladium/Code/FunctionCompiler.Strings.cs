@@ -93,11 +93,14 @@ internal sealed partial class FunctionCompiler
                     Arguments: [{ Kind: ArgumentKind.Positional, Value: Expression.Name text }]
                 }
             || !IsAccumulator(text.Id)
-            || _scope.Kind is ScopeKind.Class
+        )
+            return false;
+        bool mayBeRebound =
+            _scope.Kind is ScopeKind.Class
             || _scope.Find("len") is not null
             || (_module.Names.Module.UseOf("len") & NameUse.Bound) != 0
-            || _module.Names.HasStarImport
-        )
+            || _module.Names.HasStarImport;
+        if (mayBeRebound)
             return false;
         Emit(Opcode.Prelude, callee, d: StringConstant("len"));
         int argument = Temporary();

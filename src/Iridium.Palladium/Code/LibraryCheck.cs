@@ -161,14 +161,14 @@ internal sealed class LibraryCheck
             return;
         foreach (NameRead read in _module.Names.Reads)
         {
-            if (
-                UnsupportedApis.Has(source, read.Name)
-                && IsCalled(read.Scope)
-                && read.Scope.Find(read.Name) is null
-                && ((_module.Names.Module.UseOf(read.Name) | read.Scope.UseOf(read.Name)) & NameUse.Bound) == 0
-                && !_module.Names.Globals.Contains(read.Name)
-                && !StandardLibrary.Instance.BuiltIns.ContainsKey(read.Name)
-            )
+            if (!UnsupportedApis.Has(source, read.Name) || !IsCalled(read.Scope))
+                continue;
+            bool isDefined =
+                read.Scope.Find(read.Name) is not null
+                || ((_module.Names.Module.UseOf(read.Name) | read.Scope.UseOf(read.Name)) & NameUse.Bound) != 0
+                || _module.Names.Globals.Contains(read.Name)
+                || StandardLibrary.Instance.BuiltIns.ContainsKey(read.Name);
+            if (!isDefined)
                 _findings.Add(
                     SourceErrorKind.NameError,
                     read.Span,
@@ -289,15 +289,10 @@ internal sealed class LibraryCheck
             && !IsDenied(import, part)
             && !_read.Contains(bound)
             && !_own.Imported.Contains((_module.Name, bound));
+        bool isTopLevelImport = bound is not null && import.Scope.Kind == ScopeKind.Module;
         if (isUnused && (IsStandard(import, part) || MissingModules.IsPrivate(ModuleNamedBy(import, part))))
             unused.Add(part);
-        else if (
-            !guards.Handles(kind, span)
-            && bound is not null
-            && _findings.IsImported
-            && import.Scope.Kind == ScopeKind.Module
-            && IsStandard(import, part)
-        )
+        else if (!guards.Handles(kind, span) && isTopLevelImport && _findings.IsImported && IsStandard(import, part))
         {
             _findings.Placeholders.Add(part);
             _findings.AddWarning(span, message, hint);
@@ -350,10 +345,7 @@ internal sealed class LibraryCheck
             ModuleOf(use.Name) is { } named
             && IsLibrary(named)
             && (use.Part is null ? named : $"{named}.{use.Part}") is var module
-            && IsLibrary(module)
-            && !HasMember(module, use.Member)
-            && !_module.Names.OptionalMembers.Contains(use.Member)
-            && !_missingModules.Contains($"{module}.{use.Member}")
+            && LacksMember(module, use.Member)
             && _reported.Add(use.Span.End)
         )
             _findings.Add(
@@ -378,7 +370,7 @@ internal sealed class LibraryCheck
     /// <returns>Null for a module that is not granted, because the message says what to do.</returns>
     private string? HintFor(string module) =>
         MissingGrant(module).Length > 0 ? null
-        : Packages.NativeFiles.HasExtension(_findings.Files, module) ? Packages.NativeFiles.Explanation
+        : NativeFiles.HasExtension(_findings.Files, module) ? NativeFiles.Explanation
         : _findings.IsAtPrompt ? MissingModules.HintAtPrompt(module)
         : MissingModules.HintFor(module, _usesPath);
 
@@ -517,4 +509,11 @@ internal sealed class LibraryCheck
             (implicitly || byOthers || _read.Contains(scope.Name) || _module.Names.Members.Contains(scope.Name))
             && IsCalled(scope.Parent);
     }
+
+    /// <summary>Whether a library module lacks a member that the program neither tests for nor imports.</summary>
+    private bool LacksMember(string module, string member) =>
+        IsLibrary(module)
+        && !HasMember(module, member)
+        && !_module.Names.OptionalMembers.Contains(member)
+        && !_missingModules.Contains($"{module}.{member}");
 }

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Iridium.Palladium.Errors;
-using Iridium.Palladium.Library;
 using Iridium.Palladium.Names;
 
 namespace Iridium.Palladium.Code;
@@ -98,13 +97,8 @@ internal static class NameCheck
             )
                 continue;
             // Portable libraries name WindowsError in code that runs only on Windows.
-            if (
-                read.Name == "WindowsError"
-                || names.Guards.IsUnreachable(read.Span)
-                || read.Scope.Find(read.Name) is not null
-                || IsClassMember(read)
-                || !isReported(read)
-            )
+            bool isNeverRun = read.Name == "WindowsError" || names.Guards.IsUnreachable(read.Span);
+            if (isNeverRun || read.Scope.Find(read.Name) is not null || IsClassMember(read) || !isReported(read))
                 continue;
             found.Add(
                 SourceErrorKind.NameError,

@@ -100,7 +100,10 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
         string? agreed = null;
         foreach (FoundBinding binding in places[variable])
         {
-            if (Of(binding, steps) is not { } origin || origin != (agreed ??= origin))
+            if (Of(binding, steps) is not { } origin)
+                return null;
+            agreed ??= origin;
+            if (origin != agreed)
                 return null;
         }
         return _known[variable] = agreed;

@@ -98,15 +98,11 @@ internal sealed class UnsupportedApiCheck(
     /// <summary>The library has no docstrings. Code that only copies them between functions is unaffected.</summary>
     private void CheckDocstring(Expression.Attribute attribute, Scope scope)
     {
-        if (
-            Origins.Of(attribute.Value, scope) is { } owner
-            && !owner.AsSpan().ContainsAny('(', Origins.Derived)
-            && (
-                owner.Split('.') is not ["builtins", var name, ..]
-                || StandardLibrary.Instance.BuiltIns.ContainsKey(name)
-            )
-            && !own.HasAttribute(attribute.Id)
-        )
+        if (Origins.Of(attribute.Value, scope) is not { } owner || owner.AsSpan().ContainsAny('(', Origins.Derived))
+            return;
+        bool isOfLibrary =
+            owner.Split('.') is not ["builtins", var name, ..] || StandardLibrary.Instance.BuiltIns.ContainsKey(name);
+        if (isOfLibrary && !own.HasAttribute(attribute.Id))
             Reject(SourceErrorKind.AttributeError, attribute.Span, owner, attribute.Id, ErrorMessages.NoDocstrings);
     }
 
@@ -118,13 +114,12 @@ internal sealed class UnsupportedApiCheck(
     private void CheckOverride(Statement.Function method, Scope body)
     {
         if (
-            UnsupportedApis.OwnersOf(method.Name).Count > 0
-            && Origins.OfClass(body)?.TrimEnd(Origins.Derived) is { } owner
-            && UnsupportedApis.Has(owner, method.Name)
-            && !Origins.IsAbstract(owner)
-            && !own.Uses(method.Name)
-            && isCalled(body)
+            UnsupportedApis.OwnersOf(method.Name).Count == 0
+            || Origins.OfClass(body)?.TrimEnd(Origins.Derived) is not { } owner
         )
+            return;
+        bool isIgnored = UnsupportedApis.Has(owner, method.Name) && !Origins.IsAbstract(owner);
+        if (isIgnored && !own.Uses(method.Name) && isCalled(body))
             Reject(SourceErrorKind.AttributeError, method.Header, owner, method.Name, ErrorMessages.NoOverride);
     }
 
@@ -136,7 +131,8 @@ internal sealed class UnsupportedApiCheck(
         )
             return;
         int dot = function.LastIndexOf('.');
-        (string owner, string name) = (function[..Math.Max(dot, 0)].TrimEnd('(', ')'), function[(dot + 1)..]);
+        string owner = function[..Math.Max(dot, 0)].TrimEnd('(', ')');
+        string name = function[(dot + 1)..];
         foreach (Argument argument in call.Arguments)
         {
             string member = $"{name}({argument.Name}=)";
@@ -169,13 +165,12 @@ internal sealed class UnsupportedApiCheck(
         for (int index = 0; place >= 0 && index < call.Arguments.Length; index++)
         {
             Argument argument = call.Arguments[index];
-            if (
-                (argument.Name is null ? index == place : argument.Name == "encoding")
-                && Origins.StringOf(argument.Value) is { } name
-                && (Codecs.IsMissing(name) || place > 0 && IsBinaryCodec(name))
-                && (place > 0 || !own.Has(function))
-                && !own.Uses(nameof(SourceErrorKind.LookupError))
-            )
+            bool isEncoding = argument.Name is null ? index == place : argument.Name == "encoding";
+            if (!isEncoding || Origins.StringOf(argument.Value) is not { } name)
+                continue;
+            bool isUnusable = Codecs.IsMissing(name) || place > 0 && IsBinaryCodec(name);
+            bool callsLibrary = place > 0 || !own.Has(function);
+            if (isUnusable && callsLibrary && !own.Uses(nameof(SourceErrorKind.LookupError)))
                 findings.Add(
                     SourceErrorKind.LookupError,
                     argument.Span,

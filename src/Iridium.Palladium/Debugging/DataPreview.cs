@@ -11,6 +11,8 @@ internal sealed class DataPreview(Machine machine)
 {
     private const int MaxArguments = 8;
 
+    private ValueMachine Values => ((PythonMachine)machine).Values;
+
     /// <summary>Formats what <see cref="ProgramCalls.Arguments"/> serialized, without parentheses.</summary>
     public string Arguments(ReadOnlyMemory<byte> data) =>
         Read(data).Ref switch
@@ -24,14 +26,15 @@ internal sealed class DataPreview(Machine machine)
         };
 
     public string Value(ReadOnlyMemory<byte> data) =>
-        Read(data) is { IsBound: true } value ? ValuePreview.Of(machine.Values!, value) : "…";
+        Read(data) is { IsBound: true } value ? ValuePreview.Of(Values, value) : "…";
 
     /// <summary>
     /// Describes the host call that a machine has requested. A call to another program is shown as that call.
     /// </summary>
     public (string Function, string Arguments) HostCall(TupleObject call)
     {
-        (string function, TupleObject given) = (call[0].String ?? "", call[1].Ref as TupleObject ?? TupleObject.Empty);
+        string function = call[0].String ?? "";
+        TupleObject given = call[1].Ref as TupleObject ?? TupleObject.Empty;
         return function switch
         {
             "iridium.call" when given.Count > 2 && given[2].Ref is TupleObject { Count: 2 } passed => (
@@ -91,7 +94,7 @@ internal sealed class DataPreview(Machine machine)
     private static Value[] Parts(Value plan) =>
         plan.Ref is TupleObject { Count: > 3 } step ? step.Items[3..].ToArray() : [];
 
-    private string Of(Value value) => ValuePreview.Of(machine.Values!, value);
+    private string Of(Value value) => ValuePreview.Of(Values, value);
 
     private static string Join(IEnumerable<string> arguments) =>
         string.Join(", ", arguments.Take(MaxArguments + 1).Select((text, index) => index < MaxArguments ? text : "…"));

@@ -26,7 +26,7 @@ internal readonly record struct SourcePoint(
     /// run.
     /// </remarks>
     public static SourcePoint? OfNext(ValueMachine machine) =>
-        machine.Depth == 0 || machine.IsAtJump ? null : At(machine, machine.Depth);
+        machine.Depth == 0 || machine.Introspection.IsAtJump ? null : At(machine, machine.Depth);
 
     /// <summary>Returns the active calls in user code, innermost first.</summary>
     public static IEnumerable<SourcePoint> OfStack(ValueMachine machine)
@@ -44,7 +44,8 @@ internal readonly record struct SourcePoint(
     /// </summary>
     public static string? TakeRaised(ValueMachine machine)
     {
-        (string? raised, machine.LastRaised) = (machine.LastRaised, null);
+        string? raised = machine.Exceptions.LastRaised;
+        machine.Exceptions.LastRaised = null;
         return raised;
     }
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
+using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library.Modules.Collections;
 using Iridium.Palladium.Library.Modules.Files;
@@ -135,12 +136,14 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
                     : Math.Max(CountOf(was), later.CountOf(now));
             if (count == 0)
             {
-                (var before, var after) = (new ValueFingerprint(was), new ValueFingerprint(now));
+                var before = new ValueFingerprint(was);
+                var after = new ValueFingerprint(now);
                 if (before.Hash != after.Hash)
                     return (path, Preview(was), later.Preview(now));
                 cost += ChildCost + before.Cost + after.Cost;
             }
-            else if ((cost += count * (long)(ChildCost + path.Length)) < MaxComparisonCost)
+            cost += count * (long)(ChildCost + path.Length);
+            if (count != 0 && cost < MaxComparisonCost)
             {
                 OrderedDictionary<string, (Value Was, Value Now)> children = [];
                 foreach ((_, string step, Value value) in ChildrenOf(was).Select(child => child()))
@@ -203,8 +206,8 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
         Value value =
             TaskLocals is not null ? TaskLocals.FirstOrDefault(one => StepOf(one.Level, one.Name) == steps[0]).Value
             : depth == 0 && steps[0] == HostFilesModule.Name ? FileView.RootOf(machine)
-            : depth == 0 ? GlobalOf(machine.MainModuleNumber, steps[0])
-            : machine.LocalsOf(depth, HostMeter.Create()).Get(steps[0]);
+            : depth == 0 ? GlobalOf(machine.Modules.MainNumber, steps[0])
+            : machine.Introspection.LocalsOf(depth, HostMeter.Create()).Get(steps[0]);
         foreach (string step in steps.AsSpan(1))
             value = ChildOf(value, step, ref cost);
         return GrowingString.Peek(value, HostMeter.Create());
@@ -268,7 +271,9 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
                         )
             );
         IEnumerable<(string Name, Value Value)> variables =
-            depth == 0 ? DataOf(machine.MainModuleNumber) : Named(machine.LocalsOf(depth, HostMeter.Create()));
+            depth == 0
+                ? DataOf(machine.Modules.MainNumber)
+                : Named(machine.Introspection.LocalsOf(depth, HostMeter.Create()));
         IEnumerable<Child> roots = variables.Select(Child (one) => () => (one.Name, one.Name, one.Value));
         return depth == 0 && FileView.RootOf(machine) is { IsBound: true } files
             ? roots.Append(() => ("(files)", HostFilesModule.Name, files))
@@ -355,7 +360,7 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
             Child (one, place) =>
                 () =>
                     (
-                        WaitingTasks.Shorten(one.Name),
+                        Excerpt.Of(one.Name),
                         one.Name.Length is > 0 and <= MemberObject.MaxNameLength
                         && one.Name.All(letter => char.IsLetterOrDigit(letter) || letter == '_')
                             ? $".{one.Name}"

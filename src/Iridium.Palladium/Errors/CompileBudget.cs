@@ -72,12 +72,16 @@ internal sealed class CompileBudget(CancellationToken cancellationToken)
     public SourceText Admit(string text, string file)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        if ((_characters += text.Length) > CharacterLimit)
+        _characters += text.Length;
+        if (_characters > CharacterLimit)
             throw new ProgramTooLargeException(file, $"its sources have more than {CharacterLimit} characters");
-        if (++_modules > MaxModules)
+        _modules++;
+        if (_modules > MaxModules)
             throw new ProgramTooLargeException(file, $"it has more than {MaxModules} modules");
         // Reading takes time even where there is no token, as in a comment.
-        if (IsReplayed && (_steps += text.Length / CharactersPerStep) > StepLimit)
+        if (IsReplayed)
+            _steps += text.Length / CharactersPerStep;
+        if (IsReplayed && _steps > StepLimit)
             throw new ProgramTooLargeException(file, $"compiling it takes more than {StepLimit} steps");
         return new SourceText(text, file) { Budget = this };
     }
@@ -90,7 +94,8 @@ internal sealed class CompileBudget(CancellationToken cancellationToken)
             RuntimeHelpers.EnsureSufficientExecutionStack();
         else if (!RuntimeHelpers.TryEnsureSufficientExecutionStack())
             throw new ProgramTooLargeException(source.Name, "it is too deeply nested");
-        if ((_steps += steps) < _nextCheck)
+        _steps += steps;
+        if (_steps < _nextCheck)
             return;
         _nextCheck = _steps + CheckInterval;
         cancellationToken.ThrowIfCancellationRequested();

@@ -1,5 +1,3 @@
-using Iridium.Palladium.Syntax;
-
 namespace Iridium.Palladium.Errors;
 
 /// <summary>Collects the errors in one source file, at most one per position and up to a maximum count.</summary>
@@ -54,7 +52,7 @@ internal sealed class ErrorList(SourceText source)
             return false;
         if (
             error.Message == ErrorMessages.InvalidSyntax
-            && !Words.ContinuesBlock(error.LineText.Trim().Split(' ', ':')[0])
+            && !SourceText.ContinuesBlock(error.LineText.Trim().Split(' ', ':')[0])
             && !(error.Line == before.Line && ErrorMessages.MayFollow(before.Message))
         )
             return false;

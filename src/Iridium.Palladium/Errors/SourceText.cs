@@ -74,4 +74,7 @@ internal sealed class SourceText
         Spend((candidates.Length + Suggestion.WorkFor(name, candidates.Length)) / 16);
         return Suggestion.For(name, candidates);
     }
+
+    /// <summary>Whether a line that starts with this word continues an earlier compound statement.</summary>
+    public static bool ContinuesBlock(string word) => word is "elif" or "else" or "except" or "finally";
 }

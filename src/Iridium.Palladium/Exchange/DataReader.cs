@@ -34,7 +34,10 @@ internal sealed class DataReader : IFieldVisitor
 
     private DataReader(Meter meter, ReadOnlyMemory<byte> bytes, Func<string, ClassObject?> find, ProgramCode? image)
     {
-        (_meter, _from, _find, _image) = (meter, new ByteReader(bytes), find, image);
+        _meter = meter;
+        _from = new ByteReader(bytes);
+        _find = find;
+        _image = image;
     }
 
     public bool IsReading => true;
@@ -105,7 +108,8 @@ internal sealed class DataReader : IFieldVisitor
 
     private ClassObject? FindClass(string name)
     {
-        if ((_classes ??= []).TryGetValue(name, out ClassObject? known))
+        _classes ??= [];
+        if (_classes.TryGetValue(name, out ClassObject? known))
             return known;
         if (_classes.Count >= FreeClasses)
             _meter.Work(ClassFuel);
@@ -237,7 +241,8 @@ internal sealed class DataReader : IFieldVisitor
     /// <summary>Reads a value that the host will not see, and that therefore needs no public form.</summary>
     private Value ReadHidden()
     {
-        (bool wasPublic, _isPublic) = (_isPublic, false);
+        bool wasPublic = _isPublic;
+        _isPublic = false;
         Value value = Read();
         _isPublic = wasPublic;
         return value;

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Numerics;
 using Iridium.Palladium.Library.Modules.Dates;
+using Iridium.Vm.Image;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Exchange;

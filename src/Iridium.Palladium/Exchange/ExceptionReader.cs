@@ -2,7 +2,6 @@ using System.Collections.Frozen;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using Iridium.Palladium.Code;
-using Iridium.Palladium.Library;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Vm.Values;
 
@@ -220,7 +219,7 @@ internal sealed class ExceptionReader(ValueMachine values, Func<string, ClassObj
         ClassObject[] namesakes =
         [
             .. values
-                .Modules.Prepend(values.MainModule)
+                .Modules.All.Prepend(values.Modules.Main)
                 .OfType<ModuleObject>()
                 .Select(owner => FindIn(owner, name))
                 .OfType<ClassObject>()

@@ -1,3 +1,4 @@
+using Iridium.Palladium.Errors;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Vm.Values;
 
@@ -90,7 +91,7 @@ internal sealed class ExceptionWriter
         entry[(int)ExceptionPart.Details] = MembersOf(exception.Details, name => name is not ("obj" or ['<', ..]));
         entry[(int)ExceptionPart.Text] = text is not null && TrySpend(text.Length) ? text : default(Value);
         string frames = index < MaxTracebacks ? trace(exception, text) : "";
-        entry[(int)ExceptionPart.Traceback] = frames.Length <= MaxText ? frames : $"{frames[..MaxText]}…\n";
+        entry[(int)ExceptionPart.Traceback] = Excerpt.Of(frames, MaxText, "…\n");
         return new TupleObject(entry);
     }
 

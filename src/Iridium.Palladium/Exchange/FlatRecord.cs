@@ -41,11 +41,11 @@ internal sealed class FlatRecord(ConstructorInvoker constructor, (string Name, T
             return null;
         var arguments = new object?[members.Length];
         for (int index = 0; index < arguments.Length; index++)
-            if (
-                (arguments[index] = ValueWriter.TryWriteDirectly(dict.Get(members[index].Name), members[index].Type))
-                is null
-            )
+        {
+            arguments[index] = ValueWriter.TryWriteDirectly(dict.Get(members[index].Name), members[index].Type);
+            if (arguments[index] is null)
                 return null;
+        }
         return constructor.Invoke(arguments.AsSpan());
     }
 

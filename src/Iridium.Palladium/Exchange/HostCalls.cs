@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using Iridium.Palladium.Host;
 using Iridium.Palladium.Library.Modules.Dates;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Vm.Execution;
@@ -13,7 +14,7 @@ namespace Iridium.Palladium.Exchange;
 /// <param name="findClass">Returns the program's class of a name, or null if it has none.</param>
 /// <param name="program">Identifies a program that runs alone in its idempotency keys.</param>
 internal sealed class HostCalls(
-    Machine machine,
+    PythonMachine machine,
     HostFunctions? functions,
     Func<string, ClassObject?> findClass,
     Guid program
@@ -68,7 +69,8 @@ internal sealed class HostCalls(
             return ofLoop;
         string name = request.Call![0].String ?? "";
         if (
-            name.StartsWith(ProgramsModule.Prefix, StringComparison.Ordinal) && request.Call[1].Ref is TupleObject given
+            name.StartsWith(ProgramsModule.Prefix, StringComparison.Ordinal)
+            && request.Call![1].Ref is TupleObject given
         )
             return HostCallRequest.Read(name[ProgramsModule.Prefix.Length..], given, maxBytes);
         return Describe(Shorten(name), request, maxBytes);
@@ -81,9 +83,9 @@ internal sealed class HostCalls(
     public HostCallRequest? ReadLoopRequest(HostRequest request, int? maxBytes) =>
         request.Call![0].String is { } name
         && name.StartsWith(TasksModule.Prefix, StringComparison.Ordinal)
-        && request.Call[1].Ref is TupleObject given
+        && request.Call![1].Ref is TupleObject given
             ? LoopRequest.Read(name[TasksModule.Prefix.Length..], given, maxBytes, (error, messages, hasCaller) =>
-                PythonTraceback.Describe(machine.Values!, error, messages, CauseOf(error), hasCaller)
+                PythonTraceback.Describe(machine.Values, error, messages, CauseOf(error), hasCaller)
             )
             : null;
 
@@ -133,7 +135,7 @@ internal sealed class HostCalls(
                 : "";
             return HostResultData.Error(
                 ProgramsModule.HostError.Name,
-                $"the result of {name}() must be {Host.PythonTypes.Of(type)}{place}"
+                $"the result of {name}() must be {PythonTypes.Of(type)}{place}"
             );
         }
         return DataOf(
@@ -219,16 +221,17 @@ internal sealed class HostCalls(
 
     private Func<CancellationToken, Task<object?>> Prepare(HostRequest request, HostCallContext context, bool mayBlock)
     {
-        (string name, HostObject? target) = (request.Call![0].String ?? "", HostMethod.TargetOf(request));
+        string name = request.Call![0].String ?? "";
+        HostObject? target = HostMethod.TargetOf(request);
         // A script without a host cannot start a host call either, and its error names what it tried to call.
         if (name.StartsWith(TasksModule.Prefix, StringComparison.Ordinal))
-            name = request.Call[1].Ref is TupleObject { Items: [{ String: { } function }, _] }
+            name = request.Call![1].Ref is TupleObject { Items: [{ String: { } function }, _] }
                 ? function
                 : $"{ProgramsModule.Prefix}call";
         return Prepare(
             functions,
             name,
-            () => new((TupleObject)request.Call[1].Ref!, target is null, target),
+            () => new((TupleObject)request.Call![1].Ref!, target is null, target),
             context,
             mayBlock
         );
@@ -259,7 +262,7 @@ internal sealed class HostCalls(
             }
             (TupleObject values, bool isArranged, HostObject? target) = read();
             ReadOnlySpan<Value> given = values.Items;
-            Host.HostFunction function = (target is null ? functions?.Function(name) : functions?.Method(target, name))
+            HostFunction function = (target is null ? functions?.Function(name) : functions?.Method(target, name))
                 ?? throw new HostException($"this host has no function {name}()");
             if (!isArranged)
                 given = function.Arrange((TupleObject)given[0].Ref!, (DictObject)given[1].Ref!);
@@ -288,7 +291,7 @@ internal sealed class HostCalls(
 
     /// <summary>Returns the duration of a sleep request; null for any other request.</summary>
     public static TimeSpan? SleepOf(HostRequest request) =>
-        request.Call?[0].String == TimeModule.SleepFunction && request.Call[1].Ref is TupleObject { Count: 1 } given
+        request.Call?[0].String == TimeModule.SleepFunction && request.Call![1].Ref is TupleObject { Count: 1 } given
             ? TimeOf(given[0])
             : null;
 
@@ -317,18 +320,18 @@ internal sealed class HostCalls(
     /// <exception cref="OperationCanceledException">The host call was canceled.</exception>
     public HostReply ReplyFrom(Task<object?> call)
     {
-        Meter meter = machine.Values!.Meter;
+        Meter meter = machine.Values.Meter;
         // A snapshot does not hold what the requesting instruction left unpaid, so the price of the reply must not
         // depend on it.
         meter.BeginStep();
         HostReply reply = ReplyFrom(call, Read, out Exception? cause);
         if (cause is not null)
-            _lastFailure = (new WeakReference(((HostReply.Failure)reply).Exception), cause);
+            _lastFailure = (new WeakReference(((FunctionReply.Failure)reply).Exception), cause);
         return reply;
 
         Value Read(object? result) =>
             result is CallData data
-                ? DataReader.ToValue(meter, data.Bytes, findClass, machine.Values!.Program)
+                ? DataReader.ToValue(meter, data.Bytes, findClass, machine.Values.Program)
                 : (functions?.Reader ?? ValueReader.For(Naming.Default)).Read(meter, result);
     }
 
@@ -338,15 +341,15 @@ internal sealed class HostCalls(
         cause = null;
         try
         {
-            return new HostReply.Result(read(call.GetAwaiter().GetResult()));
+            return new FunctionReply.Result(read(call.GetAwaiter().GetResult()));
         }
         catch (ProgramError wrong)
         {
-            return new HostReply.Failure(wrong.Raised);
+            return new FunctionReply.Failure(wrong.Raised);
         }
         catch (Exception exceeded) when (Meter.FaultOf(exceeded) is not null)
         {
-            return new HostReply.Failure(ExceptionObject.OutOfMemory());
+            return new FunctionReply.Failure(ExceptionObject.OutOfMemory());
         }
         catch (Exception failure) when (failure is HostException or ArgumentException or InvalidDataException)
         {
@@ -355,17 +358,17 @@ internal sealed class HostCalls(
                 failure.Message
             );
             cause = failure.InnerException ?? failure;
-            return new HostReply.Failure(seen);
+            return new FunctionReply.Failure(seen);
         }
     }
 
     public static HostResultData DataOf(HostReply reply)
     {
-        if (reply is HostReply.Failure { Exception: var raised })
+        if (reply is FunctionReply.Failure { Exception: var raised })
             return HostResultData.Of(raised);
         try
         {
-            return HostResultData.Of(((HostReply.Result)reply).Value);
+            return HostResultData.Of(((FunctionReply.Result)reply).Value);
         }
         catch (ProgramError wrong)
         {
@@ -377,7 +380,7 @@ internal sealed class HostCalls(
     public HostReply ReplyFrom(HostResultData data) =>
         data.Value is { } value
             ? ReplyFrom(Task.FromResult<object?>(new CallData(value)))
-            : new HostReply.Failure(
+            : new FunctionReply.Failure(
                 data.Type == HostResultData.Cancelled.Type
                     ? new ExceptionObject(TasksModule.CancelledError)
                     : CopyOfRemote(data) ?? new ExceptionObject(ClassOf(data.Type), data.Message)
@@ -388,7 +391,7 @@ internal sealed class HostCalls(
     {
         if (data.Exception is not { Length: > 0 } bytes)
             return null;
-        machine.Values!.Meter.BeginStep();
+        machine.Values.Meter.BeginStep();
         try
         {
             return new ExceptionReader(machine.Values, findClass, data.Origin).Read(bytes);

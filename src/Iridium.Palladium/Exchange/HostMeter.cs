@@ -17,7 +17,7 @@ internal static class HostMeter
     public static Meter Create()
     {
         var meter = Meter.Unlimited();
-        meter.Seed = Seed;
+        meter.Heap.Seed = Seed;
         return meter;
     }
 }

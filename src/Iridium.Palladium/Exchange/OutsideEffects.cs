@@ -1,4 +1,5 @@
 using System.Globalization;
+using Iridium.Palladium.Errors;
 
 namespace Iridium.Palladium.Exchange;
 
@@ -51,7 +52,7 @@ internal sealed class OutsideEffects
         string count = effect.Count.ToString("N0", CultureInfo.InvariantCulture);
         if (effect.Function == Others)
             return $"and {count} more";
-        string owner = effect.Program.Length == 0 ? "" : $" of '{WaitingTasks.Shorten(effect.Program)}'";
-        return $"{WaitingTasks.Shorten(effect.Function)}(){owner}{(effect.Count == 1 ? "" : $" {count} times")}";
+        string owner = effect.Program.Length == 0 ? "" : $" of '{Excerpt.Of(effect.Program)}'";
+        return $"{Excerpt.Of(effect.Function)}(){owner}{(effect.Count == 1 ? "" : $" {count} times")}";
     }
 }

@@ -14,7 +14,12 @@ namespace Iridium.Palladium.Exchange;
 /// <param name="limits">The limits of each call.</param>
 /// <param name="options">The naming and conversion of .NET objects.</param>
 /// <param name="host">Functions that the program may call; null for none.</param>
-internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerializerOptions options, HostFunctions? host)
+internal sealed class ProgramCalls(
+    PythonMachine machine,
+    Limits limits,
+    JsonSerializerOptions options,
+    HostFunctions? host
+)
 {
     private const int MaxHashedBytes = 1 << 20;
 
@@ -28,7 +33,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     private Func<string, ClassObject?>? _findClass;
     private string _module = "";
 
-    private ValueMachine Values => machine.Values!;
+    private ValueMachine Values => machine.Values;
 
     /// <summary>Whether this instance replays an undo log, and so keeps none itself.</summary>
     private bool IsCopy { get; init; }
@@ -80,10 +85,10 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
             return;
         }
         Step = LoopStep.None;
-        Value callee = OwnFunctions.IsHidden(Values, Values.Program.SlotOf(Values.MainModuleNumber, function))
+        Value callee = OwnFunctions.IsHidden(Values, Values.Program.SlotOf(Values.Modules.MainNumber, function))
             ? default
-            : Identify(Values.MainModule, function);
-        if (!Values.IsCallable(callee))
+            : Identify(Values.Modules.Main, function);
+        if (!Values.Introspection.IsCallable(callee))
             throw Missing(function, callee);
         BeginCall();
         var values = new Value[arguments.Length];
@@ -148,7 +153,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
             return _undo;
         machine.Replying = reply =>
         {
-            if (reply is not (HostReply.Result or HostReply.Failure))
+            if (reply is not (FunctionReply.Result or FunctionReply.Failure))
                 _undo!.Add(copy => copy.Reply(reply), reply is HostReply.Text text ? 2 * text.Value.Length : 0);
         };
         return _undo = new UndoLog(machine, limits.Fuel);
@@ -156,7 +161,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
 
     private void Reply(HostReply reply)
     {
-        if (reply is HostReply.Failure)
+        if (reply is FunctionReply.Failure)
             Values.Meter.Debt += FailureFuel;
         machine.Reply(HostObject.Settle(machine.PendingRequest ?? default, reply));
     }
@@ -166,7 +171,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     /// </summary>
     public byte[]? BeforeCall() => _undo?.BeforeCall(CallsOfCopy);
 
-    private ProgramCalls CallsOfCopy(Machine copy)
+    private ProgramCalls CallsOfCopy(PythonMachine copy)
     {
         var calls = new ProgramCalls(copy, limits, options, host) { IsCopy = true };
         calls.ResumeAt(_module);
@@ -200,7 +205,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
         {
             // Some arguments are objects of the program's classes, whose constructors run first.
             _undo?.AddCall(function, arguments.Span);
-            machine.Begin(Values.PreludeFunction("call_with_plan"), [callee, plan[0]]);
+            machine.Begin(Values.Prelude.Get("call_with_plan"), [callee, plan[0]]);
             return;
         }
         if (
@@ -384,15 +389,15 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     internal void ReleaseGarbage() => Values.ReleaseGarbage();
 
     private ClassObject? FindClass(string name) =>
-        Identify(Values.MainModule, name).Ref as ClassObject
+        Identify(Values.Modules.Main, name).Ref as ClassObject
         ?? Values
-            .Modules.Where(module => module is not null)
+            .Modules.All.Where(module => module is not null)
             .Select(module => Identify(module!, name).Ref as ClassObject)
             .FirstOrDefault(type => type is not null);
 
     /// <summary>Reads a variable to find out what kind of value it has.</summary>
     private Value Identify(ModuleObject module, string name) =>
-        GrowingStringIn(module, name)?.Head ?? Values.FindInModule(module, name);
+        GrowingStringIn(module, name)?.Head ?? Values.Modules.GetVariable(module, name);
 
     /// <summary>
     /// Reading such a variable as the program does would charge it, and could exceed a limit outside the engine.
@@ -412,7 +417,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
             return false;
         _undo?.Add(static copy => copy.BeginCollecting());
         long printed = Values.Output;
-        machine.Begin(Values.PreludeFunction("collect"), [Values.Result]);
+        machine.Begin(Values.Prelude.Get("collect"), [Values.Result]);
         Values.Output = printed;
         return true;
     }
@@ -421,7 +426,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     /// Whether the call has returned a coroutine, which must now run as a task; see <see cref="LoopStep.Adopt"/>.
     /// </summary>
     public bool HasReturnedCoroutine =>
-        Values.Result.Ref is GeneratorObject { IsCoroutine: true } && Values.HasModule(TasksModule.StepsModule);
+        Values.Result.Ref is GeneratorObject { IsCoroutine: true } && Values.Modules.Has(TasksModule.StepsModule);
 
     /// <summary>The step of the event loop that is running or ran last. A call resets it.</summary>
     public LoopStep Step { get; set; }
@@ -469,7 +474,7 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
 
     public T Get<T>(string variable)
     {
-        Value value = GrowingStringIn(Values.MainModule, variable) is { } growing
+        Value value = GrowingStringIn(Values.Modules.Main, variable) is { } growing
             ? GrowingString.Peek(growing, Meter.Unlimited())
             : Values.FindVariable(variable);
         return value.IsBound
@@ -499,17 +504,22 @@ internal sealed class ProgramCalls(Machine machine, Limits limits, JsonSerialize
     public PythonException Failure()
     {
         // A request for far too much memory raises a MemoryError, which counts as the limit if it is not caught.
-        if (Values.Uncaught!.IsMemoryLimit)
-            return AbortFor(Values.Uncaught);
+        if (Values.Exceptions.Uncaught!.IsMemoryLimit)
+            return AbortFor(Values.Exceptions.Uncaught);
         string text = PythonTraceback.MessageOf(machine);
         return new UncaughtException(
-            Values.Uncaught.Class.Name,
+            Values.Exceptions.Uncaught.Class.Name,
             text,
             PythonTraceback.Of(machine)!,
-            Host.CauseOf(Values.Uncaught)
+            Host.CauseOf(Values.Exceptions.Uncaught)
         )
         {
-            Serialized = PythonTraceback.Serialize(Values, Values.Uncaught, Values.Report, hasFrames: true),
+            Serialized = PythonTraceback.Serialize(
+                Values,
+                Values.Exceptions.Uncaught,
+                Values.Exceptions.Report,
+                hasFrames: true
+            ),
         };
     }
 

@@ -1,6 +1,6 @@
+using Iridium.Palladium.Errors;
 using Iridium.Palladium.Library.Modules.Collections;
 using Iridium.Palladium.Library.Modules.Programs;
-using Iridium.Vm.Execution;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Exchange;
@@ -58,10 +58,10 @@ internal sealed class ProgramLoop
 
     private const int MaxWaiters = 100;
 
-    private readonly Machine _machine;
+    private readonly PythonMachine _machine;
     private readonly int _programSlot;
 
-    public ProgramLoop(Machine machine)
+    public ProgramLoop(PythonMachine machine)
     {
         _machine = machine;
         _programSlot =
@@ -173,7 +173,7 @@ internal sealed class ProgramLoop
                 CallOf(task),
                 coroutine.Body.Code.Name
             ),
-            FunctionObject function => (0, WaitingTasks.Shorten(function.Name)),
+            FunctionObject function => (0, Excerpt.Of(function.Name)),
             _ => (0, "callback"),
         };
 
@@ -183,7 +183,7 @@ internal sealed class ProgramLoop
     private int ProgramSlot =>
         _programSlot >= 0 || Values.Program.Loaded is null ? _programSlot : SlotOf(TasksModule.LoopModule, "program");
 
-    private ValueMachine Values => _machine.Values!;
+    private ValueMachine Values => _machine.Values;
 
     private DequeObject? Ready => PendingWork("_ready") as DequeObject;
 
@@ -321,7 +321,7 @@ internal sealed class ProgramLoop
         if (Variable(TasksModule.StepsModule, function) is { IsBound: true } imported)
             _machine.Begin(imported, arguments);
         else
-            _machine.Begin(Values.PreludeFunction(TasksModule.Entry), [function, .. arguments]);
+            _machine.Begin(Values.Prelude.Get(TasksModule.Entry), [function, .. arguments]);
     }
 
     private int SlotOf(string module, string name) =>

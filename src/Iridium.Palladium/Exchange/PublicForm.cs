@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Numerics;
+using Iridium.Palladium.Errors;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Exchange;
@@ -62,7 +63,7 @@ internal static class PublicForm
     /// </summary>
     public static InvalidCastException Opaque(string className) =>
         new(
-            $"A {WaitingTasks.Shorten(className)} has only private attributes, so it cannot be copied out of "
+            $"A {Excerpt.Of(className)} has only private attributes, so it cannot be copied out of "
                 + $"the program: convert it first, such as with list() or str()."
         );
 

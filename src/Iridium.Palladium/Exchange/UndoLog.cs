@@ -10,7 +10,7 @@ namespace Iridium.Palladium.Exchange;
 /// </summary>
 /// <param name="machine">Runs the program.</param>
 /// <param name="callFuel">The fuel of one call. Undoing a call replays no more than that.</param>
-internal sealed class UndoLog(Machine machine, long callFuel)
+internal sealed class UndoLog(PythonMachine machine, long callFuel)
 {
     /// <summary>The overhead of a step in bytes, excluding its data.</summary>
     private const int StepBytes = 100;
@@ -71,7 +71,8 @@ internal sealed class UndoLog(Machine machine, long callFuel)
             Reset(Snapshot.Take(machine));
             Open();
         }
-        (_stepsBeforeCall, CanUndo) = (_steps.Count, true);
+        _stepsBeforeCall = _steps.Count;
+        CanUndo = true;
     }
 
     /// <summary>Records an input to a paused machine.</summary>
@@ -115,13 +116,15 @@ internal sealed class UndoLog(Machine machine, long callFuel)
         _steps.Clear();
         _arguments.Clear();
         _tape?.Clear();
-        (_snapshot, _stepsBeforeCall, CanUndo) = (snapshot, 0, true);
+        _snapshot = snapshot;
+        _stepsBeforeCall = 0;
+        CanUndo = true;
         Close();
     }
 
     /// <summary>Returns a snapshot of the program before its latest call, or null if there was no call.</summary>
     /// <param name="callsOf">Creates the object through which steps are applied to a copy.</param>
-    public byte[]? BeforeCall(Func<Machine, ProgramCalls> callsOf)
+    public byte[]? BeforeCall(Func<PythonMachine, ProgramCalls> callsOf)
     {
         if (_stepsBeforeCall > 0)
             Reset(Snapshot.Take(Rebuild(callsOf)));
@@ -130,7 +133,7 @@ internal sealed class UndoLog(Machine machine, long callFuel)
 
     /// <summary>Returns a new machine in the state before the latest call.</summary>
     /// <param name="callsOf">Creates the object through which steps are applied to that machine.</param>
-    public Machine Rebuild(Func<Machine, ProgramCalls> callsOf) => Replay(_stepsBeforeCall, callsOf);
+    public PythonMachine Rebuild(Func<PythonMachine, ProgramCalls> callsOf) => Replay(_stepsBeforeCall, callsOf);
 
     private void Open()
     {
@@ -138,10 +141,10 @@ internal sealed class UndoLog(Machine machine, long callFuel)
         _fuelEnd = machine.FuelUsed + Math.Min(FuelPerByte * _bytesLeft, Math.Min(callFuel / 2, MaxFuel));
     }
 
-    private Machine Replay(int steps, Func<Machine, ProgramCalls> callsOf)
+    private PythonMachine Replay(int steps, Func<PythonMachine, ProgramCalls> callsOf)
     {
-        Machine copy = _snapshot is null
-            ? new Machine(machine.Image, machine.Limits) { Id = machine.Id }
+        PythonMachine copy = _snapshot is null
+            ? new PythonMachine(machine.Image, machine.Limits) { Id = machine.Id }
             : Restore(_snapshot);
         if (steps == 0)
             return copy;
@@ -165,9 +168,9 @@ internal sealed class UndoLog(Machine machine, long callFuel)
     }
 
     /// <exception cref="InvalidDataException">The snapshot does not belong to this program.</exception>
-    public Machine Restore(byte[] snapshot)
+    public PythonMachine Restore(byte[] snapshot)
     {
         RestoreResult restored = Snapshot.Restore(snapshot, machine.Image, machine.Limits);
-        return restored.Machine ?? throw new InvalidDataException(restored.ToText());
+        return (PythonMachine?)restored.Machine ?? throw new InvalidDataException(restored.ToText());
     }
 }

@@ -41,7 +41,7 @@ internal sealed class ValueReader
     public ValueReader(JsonSerializerOptions options) => _options = options;
 
     /// <summary>The classes whose methods programs can call.</summary>
-    public Host.HostClass[] HostClasses { get; init; } = [];
+    public HostClass[] HostClasses { get; init; } = [];
 
     /// <summary>Returns the shared reader for a set of options, which caches type metadata.</summary>
     public static ValueReader For(JsonSerializerOptions options) =>
@@ -143,7 +143,7 @@ internal sealed class ValueReader
             throw new ArgumentException(
                 $"{item.GetType().Name} is more than {MaxDepth} objects deep, or contains itself."
             );
-        foreach (Host.HostClass offered in HostClasses)
+        foreach (HostClass offered in HostClasses)
         {
             if (!offered.Type.IsInstanceOfType(item))
                 continue;
@@ -272,7 +272,7 @@ internal sealed class ValueReader
                 record.Add(
                     meter,
                     member.Name,
-                    PlainData.HashString(member.Name, meter.Seed),
+                    PlainData.HashString(member.Name, meter.Heap.Seed),
                     value is string text ? NewString(meter, text) : Read(meter, value, depth, ref member.OfValue)
                 );
         }

@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.Globalization;
-using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using Iridium.Palladium.Errors;
 using Iridium.Palladium.Library.Formatting;
 using Iridium.Palladium.Library.Modules.Collections;
 using Iridium.Palladium.Library.Modules.Dates;
@@ -144,9 +144,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     /// The place of a mismatch inside a list or object. It contains the program's keys, so it is shortened.
     /// </summary>
     public static string PathOf(JsonException wrong) =>
-        wrong.Path.AsSpan(1).TrimStart('.') is var path && path.Length <= MaxPathLength
-            ? path.ToString()
-            : $"{path[..MaxPathLength]}...";
+        Excerpt.Of(wrong.Path.AsSpan(1).TrimStart('.').ToString(), MaxPathLength, "...");
 
     private object? ConvertThroughJson(Value value, Type type)
     {
@@ -482,7 +480,8 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     /// <summary>Returns the public attributes of a dataclass or other instance.</summary>
     private static IEnumerable<(string Name, Value Value)> MembersOf(InstanceObject instance)
     {
-        (bool hasAny, bool hasPublic) = (false, false);
+        bool hasAny = false;
+        bool hasPublic = false;
         foreach ((string name, Value value) in DataWriter.AttributesOf(instance))
         {
             hasAny = true;

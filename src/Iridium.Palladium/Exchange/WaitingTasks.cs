@@ -1,4 +1,4 @@
-using Iridium.Vm.Execution;
+using Iridium.Palladium.Errors;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Exchange;
@@ -28,13 +28,11 @@ internal sealed record WaitingTask(
 internal sealed record TaskWait(object Future, string Task, long Call, Func<string?> Describe);
 
 /// <summary>Describes the suspended tasks of a program without running or changing it.</summary>
-internal sealed class WaitingTasks(Machine machine, ProgramLoop loop)
+internal sealed class WaitingTasks(PythonMachine machine, ProgramLoop loop)
 {
     private const int MaxDepth = 100;
 
-    private const int MaxText = 160;
-
-    private ValueMachine Values => machine.Values!;
+    private ValueMachine Values => machine.Values;
 
     /// <summary>Returns the oldest tasks that wait for something.</summary>
     public List<WaitingTask> Read(int maxCount) =>
@@ -63,11 +61,9 @@ internal sealed class WaitingTasks(Machine machine, ProgramLoop loop)
         from variable in frame.Item.Body.Code.Variables
         let value = Local(frame.Item, variable.Register)
         where value.IsBound && !variable.Name.StartsWith("__", StringComparison.Ordinal)
-        select (frame.Index, Shorten(frame.Item.Body.Code.Name), variable.Name, value);
+        select (frame.Index, Excerpt.Of(frame.Item.Body.Code.Name), variable.Name, value);
 
-    public static string Shorten(string text) => text.Length <= MaxText ? text : $"{text.AsSpan(0, MaxText)}…";
-
-    private static string NameOf(InstanceObject task) => Shorten(task.GetAttribute("_name").String ?? "");
+    private static string NameOf(InstanceObject task) => Excerpt.Of(task.GetAttribute("_name").String ?? "");
 
     private static Value Local(GeneratorObject frame, string name)
     {
@@ -122,12 +118,17 @@ internal sealed class WaitingTasks(Machine machine, ProgramLoop loop)
 
     private WaitingTask Describe(string id, InstanceObject task, GeneratorObject coroutine, InstanceObject future)
     {
-        (GeneratorObject? own, string? waitsFor, long? deadline) = (null, null, null);
+        GeneratorObject? own = null;
+        string? waitsFor = null;
+        long? deadline = null;
         foreach (GeneratorObject frame in FramesOf(coroutine))
         {
             bool isOwn = IsOwn(frame);
             if (isOwn)
-                (own, waitsFor) = (frame, null);
+            {
+                own = frame;
+                waitsFor = null;
+            }
             else
                 waitsFor ??= WaitOf(frame);
             if ((isOwn ? TimeoutOf(frame, task) : DeadlineOf(frame)) is { } due && !(deadline < due))
@@ -143,11 +144,11 @@ internal sealed class WaitingTasks(Machine machine, ProgramLoop loop)
             id,
             NameOf(task),
             loop.IsTaskOfCall(task) ? ProgramLoop.CallOf(task) : 0,
-            Shorten((own ?? coroutine).Body.Code.Name),
+            Excerpt.Of((own ?? coroutine).Body.Code.Name),
             module?.File ?? "",
             line,
-            Shorten(module?.LineOf(line).Trim() ?? ""),
-            Shorten(waitsFor),
+            Excerpt.Of(module?.LineOf(line).Trim() ?? ""),
+            Excerpt.Of(waitsFor),
             deadline
         );
     }
@@ -158,13 +159,13 @@ internal sealed class WaitingTasks(Machine machine, ProgramLoop loop)
             (null, "sleep") => "sleep",
             (null, "until") => "until()",
             (null, "wait") => "asyncio.wait()",
-            (null, "call_host") => $"host function {Shorten(Local(frame, "name").String ?? "")}()",
+            (null, "call_host") => $"host function {Excerpt.Of(Local(frame, "name").String ?? "")}()",
             (null, "to_thread") => Local(frame, "func").Ref switch
             {
                 FunctionObject function =>
                     $"host function {Values.Program.Modules[function.Code.Module].Name}.{function.Code.Name}()",
                 Library.Modules.Programs.ProgramFunction other =>
-                    $"{Shorten(other.Name)}() of program {Shorten(other.Program)}",
+                    $"{Excerpt.Of(other.Name)}() of program {Excerpt.Of(other.Program)}",
                 _ => null,
             },
             ({ } queue, "get" or "put" or "join") => $"{Named(queue.Class.Name, queue)} ({frame.Body.Code.Name})",
@@ -202,7 +203,7 @@ internal sealed class WaitingTasks(Machine machine, ProgramLoop loop)
     /// <summary>Adds the name of the main module's variable that holds the object, if there is one.</summary>
     private string Named(string kind, InstanceObject item)
     {
-        foreach ((string name, int slot) in Values.Program.Modules[Values.MainModuleNumber].Globals)
+        foreach ((string name, int slot) in Values.Program.Modules[Values.Modules.MainNumber].Globals)
             if (Values.Globals[slot].Ref == item)
                 return $"{kind} {name}";
         return kind;

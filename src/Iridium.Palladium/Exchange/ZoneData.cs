@@ -27,7 +27,8 @@ internal static class ZoneData
             ReadOnlySpan<Value> items = value.Ref is TupleObject { Class.IsBuiltIn: true, Count: > 0 } tuple
                 ? tuple.Items
                 : [value];
-            if ((left -= items.Length) < 0 || name.Length > MaxTextLength)
+            left -= items.Length;
+            if (left < 0 || name.Length > MaxTextLength)
                 return Value.None;
             foreach (Value item in items)
                 if (!IsSimple(item))

@@ -43,7 +43,7 @@ internal static class BlockingThreads
 
     private static bool TryClaimIdleThread()
     {
-        for (int idle; (idle = Volatile.Read(ref _idle)) > 0; )
+        for (int idle = Volatile.Read(ref _idle); idle > 0; idle = Volatile.Read(ref _idle))
             if (Interlocked.CompareExchange(ref _idle, idle - 1, idle) == idle)
                 return true;
         return false;

@@ -7,7 +7,11 @@ internal sealed class HostParameter
 {
     public HostParameter(string name, Type type, bool isRequired, object? @default = null)
     {
-        (Name, Type, HasDefault, Default, MayBeNone) = (name, type, !isRequired, @default, true);
+        Name = name;
+        Type = type;
+        HasDefault = !isRequired;
+        Default = @default;
+        MayBeNone = true;
     }
 
     public HostParameter(string name, ParameterInfo parameter)

@@ -99,9 +99,9 @@ internal sealed class PythonTypes(JsonSerializerOptions options)
         if (type.IsAssignableTo(typeof(ITuple)))
             return $"tuple[{string.Join(", ", type.GenericTypeArguments.Select(item => Of(item, ofObject)))}]";
         Type[] faces = [type, .. type.GetInterfaces()];
-        if (Find(typeof(IDictionary<,>)) is { } table || (table = Find(typeof(IReadOnlyDictionary<,>))) is not null)
+        if ((Find(typeof(IDictionary<,>)) ?? Find(typeof(IReadOnlyDictionary<,>))) is { } table)
             return $"dict[{Of(table[0], ofObject)}, {Of(table[1], ofObject)}]";
-        if (Find(typeof(ISet<>)) is { } set || (set = Find(typeof(IReadOnlySet<>))) is not null)
+        if ((Find(typeof(ISet<>)) ?? Find(typeof(IReadOnlySet<>))) is { } set)
             return $"set[{Of(set[0], ofObject)}]";
         if (Find(typeof(IEnumerable<>)) is { } items)
             return $"list[{Of(items[0], ofObject)}]";

@@ -58,7 +58,12 @@ internal static class DirectCalls
                 return text;
             case ClassObject type
                 when item.Object is null && (type == Classes.Int || type == Classes.Float || type == Classes.Str):
-                return TryRun(ref call, (NativeFunction)call.Machine.FindMember(type, "__new__").Ref!, type, item);
+                return TryRun(
+                    ref call,
+                    (NativeFunction)call.Machine.Members.FindMember(type, "__new__").Ref!,
+                    type,
+                    item
+                );
             default:
                 return default;
         }

@@ -87,8 +87,7 @@ internal static class Iterables
     public static Value Leave(ref NativeCall call, int place) =>
         call.Machine.Outcome != NativeOutcome.Nothing ? default
         // Such as str.join, which is often given a generator.
-        : place == 1 && call.Count == 2 && call.Machine.HasPrelude("with_second_items")
-            ? call.Defer("with_second_items", call.Function!, call[0], call[1])
+        : place == 1 && call.Count == 2 ? call.Defer("with_second_items", call.Function!, call[0], call[1])
         : RetriedCalls.After(ref call, "with_items", place);
 
     /// <summary>Whether <c>iter(value)</c> would succeed.</summary>
@@ -97,7 +96,7 @@ internal static class Iterables
         || value.Ref is HeapObject item
             && (
                 IteratorObject.Over(value) is not null
-                || machine.FindMember(item, "__iter__") is { IsBound: true, IsNone: false }
-                || machine.FindMember(item, "__getitem__").IsBound
+                || machine.Members.FindMember(item, "__iter__") is { IsBound: true, IsNone: false }
+                || machine.Members.FindMember(item, "__getitem__").IsBound
             );
 }

@@ -71,7 +71,8 @@ internal static class Literals
             // it.
             do
             {
-                if (++special % 8 == 0)
+                special++;
+                if (special % 8 == 0)
                     buffer.Meter.Work(8);
                 index += AppendSpecial(ref buffer, rest[index..], quote);
             } while (index < rest.Length && !Plain.Contains(rest[index]));

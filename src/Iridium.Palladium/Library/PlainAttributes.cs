@@ -16,7 +16,9 @@ internal static class PlainAttributes
         {
             { Class.OverridesClass: true } => default,
             InstanceObject instance when !IsHidden(machine, instance.Class, name) => instance.GetAttribute(name),
-            TupleObject tuple when machine.FindMember(tuple.Class, name).Ref is TupleField field => field.Of(tuple),
+            TupleObject tuple when machine.Members.FindMember(tuple.Class, name).Ref is TupleField field => field.Of(
+                tuple
+            ),
             _ => default,
         };
 
@@ -28,11 +30,11 @@ internal static class PlainAttributes
     public static bool CanSet(ValueMachine machine, ClassObject type, string name, bool isRaw) =>
         type.Allows(name)
         && !IsHidden(machine, type, name)
-        && (isRaw || machine.FindMember(type, "__setattr__").Ref is not FunctionObject);
+        && (isRaw || machine.Members.FindMember(type, "__setattr__").Ref is not FunctionObject);
 
     /// <summary>Whether a property or another descriptor takes precedence over the attribute.</summary>
     private static bool IsHidden(ValueMachine machine, ClassObject type, string name) =>
-        machine.FindMember(type, name).Ref is var member
+        machine.Members.FindMember(type, name).Ref is var member
         && (
             member is PropertyObject
             || member is InstanceObject descriptor && descriptor.Class.Has(ClassTraits.DataDescriptor)

@@ -29,5 +29,6 @@ internal static class RetriedCalls
             : HasIndex(machine, key);
 
     private static bool HasIndex(ValueMachine machine, Value value) =>
-        value.Ref is InstanceObject { Payload.IsBound: false } && machine.FindMember(value, "__index__").IsBound;
+        value.Ref is InstanceObject { Payload.IsBound: false }
+        && machine.Members.FindMember(value, "__index__").IsBound;
 }

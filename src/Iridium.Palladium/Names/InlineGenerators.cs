@@ -39,8 +39,13 @@ internal static class InlineGenerators
                 continue;
             if (table[generator] is not { IsAsync: false, HasWalrus: false } scope || IsInClassOrType(scope.Parent!))
                 continue;
-            if (call.Function is not Expression.Name name || !(shadowed ??= FindShadowed(table)).Contains(name.Id))
-                scope.MakeInline();
+            if (call.Function is Expression.Name name)
+            {
+                shadowed ??= FindShadowed(table);
+                if (shadowed.Contains(name.Id))
+                    continue;
+            }
+            scope.MakeInline();
         }
     }
 

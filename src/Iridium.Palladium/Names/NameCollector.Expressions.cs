@@ -340,7 +340,8 @@ internal sealed partial class NameCollector
         }
         Visit(comprehension.Element);
         Visit(comprehension.Value);
-        (_scope, _loops) = (outer, loops);
+        _scope = outer;
+        _loops = loops;
     }
 
     private void VisitIterable(Expression iterable)

@@ -85,7 +85,8 @@ internal sealed partial class NameCollector
 
     private void VisitTry(Statement.Try guarded)
     {
-        (Range? replaced, int first) = (_replaced, table.Imports.Count);
+        Range? replaced = _replaced;
+        int first = table.Imports.Count;
         Guards.AddHandled(guarded.Body, guarded.Handlers.Select(handler => handler.Type));
         Visit(guarded.Body);
         int end = table.Imports.Count;
@@ -97,10 +98,10 @@ internal sealed partial class NameCollector
                 Bind(handler.Name, handler.Span, NameUse.Bound | NameUse.Deleted);
             bool isFallback = end > first && Guards.Catches(handler.Type, SourceErrorKind.ImportError);
             if (isFallback && _replaced is null)
-                (_replaced, _fallback) = (
-                    first..end,
-                    new HashSet<object>(handler.Body, ReferenceEqualityComparer.Instance)
-                );
+            {
+                _replaced = first..end;
+                _fallback = new HashSet<object>(handler.Body, ReferenceEqualityComparer.Instance);
+            }
             if (isFallback || handler.Type is Expression.Name { Id: "AttributeError" or "NameError" })
             {
                 isFeatureTest = true;

@@ -453,9 +453,15 @@ internal sealed partial class NameCollector(NameTable table, ErrorList errors, b
 
     private void Enter(Scope scope, Action visit)
     {
-        (Scope outer, int loops, Span? returned) = (_scope, _loops, _returned);
-        (_scope, _loops, _returned) = (scope, 0, null);
+        Scope outer = _scope;
+        int loops = _loops;
+        Span? returned = _returned;
+        _scope = scope;
+        _loops = 0;
+        _returned = null;
         visit();
-        (_scope, _loops, _returned) = (outer, loops, returned);
+        _scope = outer;
+        _loops = loops;
+        _returned = returned;
     }
 }

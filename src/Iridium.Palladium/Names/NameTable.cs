@@ -11,7 +11,11 @@ internal sealed class NameTable
     private readonly Dictionary<string, HashSet<string>> _membersOf = [];
     private ILookup<string, TopLevelStatement>? _binding;
 
-    private NameTable(Scope module, Guards guards) => (Module, Guards) = (module, guards);
+    private NameTable(Scope module, Guards guards)
+    {
+        Module = module;
+        Guards = guards;
+    }
 
     public Scope Module { get; }
 

@@ -172,7 +172,11 @@ internal sealed class Scope
         && !(Find(name)?.Owner.Height > type.Height);
 
     /// <summary>Makes a generator expression run in the enclosing frame. See <see cref="InlineGenerators"/>.</summary>
-    internal void MakeInline() => (Kind, IsGenerator) = (ScopeKind.Inline, false);
+    internal void MakeInline()
+    {
+        Kind = ScopeKind.Inline;
+        IsGenerator = false;
+    }
 
     internal void NoteAttributeOfSelf(string name)
     {

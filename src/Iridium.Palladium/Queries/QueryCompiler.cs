@@ -27,13 +27,13 @@ internal sealed class QueryCompiler
     private readonly List<int> _supplements = [];
     private int _modules;
 
-    private QueryCompiler(ProgramCode program) =>
-        (_program, _image, _reachable, _modules) = (
-            program,
-            ImageBuilder.Extending(program),
-            new ReachableCode(Find),
-            program.Modules.Length
-        );
+    private QueryCompiler(ProgramCode program)
+    {
+        _program = program;
+        _image = ImageBuilder.Extending(program);
+        _reachable = new ReachableCode(Find);
+        _modules = program.Modules.Length;
+    }
 
     /// <param name="module">The module whose variables the expression sees; empty for the first.</param>
     /// <exception cref="InvalidScriptException">The text is not one valid expression.</exception>

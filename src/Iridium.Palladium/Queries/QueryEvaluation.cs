@@ -2,6 +2,7 @@ using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library.Modules.Files;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Queries;
@@ -55,7 +56,7 @@ internal sealed class QueryEvaluation
 
     private readonly CompiledQuery _query;
     private readonly QueryHost _host;
-    private readonly Machine _copy;
+    private readonly PythonMachine _copy;
     private readonly ProgramCalls _calls;
     private readonly List<VmEffect> _printed = [];
     private readonly long _copyFuel;
@@ -65,14 +66,18 @@ internal sealed class QueryEvaluation
     /// <summary>
     /// Copies the program. A call that it is in is dropped from the copy, and its changes so far are kept.
     /// </summary>
-    public QueryEvaluation(CompiledQuery query, Machine program, QueryHost host)
+    public QueryEvaluation(CompiledQuery query, PythonMachine program, QueryHost host)
     {
-        (_query, _host, ValueMachine original) = (query, host, program.Values!);
-        _copy = new Machine(query.Image, program.Limits);
+        _query = query;
+        _host = host;
+        ValueMachine original = program.Values;
+        _copy = new PythonMachine(query.Image, program.Limits);
         _copyFuel = TryCopyVariables(original) ?? CopyEverything(original);
         _copy.Abandon();
         _calls = new ProgramCalls(_copy, Limits.Default, Naming.Default, host: null);
-        _calls.ResumeAt(original.MainModuleNumber == 0 ? "" : original.Program.Modules[original.MainModuleNumber].Name);
+        _calls.ResumeAt(
+            original.Modules.MainNumber == 0 ? "" : original.Program.Modules[original.Modules.MainNumber].Name
+        );
         BindVariables(original.Program.Globals.Length);
         BeginNextStep();
     }
@@ -87,7 +92,7 @@ internal sealed class QueryEvaluation
 
     private long OwnFuel => _requestFuel + _copy.FuelUsed;
 
-    private ValueMachine Values => _copy.Values!;
+    private ValueMachine Values => _copy.Values;
 
     /// <summary>Continues for about this much fuel.</summary>
     /// <returns>The serialized result, or null if there is more to do.</returns>
@@ -124,7 +129,7 @@ internal sealed class QueryEvaluation
     {
         if (_query.Reads.IsDefault)
             return null;
-        DictObject? dynamic = original.MainModule.Attributes;
+        DictObject? dynamic = original.Modules.Main.Attributes;
         var variables = new Value[_query.Reads.Length];
         foreach ((int index, int slot) in _query.Reads.Index())
         {
@@ -136,7 +141,7 @@ internal sealed class QueryEvaluation
         var state = new ByteWriter();
         if (!SnapshotWriter.TryWriteValues(original, variables, state))
             return null;
-        Values.Meter.Seed = original.Meter.Seed;
+        Values.Meter.Heap.Seed = original.Meter.Heap.Seed;
         foreach (
             (int index, Value copied) in SnapshotReader.ReadValues(Values, new ByteReader(state.ToBytes())).Index()
         )
@@ -157,20 +162,20 @@ internal sealed class QueryEvaluation
     /// <summary>Gives values to the names that only the expression mentions.</summary>
     private void BindVariables(int firstNewSlot)
     {
-        ModuleObject main = Values.Modules[_query.Module] = Values.MainModule;
+        ModuleObject main = Values.Modules.All[_query.Module] = Values.Modules.Main;
         for (int slot = firstNewSlot; slot < Values.Globals.Length; slot++)
         {
             (string name, int module) = Values.Program.Globals[slot];
-            if (Values.Modules[module] is not { } owner)
+            if (Values.Modules.All[module] is not { } owner)
                 continue;
             Values.Globals[slot] = owner.Attributes?.Get(name) is { IsBound: true } value
                 ? value
-                : Values.FindInModule(owner, name);
+                : Values.Modules.GetVariable(owner, name);
         }
         if (Values.Program.SlotOf(main.Number, "info") is >= 0 and var info && !Values.Globals[info].IsBound)
             Values.Globals[info] = Values.Library.Modules[ProgramsModule.Module.Name]["info"];
         if (Values.Program.SlotOf(main.Number, HostFilesModule.Name) is >= 0 and var files)
-            Values.Globals[files] = Values.ModuleOf(HostFilesModule.Module.Name)!;
+            Values.Globals[files] = Values.Modules.Find(HostFilesModule.Module.Name)!;
     }
 
     /// <summary>
@@ -186,16 +191,18 @@ internal sealed class QueryEvaluation
         if (_step < _query.Supplements.Length)
         {
             FunctionBody supplement = Values.Program.Functions[_query.Supplements[_step]];
-            bool isImported = Values.Modules[supplement.Code.Module] is not null;
+            bool isImported = Values.Modules.All[supplement.Code.Module] is not null;
             _copy.Begin(
-                isImported ? new FunctionObject(supplement, []) : Values.BeginImport(supplement.Code.Module),
+                isImported ? new FunctionObject(supplement, []) : Values.Modules.BeginImport(supplement.Code.Module),
                 []
             );
             if (isImported)
                 _step++;
             return true;
         }
-        if (_step++ == _query.Supplements.Length)
+        bool beginsQuery = _step == _query.Supplements.Length;
+        _step++;
+        if (beginsQuery)
         {
             _copy.Begin(
                 new FunctionObject(Values.Program.Functions[Values.Program.Modules[_query.Module].Main], []),
@@ -212,7 +219,7 @@ internal sealed class QueryEvaluation
             _ => null,
         };
         if (collector is not null)
-            _copy.Begin(Values.PreludeFunction(collector), [Values.Result]);
+            _copy.Begin(Values.Prelude.Get(collector), [Values.Result]);
         return collector is not null;
     }
 

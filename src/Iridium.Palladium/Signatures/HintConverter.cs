@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library.Modules.Dates;
 using Iridium.Palladium.Library.Modules.Decimals;
@@ -156,7 +157,8 @@ internal sealed partial class HintConverter
 
     private void Spend(long steps)
     {
-        if ((_steps += steps) > MaxSteps)
+        _steps += steps;
+        if (_steps > MaxSteps)
             throw new ArgumentException(TooComplex);
     }
 
@@ -351,13 +353,15 @@ internal sealed partial class HintConverter
 
     private Converted? Mismatch(TypeHint hint, JsonElement json)
     {
-        (_path, _problem) = ("", () => $"must be {Expected(hint)}, not {Shorten(json.GetRawText())}");
+        _path = "";
+        _problem = () => $"must be {Expected(hint)}, not {Shorten(json.GetRawText())}";
         return null;
     }
 
     private Converted? Fail(string member, Func<string> problem)
     {
-        (_path, _problem) = ("", problem);
+        _path = "";
+        _problem = problem;
         return Within(member);
     }
 
@@ -367,8 +371,7 @@ internal sealed partial class HintConverter
         return null;
     }
 
-    public static string Shorten(string text) =>
-        text.Length <= 60 ? text : $"{text[..(char.IsHighSurrogate(text[56]) ? 56 : 57)]}...";
+    public static string Shorten(string text) => Excerpt.Within(text, 60, "...");
 
     private static string Join(IEnumerable<string> items, string separator) => string.Join(separator, items.Take(20));
 

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
 using System.Text.RegularExpressions;
+using Iridium.Palladium.Analysis;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Syntax;
 using Iridium.Vm.Values;
@@ -80,7 +81,7 @@ internal sealed partial class SignatureReader
             .. from function in _main.Body.OfType<Statement.Function>()
             where
                 !function.Name.StartsWith('_')
-                && !Upgrades.VersionFacts.IsMigration(_main, function)
+                && !VersionFacts.IsMigration(_main, function)
                 && _main.Symbols[function.Name] is Symbol.Defined last
                 && ReferenceEquals(last.Statement, function)
             select ReadFunction(_main, function),
@@ -367,8 +368,9 @@ internal sealed partial class SignatureReader
 
     private Symbol? Find(ModuleNames module, string name, int depth)
     {
-        if (IsExhausted(depth++))
+        if (IsExhausted(depth))
             return null;
+        depth++;
         if (module.Symbols.TryGetValue(name, out Symbol? symbol))
             return symbol is Symbol.Imported imported ? Follow(imported.Path, depth) : symbol;
         foreach (string other in module.StarImports)
@@ -522,7 +524,8 @@ internal sealed partial class SignatureReader
         OrderedDictionary<string, Field> fields = [];
         foreach ((ModuleNames module, Statement.Class type, Dictionary<string, TypeHint> bindings) in lineage)
         {
-            if ((_steps += (type.Body.Length + type.Arguments.Length) / 16) > MaxSteps)
+            _steps += (type.Body.Length + type.Arguments.Length) / 16;
+            if (_steps > MaxSteps)
                 break;
             if (kind == ClassKind.Dataclass && !IsDataclass(module, type))
                 continue;

@@ -63,7 +63,8 @@ internal sealed partial class Parser
         var bytes = new List<byte>();
         while (Current.Kind is TokenKind.String or TokenKind.FormatStart)
         {
-            if (_tokens[_at++].Value is byte[] more)
+            object? value = _tokens[_at++].Value;
+            if (value is byte[] more)
                 bytes.AddRange(more);
             else
                 Fail(From(start), ErrorMessages.MixedBytes);

@@ -159,7 +159,8 @@ internal sealed partial class Parser
     private int Enter()
     {
         _errors.Source.Spend();
-        if (++_nesting > MaxNesting)
+        _nesting++;
+        if (_nesting > MaxNesting)
             Fail(ErrorMessages.TooDeep);
         return Open();
     }

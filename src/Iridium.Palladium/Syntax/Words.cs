@@ -144,12 +144,7 @@ internal static class Words
         .. Enumerable.Range(0, 128).Select(first => Operators.Where(sign => sign[0] == first).ToArray()),
     ];
 
-    /// <summary>Keywords that continue an earlier compound statement.</summary>
-    private static readonly string[] Continuing = ["elif", "else", "except", "finally"];
-
     public static IReadOnlyList<string> All => Keywords;
-
-    public static bool ContinuesBlock(string word) => Continuing.Contains(word);
 
     public static string? Keyword(string word) => KeywordSet.GetValueOrDefault(word);
 

@@ -1,5 +1,4 @@
 using Iridium.Palladium.Code;
-using Iridium.Palladium.Library;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tracebacks;
@@ -16,7 +15,7 @@ internal static class NameSuggestion
         int classes = (owner.Ref as ClassObject ?? Classes.Of(owner.IsBound ? owner : Value.None)).Mro.Length;
         long variables =
             machine.Program.Globals.Length
-            + (machine.ModuleOf("__main__")?.Attributes?.End ?? 0)
+            + (machine.Modules.Find("__main__")?.Attributes?.End ?? 0)
             + ((owner.Ref as ModuleObject)?.Attributes?.End ?? 0);
         return Suggestion.WorkFor(name, Suggestion.MaxCandidates)
             + 2L * Suggestion.MaxCandidates * classes
@@ -34,7 +33,8 @@ internal static class NameSuggestion
         if (exception.Class.IsSubclassOf(Classes.Of(ErrorKind.AttributeError)))
         {
             Value owner = exception.Detail("obj");
-            return owner.IsBound && Suggestion.For(name, Visible(machine.NamesOf(owner), name)) is { } member
+            return
+                owner.IsBound && Suggestion.For(name, Visible(machine.Introspection.NamesOf(owner), name)) is { } member
                 ? $". Did you mean: '{member}'?"
                 : "";
         }
@@ -43,7 +43,7 @@ internal static class NameSuggestion
         if (near.Get("self").Ref is InstanceObject self && HasAttribute(machine, self, name))
             return $". Did you mean: 'self.{name}'?";
         IEnumerable<string> known = Keys(near)
-            .Concat(machine.VariableNamesOf(machine.ModuleOf("__main__")!))
+            .Concat(machine.Introspection.VariableNamesOf(machine.Modules.Find("__main__")!))
             .Concat(machine.Library.BuiltIns.Keys);
         string? meant = Suggestion.For(name, known.Where(one => !one.StartsWith('_')).Distinct());
         bool isModule = LibrarySources.Find(name) is not null || StandardLibrary.Instance.Modules.ContainsKey(name);
@@ -60,7 +60,7 @@ internal static class NameSuggestion
     {
         // A search of many classes has a price, which the program must not pay.
         using (machine.Inspect(Meter.Unlimited()))
-            return self.GetAttribute(name).IsBound || machine.FindMember(self.Class, name).IsBound;
+            return self.GetAttribute(name).IsBound || machine.Members.FindMember(self.Class, name).IsBound;
     }
 
     private static IEnumerable<string> Visible(Value[] names, string wanted) =>

@@ -1,5 +1,4 @@
 using Iridium.Palladium.Exchange;
-using Iridium.Vm.Execution;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tracebacks;
@@ -12,8 +11,8 @@ namespace Iridium.Palladium.Tracebacks;
 public sealed record PythonLocation(string File, int Line, int Depth, string Source)
 {
     /// <summary>Returns the current location, or null if no user code is active.</summary>
-    public static PythonLocation? Of(Machine machine) =>
-        machine.Values!.TraceCalls() is [.., { Position.Line: > 0 } last] calls
+    public static PythonLocation? Of(PythonMachine machine) =>
+        machine.Values.Introspection.TraceCalls() is [.., { Position.Line: > 0 } last] calls
             ? new PythonLocation(last.File, last.Position.Line, calls.Count, last.Source)
             : null;
 
@@ -21,19 +20,21 @@ public sealed record PythonLocation(string File, int Line, int Depth, string Sou
     /// <param name="withGlobals">
     /// Whether to append the main module's variables, excluding functions, classes and modules.
     /// </param>
-    public static IEnumerable<(string Name, string Value)> Variables(Machine machine, bool withGlobals = false)
+    public static IEnumerable<(string Name, string Value)> Variables(PythonMachine machine, bool withGlobals = false)
     {
-        ValueMachine values = machine.Values!;
+        ValueMachine values = machine.Values;
         int library = values
-            .CallsOf(default)
+            .Introspection.CallsOf(default)
             .TakeWhile(call => values.Program.Modules[values.Program.Functions[call.Function].Code.Module].IsLibrary)
             .Count();
         var variables =
-            library < values.Depth ? Named(values.LocalsOf(values.Depth - library, HostMeter.Create())) : [];
+            library < values.Depth
+                ? Named(values.Introspection.LocalsOf(values.Depth - library, HostMeter.Create()))
+                : [];
         if (withGlobals)
         {
             variables = variables
-                .UnionBy(Named(values.GlobalsOf(values.MainModule, HostMeter.Create())), one => one.Name)
+                .UnionBy(Named(values.Modules.GlobalsOf(values.Modules.Main, HostMeter.Create())), one => one.Name)
                 .Where(one => one.Value.Ref is not (FunctionObject or NativeFunction or ClassObject or ModuleObject));
         }
         return variables.Select(one => (one.Name, ValuePreview.Of(values, one.Value)));

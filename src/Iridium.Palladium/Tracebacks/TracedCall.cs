@@ -72,7 +72,7 @@ internal sealed record TracedCall(ModuleCode Module, CodePosition Position, stri
 
     private static string ValuesIn(ValueMachine machine, FunctionCode function, int depth, string code)
     {
-        DictObject locals = machine.LocalsOf(depth, HostMeter.Create());
+        DictObject locals = machine.Introspection.LocalsOf(depth, HostMeter.Create());
         var text = new StringBuilder();
         int shown = 0;
         foreach ((string name, string? attribute) in NamesInCode.Of(code))
@@ -90,7 +90,8 @@ internal sealed record TracedCall(ModuleCode Module, CodePosition Position, stri
             if (attribute is not null)
                 text.Append('.').Append(attribute);
             text.Append(" = ").Append(ValuePreview.Of(machine, value));
-            if (++shown == MaxValues)
+            shown++;
+            if (shown == MaxValues)
                 break;
         }
         return text.ToString();

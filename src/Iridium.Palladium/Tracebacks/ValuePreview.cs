@@ -45,6 +45,11 @@ internal sealed class ValuePreview(ValueMachine machine, Func<InstanceObject, (s
 
     private static ReadOnlySpan<char> Clipped(string name) => name.AsSpan(0, Math.Min(name.Length, 2 * MaxCharacters));
 
+    private static (Value Key, Value Item) EntryOf(HashTable table, int index) =>
+        !table.IsAt(index) ? default
+        : table is DictObject dict ? (dict.KeyAt(index), dict.ItemAt(index))
+        : (default, table.KeyAt(index));
+
     private static Value AttributeOf(HeapObject item, string name) =>
         item is InstanceObject instance
             ? instance.GetAttribute(name)
@@ -134,10 +139,7 @@ internal sealed class ValuePreview(ValueMachine machine, Func<InstanceObject, (s
                 text.Append(table is DictObject ? "{}" : "set()");
                 break;
             case HashTable table:
-                AppendItems(text, "{}", depth, table.End - table.Start, index => !table.IsAt(index += table.Start)
-                        ? default
-                    : table is DictObject dict ? (dict.KeyAt(index), dict.ItemAt(index))
-                    : (default, table.KeyAt(index)));
+                AppendItems(text, "{}", depth, table.End - table.Start, index => EntryOf(table, table.Start + index));
                 break;
             case HeapObject member
                 when AttributeOf(member, "__objclass__").Ref == member.Class
@@ -197,7 +199,8 @@ internal sealed class ValuePreview(ValueMachine machine, Func<InstanceObject, (s
         for (int index = 0; index < count && depth > 0; index++)
         {
             (Value key, Value item) = at(index);
-            if (--_workLeft > 0 && !item.IsBound)
+            _workLeft--;
+            if (_workLeft > 0 && !item.IsBound)
                 continue;
             if (text.Length > first)
                 text.Append(", ");

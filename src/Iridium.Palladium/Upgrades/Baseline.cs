@@ -1,4 +1,3 @@
-using Iridium.Vm.Execution;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
@@ -31,15 +30,18 @@ internal sealed class Baseline
 
     public Baseline(UpgradeRequest request, UpgradeLink link, UpgradeRunner runner, Structure structure)
     {
-        (_structure, _live) = (structure, request.Machine.Values!);
-        (var trace, bool hasReadEntropy) = (new EntropyTrace(link.Old, runner), false);
+        _structure = structure;
+        _live = request.Machine.Values;
+        var trace = new EntropyTrace(link.Old, runner);
+        bool hasReadEntropy = false;
         runner.EntropyObserver = machine =>
         {
             hasReadEntropy = true;
             trace.Note(machine);
         };
         Machine = Initialize(request, runner);
-        (runner.EntropyObserver, _traced) = (null, trace.FindSlots(Values));
+        _traced = trace.FindSlots(Values);
+        runner.EntropyObserver = null;
         if (hasReadEntropy)
             _volatile = link.VolatileSlots.GetOrAdd(request.Module, _ => FindVolatileSlots(request, link, runner));
         Definitions = new DefinitionMap(_live, link.Old, slot => Values.Globals[slot], ObjectsOf(Values), runner);
@@ -48,9 +50,9 @@ internal sealed class Baseline
                 _owners.TryAdd(item, slot);
     }
 
-    public Machine Machine { get; }
+    public PythonMachine Machine { get; }
 
-    public ValueMachine Values => Machine.Values!;
+    public ValueMachine Values => Machine.Values;
 
     /// <summary>From the program's definitions to the baseline's.</summary>
     public DefinitionMap Definitions { get; }
@@ -101,16 +103,16 @@ internal sealed class Baseline
     /// <summary>
     /// If the code cannot run to its end, the names that it has not bound by then stay unbound, and so are state.
     /// </summary>
-    private static Machine Initialize(UpgradeRequest request, UpgradeRunner runner)
+    private static PythonMachine Initialize(UpgradeRequest request, UpgradeRunner runner)
     {
-        Machine machine = runner.Create(request.Machine.Image);
+        PythonMachine machine = runner.Create(request.Machine.Image);
         try
         {
             runner.Initialize(machine, UpgradeStep.OldTopLevel);
         }
         catch (UpgradeRejection)
         {
-            machine.Values!.DropExecution();
+            machine.Values.DropExecution();
         }
         runner.BeginStep();
         return machine;
@@ -126,7 +128,7 @@ internal sealed class Baseline
         foreach (double offset in ClockOffsets)
         {
             runner.ClockOffset = offset;
-            ValueMachine other = Initialize(request, runner).Values!;
+            ValueMachine other = Initialize(request, runner).Values;
             runner.ClockOffset = 0;
             var definitions = new DefinitionMap(
                 Values,

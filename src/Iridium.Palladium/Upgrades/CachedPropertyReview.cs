@@ -1,4 +1,4 @@
-using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Errors;
 using Iridium.Vm.Isa;
 using Iridium.Vm.Values;
 
@@ -30,7 +30,7 @@ internal sealed class CachedPropertyReview(
                 if (GetterOf(member) is { } getter && IsHeld(same, name) && HasChanged(getter, type))
                 {
                     report.Warnings.Add(
-                        $"the cached_property {type.Name}.{WaitingTasks.Shorten(name)} changed, but objects that have "
+                        $"the cached_property {type.Name}.{Excerpt.Of(name)} changed, but objects that have "
                             + "computed it keep the old value, even where the replay shows a new one; to compute it "
                             + "again, `del` it in a @migration"
                     );

@@ -25,7 +25,10 @@ internal static class CallSignature
     public static string? FindMismatch(Value callee, int positional, IReadOnlyCollection<string> keywords)
     {
         if (callee.Ref is ClassObject type)
-            (callee, positional) = (type.FindUserMember("__init__"), positional + 1);
+        {
+            callee = type.FindUserMember("__init__");
+            positional = positional + 1;
+        }
         if (callee.Ref is not FunctionObject function)
             return null;
         if (function.Code is { TakesRest: true })

@@ -1,4 +1,5 @@
-using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Analysis;
+using Iridium.Palladium.Errors;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
@@ -52,7 +53,7 @@ internal sealed class ClassChanges
                     .FirstOrDefault() is
                 { } dropped
             )
-                DroppedFields[type] = WaitingTasks.Shorten(dropped);
+                DroppedFields[type] = Excerpt.Of(dropped);
             NoteRemovedWithin(old, isNew: true, heaps, transfer);
         }
         foreach ((ClassObject layout, string field) in classes.Unconverted)
@@ -60,13 +61,14 @@ internal sealed class ClassChanges
         for (int slot = 0; slot < heaps.Live.Globals.Length; slot++)
         {
             int target = heaps.Link.Working.Globals[slot];
-            if (
-                heaps.Live.Globals[slot].Ref is ClassObject { IsBuiltIn: false } type
-                && !IsOfLibrary(heaps.Live, type)
-                && !heaps.Link.Old.Has(slot, SlotUse.Rebound)
-                && heaps.Definitions.Find(type) is null
-                && !(heaps.Link.New.Binds(target) && heaps.Fresh.Globals[target].Ref == type)
-            )
+            if (heaps.Live.Globals[slot].Ref is not ClassObject { IsBuiltIn: false } type)
+                continue;
+            if (IsOfLibrary(heaps.Live, type) || heaps.Link.Old.Has(slot, SlotUse.Rebound))
+                continue;
+            bool survives =
+                heaps.Definitions.Find(type) is not null
+                || heaps.Link.New.Binds(target) && heaps.Fresh.Globals[target].Ref == type;
+            if (!survives)
                 NoteRemoved(
                     type,
                     isNew: slot < heaps.Live.Program.Own.Globals,
@@ -102,7 +104,7 @@ internal sealed class ClassChanges
                 : $"is an object of the removed class {type.QualifiedName}";
         }
         if (_unconverted.TryGetValue(type, out string? field))
-            return $"is an object of {type.Name} that lacks the new field `{WaitingTasks.Shorten(field)}`, which has no default";
+            return $"is an object of {type.Name} that lacks the new field `{Excerpt.Of(field)}`, which has no default";
         if (Structure.IsEnumMember(item))
             return IsCurrentMember(item) ? null : $"is the removed enum member {Structure.NameOfMember(item)}";
         foreach (string name in _required.GetValueOrDefault(type) ?? [])
@@ -113,7 +115,7 @@ internal sealed class ClassChanges
             return $"is an object of {type.Name} that lacks "
                 + (
                     NewFields.GetValueOrDefault(type)?.Contains(name) == true
-                        ? $"the new field `{WaitingTasks.Shorten(name)}`, which has no default"
+                        ? $"the new field `{Excerpt.Of(name)}`, which has no default"
                         : $"the attribute `{name}`, which the new __init__ sets and the class does not provide"
                 );
         }

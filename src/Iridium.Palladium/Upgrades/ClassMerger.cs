@@ -1,5 +1,4 @@
-using Iridium.Palladium.Exchange;
-using Iridium.Vm.Execution;
+using Iridium.Palladium.Errors;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
@@ -25,7 +24,7 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
     /// Combinations of flags are matched by the names of their bits. This runs code, so it precedes all changes to the
     /// fresh heap.
     /// </summary>
-    public void MapFlags(Machine fresh)
+    public void MapFlags(PythonMachine fresh)
     {
         foreach (
             (ClassObject old, ClassObject type) in heaps.Definitions.Classes.Where(pair =>
@@ -81,13 +80,8 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
         foreach ((ClassObject old, ClassObject type) in heaps.Definitions.Classes)
         {
             MergeAttributes(old, heaps.Baseline.Definitions.Find(old) as ClassObject, type);
-            if (
-                old.Layout == Classes.Tuple
-                && type.Layout == Classes.Tuple
-                && FieldsOf(old) is { } before
-                && FieldsOf(type) is { } after
-                && !before.SequenceEqual(after)
-            )
+            bool areTuples = old.Layout == Classes.Tuple && type.Layout == Classes.Tuple;
+            if (areTuples && FieldsOf(old) is { } before && FieldsOf(type) is { } after && !before.SequenceEqual(after))
                 _tuples[old] = new TupleChange(before, after, type);
         }
     }
@@ -109,7 +103,7 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
         {
             report.Warnings.Add(
                 $"the named tuple {change.Class.Name} no longer has the field "
-                    + $"`{WaitingTasks.Shorten(dropped)}`; its values are dropped"
+                    + $"`{Excerpt.Of(dropped)}`; its values are dropped"
             );
             change.HasWarned = true;
         }
@@ -120,7 +114,8 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
                     [.. tuple.Items],
                     change.OldLayout ??= KeepLayout(tuple.Class, change, change.After[missing])
                 );
-        (converted.Identity, converted.Attributes) = (tuple.Identity, tuple.Attributes);
+        converted.Identity = tuple.Identity;
+        converted.Attributes = tuple.Attributes;
         return _converted[tuple] = converted;
     }
 
@@ -170,7 +165,8 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
                 || DefinitionMap.MembersOf(old)?.Contains(name) == true
             )
                 continue;
-            (Value before, Value fresh) = (initial?.Attributes!.Get(name) ?? default, type.Attributes!.Get(name));
+            Value before = initial?.Attributes!.Get(name) ?? default;
+            Value fresh = type.Attributes!.Get(name);
             FunctionObject? function = DefinitionMap.FunctionOf(live);
             bool isChanged =
                 initial is null
@@ -185,15 +181,10 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
                     heaps.Definitions.Remove(function);
                 if (!heaps.Structure.IsImmutable(fresh) && !heaps.Link.Old.AssignedAttributes.Contains(name))
                     heaps.Keep(fresh, live);
-                if (
-                    !isLibrary
-                    && before.IsBound
-                    && fresh.IsBound
-                    && !heaps.Link.HasSameCode
-                    && !heaps.HasSameInitialValue(before, fresh, _ => false)
-                )
+                bool mayHaveChanged = before.IsBound && fresh.IsBound && !heaps.Link.HasSameCode;
+                if (!isLibrary && mayHaveChanged && !heaps.HasSameInitialValue(before, fresh, _ => false))
                     report.Warnings.Add(
-                        $"the initial value of `{type.Name}.{WaitingTasks.Shorten(name)}` changed; instances "
+                        $"the initial value of `{type.Name}.{Excerpt.Of(name)}` changed; instances "
                             + $"that have changed it keep theirs"
                     );
                 type.Attributes.Set(meter, name, live);
@@ -207,7 +198,7 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
                 && !heaps.Baseline.CarriesNoState(function, DefinitionMap.FunctionOf(before)!)
             )
                 report.Warnings.Add(
-                    $"the cache, counter or other values that {type.Name}.{WaitingTasks.Shorten(name)}() "
+                    $"the cache, counter or other values that {type.Name}.{Excerpt.Of(name)}() "
                         + $"carries start again"
                 );
         }

@@ -1,3 +1,4 @@
+using Iridium.Palladium.Analysis;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;

@@ -1,5 +1,6 @@
+using Iridium.Palladium.Analysis;
 using Iridium.Palladium.Exchange;
-using Iridium.Vm.Execution;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
 
@@ -37,7 +38,7 @@ internal sealed class EffectReview(ReportBuilder report)
     }
 
     /// <summary>Also drops the tasks of the new top-level code.</summary>
-    public void CompareTopLevels(Machine fresh, Machine baseline)
+    public void CompareTopLevels(PythonMachine fresh, PythonMachine baseline)
     {
         HashSet<(string, string)> had = [.. _old.Select(old => (old.Kind, old.Function))];
         foreach (Effect effect in _new.Except(_old))

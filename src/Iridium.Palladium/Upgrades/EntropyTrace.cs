@@ -1,3 +1,4 @@
+using Iridium.Palladium.Analysis;
 using Iridium.Vm.Isa;
 using Iridium.Vm.Values;
 
@@ -20,10 +21,8 @@ internal sealed class EntropyTrace(VersionFacts facts, UpgradeRunner runner)
         for (int depth = machine.Depth; depth > 0; depth--)
         {
             (FunctionBody body, int instruction, _) = machine.FrameAt(depth);
-            (bool isLibrary, bool isModule) = (
-                machine.Program.Modules[body.Code.Module].IsLibrary,
-                body.Code.Kind.HasFlag(FunctionKind.Module)
-            );
+            bool isLibrary = machine.Program.Modules[body.Code.Module].IsLibrary;
+            bool isModule = body.Code.Kind.HasFlag(FunctionKind.Module);
             if (isModule && !isLibrary)
                 _reads.Add((body.Code.Module, body.PositionOf(instruction).Line));
             if (isModule || !isLibrary)
@@ -53,14 +52,13 @@ internal sealed class EntropyTrace(VersionFacts facts, UpgradeRunner runner)
                 runner.Charge(direct.Length / 8);
                 if (instruction.Opcode == Opcode.Getglobal && slots.Contains(instruction.D))
                     derivedUntil = Math.Max(derivedUntil, LinesGovernedBy(line).Last);
-                else if (
-                    instruction.Opcode == Opcode.Setglobal
-                    && (
-                        direct.Any(lines => lines.First <= line && line <= lines.Last)
-                        || line <= derivedUntil && machine.Globals[instruction.D].Ref is not HeapObject
-                    )
-                )
-                    slots.Add(instruction.D);
+                else if (instruction.Opcode == Opcode.Setglobal)
+                {
+                    bool isDirect = direct.Any(lines => lines.First <= line && line <= lines.Last);
+                    bool isDerived = line <= derivedUntil && machine.Globals[instruction.D].Ref is not HeapObject;
+                    if (isDirect || isDerived)
+                        slots.Add(instruction.D);
+                }
             }
 
             (int First, int Last) LinesGovernedBy(int line)

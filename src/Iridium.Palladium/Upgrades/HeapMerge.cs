@@ -1,4 +1,5 @@
 using Iridium.Palladium.Library.Modules.Files;
+using Iridium.Palladium.Tracebacks;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
@@ -20,7 +21,11 @@ internal sealed class HeapMerge
 
     public HeapMerge(ValueMachine live, ValueMachine fresh, Baseline baseline, UpgradeLink link, Structure structure)
     {
-        (Live, Fresh, Baseline, Link, Structure) = (live, fresh, baseline, link, structure);
+        Live = live;
+        Fresh = fresh;
+        Baseline = baseline;
+        Link = link;
+        Structure = structure;
         _freshObjects = [.. Baseline.ObjectsOf(fresh)];
         Definitions = new DefinitionMap(
             live,
@@ -79,10 +84,10 @@ internal sealed class HeapMerge
             Keep((Fresh.Singletons ??= new DictObject(meter)).Get(name), kept);
             Fresh.Singletons.Set(meter, name, kept);
         }
-        if (Live.Meter.ArithmeticContext is { } context)
+        if (Live.Meter.Heap.ArithmeticContext is { } context)
         {
-            Keep(Fresh.Meter.ArithmeticContext ?? default(Value), context);
-            Fresh.Meter.ArithmeticContext = context;
+            Keep(Fresh.Meter.Heap.ArithmeticContext ?? default(Value), context);
+            Fresh.Meter.Heap.ArithmeticContext = context;
         }
         if (Live.PeekVariable("__name__").String is not { } main || main == initialName)
             return;
@@ -95,26 +100,25 @@ internal sealed class HeapMerge
     /// Formats a value that is not the program's own. Formatting can assign an <c>id()</c>, which must not change the
     /// program.
     /// </summary>
-    public string Preview(Value value) =>
-        ++_previews <= MaxPreviews
-        && ReportBuilder.Preview(Baseline.Values, value) is var text
-        && !text.Contains(" at 0x", StringComparison.Ordinal)
-            ? text
-            : $"<{Classes.Of(value).Name}>";
+    public string Preview(Value value)
+    {
+        _previews++;
+        string? text = _previews <= MaxPreviews ? ValuePreview.Of(Baseline.Values, value) : null;
+        return text is null || text.Contains(" at 0x", StringComparison.Ordinal) ? $"<{Classes.Of(value).Name}>" : text;
+    }
 
     /// <summary>Makes references to a fresh object refer to the program's.</summary>
     public void Keep(Value fresh, Value kept)
     {
-        if (
-            fresh.Ref is HeapObject item
-            && kept.Ref is HeapObject other
-            && item.GetType() == other.GetType()
-            && _freshObjects.Contains(item)
-            && item is not (ClassObject or ModuleObject)
-            && !Definitions.IsTarget(item)
-            && !Structure.IsEnumMember(item)
-            && item is not FunctionObject { Cells.Length: 0 }
-        )
+        if (fresh.Ref is not HeapObject item || kept.Ref is not HeapObject other)
+            return;
+        if (item.GetType() != other.GetType() || !_freshObjects.Contains(item))
+            return;
+        bool isDefinition =
+            item is ClassObject or ModuleObject or FunctionObject { Cells.Length: 0 }
+            || Definitions.IsTarget(item)
+            || Structure.IsEnumMember(item);
+        if (!isDefinition)
             _kept.TryAdd(item, other);
     }
 

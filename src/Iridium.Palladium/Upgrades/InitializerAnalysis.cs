@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using Iridium.Palladium.Analysis;
 using Iridium.Palladium.Syntax;
 using Iridium.Vm.Values;
 
@@ -19,8 +20,12 @@ internal sealed class InitializerAnalysis
     private readonly Dictionary<(int, string), ImmutableHashSet<string>> _known = [];
     private int _depth;
 
-    private InitializerAnalysis(ClassObject type, VersionFacts facts, UpgradeRunner runner) =>
-        (_type, _facts, _runner) = (type, facts, runner);
+    private InitializerAnalysis(ClassObject type, VersionFacts facts, UpgradeRunner runner)
+    {
+        _type = type;
+        _facts = facts;
+        _runner = runner;
+    }
 
     public static ImmutableHashSet<string> AttributesSetBy(
         ClassObject type,

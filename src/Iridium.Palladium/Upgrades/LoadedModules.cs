@@ -1,5 +1,4 @@
 using Iridium.Palladium.Code;
-using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
 using Iridium.Vm.Values;
 
@@ -24,9 +23,9 @@ internal sealed class LoadedModules
     }
 
     /// <exception cref="UpgradeRejection">A migration has loaded a module.</exception>
-    public static void RejectIfLoaded(Machine merged)
+    public static void RejectIfLoaded(PythonMachine merged)
     {
-        if (merged.Values!.Program.Loaded?.Modules is [var first, ..])
+        if (merged.Values.Program.Loaded?.Modules is [var first, ..])
             throw new UpgradeRejection(
                 $"A migration imports '{first.Source.Name}' by a computed name, and the program has not used that "
                     + $"module yet. Import it in the top-level code as well."
@@ -34,9 +33,9 @@ internal sealed class LoadedModules
     }
 
     /// <returns>Whether the machine has loaded any module.</returns>
-    public bool AddThoseOf(Machine machine)
+    public bool AddThoseOf(PythonMachine machine)
     {
-        IReadOnlyList<CodeUnit> loaded = machine.Values!.Program.Loaded?.Modules ?? [];
+        IReadOnlyList<CodeUnit> loaded = machine.Values.Program.Loaded?.Modules ?? [];
         _names.UnionWith(loaded.Select(unit => unit.Source.Name));
         return loaded.Count > 0;
     }
@@ -46,12 +45,12 @@ internal sealed class LoadedModules
     {
         if (_names.Count == 0)
             return _request.Version;
-        var machine = new Machine(_request.Version, _request.Machine.Limits);
+        var machine = new PythonMachine(_request.Version, _request.Machine.Limits);
         foreach (string name in _names)
         {
             runner.BeginStep();
-            machine.Values!.Meter.BeginStep();
-            machine.Values.LoadModule(name);
+            machine.Values.Meter.BeginStep();
+            machine.Values.Loader.LoadModule(name);
             runner.Charge(machine.Values.Meter.TakeDebt());
         }
         return ModuleEmbedder.ImageOf(machine);

@@ -1,5 +1,5 @@
+using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
-using Iridium.Vm.Execution;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
@@ -10,7 +10,7 @@ namespace Iridium.Palladium.Upgrades;
 internal sealed class MergedProgram
 {
     private readonly UpgradeRequest _request;
-    private readonly Machine _machine;
+    private readonly PythonMachine _machine;
     private readonly UpgradeLink _link;
     private readonly UpgradeRunner _runner;
     private readonly ReportBuilder _report;
@@ -27,25 +27,28 @@ internal sealed class MergedProgram
 
     public MergedProgram(
         UpgradeRequest request,
-        Machine machine,
+        PythonMachine machine,
         UpgradeLink link,
         UpgradeRunner runner,
         ReportBuilder report,
         ClassChanges classes
     )
     {
-        (_request, _machine, _link, _runner, _report, _classes) = (request, machine, link, runner, report, classes);
-        (_repair, _record, _parked) = (
-            new ObjectRepair(machine, runner),
-            new UpgradeRecord(Values),
-            new ValueMachine(Values.Program, machine.Limits)
-        );
+        _request = request;
+        _machine = machine;
+        _link = link;
+        _runner = runner;
+        _report = report;
+        _classes = classes;
+        _repair = new ObjectRepair(machine, runner);
+        _record = new UpgradeRecord(Values);
+        _parked = new ValueMachine(Values.Program, machine.Limits);
         Values.ResumeAt(request.Module);
         _parked.TakeExecutionFrom(Values, relocation: null);
         Values.DropExecution();
     }
 
-    private ValueMachine Values => _machine.Values!;
+    private ValueMachine Values => _machine.Values;
 
     /// <param name="objects">The whole heap.</param>
     /// <param name="freshTables">
@@ -103,7 +106,7 @@ internal sealed class MergedProgram
     }
 
     /// <summary>Checks the state, and moves it to an image without the old code that it does not reach.</summary>
-    public Machine Finish(VariableMerger variables, HeapMerge heaps, EffectReview effects)
+    public PythonMachine Finish(VariableMerger variables, HeapMerge heaps, EffectReview effects)
     {
         HashSet<int> removed = [.. variables.Removed.Select(variable => variable.Slot)];
         HeldCall[] calls = [.. _request.Host.ListHeldCalls()];
@@ -131,7 +134,7 @@ internal sealed class MergedProgram
                 ? heaps.Structure.Digest(Values.Globals[slot])
                 : origin;
         new WaitingCodeReview(Values, variables.ChangedConstants, _report, _runner).Run(
-            _parked.CallsOf(default),
+            _parked.Introspection.CallsOf(default),
             retention.Walker.Objects.OfType<GeneratorObject>().Where(frame => !_cancelled.Contains(frame))
         );
         new OldCodeReview(Values, heaps, _report).Run(retention);
@@ -191,16 +194,16 @@ internal sealed class MergedProgram
             walker.Add(Values.Globals[slot]);
         foreach (
             ModuleObject module in Values
-                .Modules.Take(Values.Program.Own.Modules)
+                .Modules.All.Take(Values.Program.Own.Modules)
                 .OfType<ModuleObject>()
-                .Concat(Values.NativeModules)
+                .Concat(Values.Modules.Native)
         )
             walker.Add(module);
         foreach ((_, Value value) in Structure.Named(Values.Singletons).Where(entry => !UpgradeRecord.Owns(entry.Name)))
             walker.Add(value);
-        walker.Add(Values.Meter.ArithmeticContext ?? default(Value));
+        walker.Add(Values.Meter.Heap.ArithmeticContext ?? default(Value));
         _parked.Visit(walker);
-        foreach (TracebackEntry frame in _parked.CallsOf(default))
+        foreach (TracebackEntry frame in _parked.Introspection.CallsOf(default))
             retention.Keep(Values.Program.Functions[frame.Function], canRun: true);
         var loop = new ProgramLoop(_machine);
         if (loop.HasReady || loop.NextTimer is not null || loop.TaskCount > 0)
@@ -217,17 +220,19 @@ internal sealed class MergedProgram
 
     private void CheckCall(HeldCall call, Retention retention, HashSet<int> removed)
     {
-        ValueMachine live = _request.Machine.Values!;
-        (int old, int slot) = (
-            live.Program.SlotOf(live.MainModuleNumber, call.Function),
-            Values.Program.SlotOf(Values.MainModuleNumber, call.Function)
-        );
+        ValueMachine live = _request.Machine.Values;
+        int old = live.Program.SlotOf(live.Modules.MainNumber, call.Function);
+        int slot = Values.Program.SlotOf(Values.Modules.MainNumber, call.Function);
         // Old code has set a timer for a function that was already kept for it.
         bool isRetained = old >= live.Program.Own.Globals && removed.Contains(slot);
         if (isRetained)
             retention.KeepGlobal(slot);
         Value current = slot < 0 || removed.Contains(slot) && !isRetained ? default : Values.Globals[slot];
-        StateCheck.CheckCall(call, live.PeekVariable(call.Function), Values.IsCallable(current) ? current : default);
+        StateCheck.CheckCall(
+            call,
+            live.PeekVariable(call.Function),
+            Values.Introspection.IsCallable(current) ? current : default
+        );
     }
 
     /// <summary>A migration that mentions a field is taken to have moved its values.</summary>
@@ -256,7 +261,7 @@ internal sealed class MergedProgram
                 $"the dataclass {type.Name} no longer has the field `{_classes.DroppedFields[type]}`"
                     + (
                         _classes.NewFields.GetValueOrDefault(type) is [var added, ..]
-                            ? $", and existing objects get the default for `{WaitingTasks.Shorten(added)}`; to "
+                            ? $", and existing objects get the default for `{Excerpt.Of(added)}`; to "
                                 + $"rename a field, copy it in a @migration"
                             : "; existing objects keep the attribute, but do not compare or copy it"
                     )
@@ -309,7 +314,7 @@ internal sealed class MergedProgram
             _record.SetAside.Clear();
     }
 
-    private Machine MoveTo(Relocation relocation, Predicate<int> isKept)
+    private PythonMachine MoveTo(Relocation relocation, Predicate<int> isKept)
     {
         Vm.Isa.Limits limits = _request.Machine.Limits;
         var roots = new ValueMachine(relocation.To, _machine.Limits) { Singletons = Values.Singletons };
@@ -319,13 +324,13 @@ internal sealed class MergedProgram
                 roots.Globals[relocation.Globals[slot]] = isKept(slot) ? Values.Globals[slot] : default;
         _record.WriteTo(roots);
         roots.Meter.TakeStateFrom(Values.Meter);
-        roots.Meter.ArithmeticContext = Values.Meter.ArithmeticContext;
-        Machine upgraded = new HeapTransfer(Values, roots, relocation).Run(
+        roots.Meter.Heap.ArithmeticContext = Values.Meter.Heap.ArithmeticContext;
+        PythonMachine upgraded = new HeapTransfer(Values, roots, relocation).Run(
             limits,
             _request.Machine.Id,
             _request.Machine.FuelUsed
         );
-        ValueMachine values = upgraded.Values!;
+        ValueMachine values = upgraded.Values;
         values.ResumeAt(_request.Module);
         long bytes = MemoryCounter.Measure(values);
         if (bytes > limits.HeapBytes)

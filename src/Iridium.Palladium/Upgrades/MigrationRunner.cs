@@ -1,4 +1,4 @@
-using Iridium.Vm.Execution;
+using Iridium.Palladium.Analysis;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
@@ -12,7 +12,7 @@ namespace Iridium.Palladium.Upgrades;
 /// <param name="runner">Runs the code.</param>
 /// <param name="report">Receives warnings.</param>
 internal sealed class MigrationRunner(
-    Machine machine,
+    PythonMachine machine,
     Dictionary<string, Value> before,
     UpgradeLink link,
     UpgradeRunner runner,
@@ -58,10 +58,12 @@ internal sealed class MigrationRunner(
 
     public void Run(int module, string name)
     {
-        ValueMachine values = machine.Values!;
-        (string what, string prefix) = ($"The migration {name}()", $"{values.Program.Modules[module].Name}.");
+        ValueMachine values = machine.Values;
+        string what = $"The migration {name}()";
+        string prefix = $"{values.Program.Modules[module].Name}.";
         var meter = Meter.Unlimited();
-        (var variables, var read) = (new DictObject(meter), new SetObject(meter));
+        var variables = new DictObject(meter);
+        var read = new SetObject(meter);
         foreach ((string key, Value value) in before)
             variables.Set(
                 meter,
@@ -76,7 +78,7 @@ internal sealed class MigrationRunner(
             machine,
             UpgradeStep.Migration,
             what,
-            values.PreludeFunction("track_reads"),
+            values.Prelude.Get("track_reads"),
             variables,
             read
         );
@@ -99,7 +101,7 @@ internal sealed class MigrationRunner(
             string key = link.KeyOf(slot);
             // An assignment of the initial value cannot be observed, so it is inferred from the code.
             if (
-                ValueMachine.AreSame(globals[slot], values.Globals[slot])
+                PlainData.AreSame(globals[slot], values.Globals[slot])
                 && (before.ContainsKey(key) || !link.New.AssignedBy(module, name).Contains(slot))
             )
                 continue;

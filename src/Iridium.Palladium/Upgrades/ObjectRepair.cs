@@ -1,5 +1,5 @@
-using Iridium.Palladium.Exchange;
-using Iridium.Vm.Execution;
+using Iridium.Palladium.Errors;
+using Iridium.Palladium.Tracebacks;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
@@ -7,12 +7,12 @@ namespace Iridium.Palladium.Upgrades;
 /// <summary>
 /// Fits the objects of a merged heap to their new classes: it fills new dataclass fields, and rehashes dicts and sets.
 /// </summary>
-internal sealed class ObjectRepair(Machine machine, UpgradeRunner runner)
+internal sealed class ObjectRepair(PythonMachine machine, UpgradeRunner runner)
 {
     /// <summary>What is wrong with the keys of each table, as of its latest rehashing.</summary>
     public Dictionary<HeapObject, string> InvalidTables { get; } = [];
 
-    private ValueMachine Values => machine.Values!;
+    private ValueMachine Values => machine.Values;
 
     /// <summary>Lists the fields of a dataclass, without class and init-only variables.</summary>
     public static IEnumerable<(string Name, InstanceObject Field)> FieldsOf(ClassObject type, UpgradeRunner runner) =>
@@ -41,7 +41,8 @@ internal sealed class ObjectRepair(Machine machine, UpgradeRunner runner)
                 runner.Charge(2 + name.Length / 16);
                 if (GetAttribute(item, name).IsBound)
                     continue;
-                (Value value, Value factory) = (field.GetAttribute("default"), field.GetAttribute("default_factory"));
+                Value value = field.GetAttribute("default");
+                Value factory = field.GetAttribute("default_factory");
                 if (!IsMissing(factory))
                     value = runner.Call(
                         machine,
@@ -84,7 +85,7 @@ internal sealed class ObjectRepair(Machine machine, UpgradeRunner runner)
                 // A migration might still repair or remove the key.
                 table.Rehash(_ => null);
                 string reason = failure is ProgramError error ? error.Raised.ToString() : failure.Message.TrimEnd('.');
-                InvalidTables[table] = $"has a key that can no longer be hashed ({WaitingTasks.Shorten(reason)})";
+                InvalidTables[table] = $"has a key that can no longer be hashed ({Excerpt.Of(reason)})";
                 runner.Charge(1000 + reason.Length + ((failure as UpgradeRejection)?.Traceback.Length ?? 0));
             }
         }
@@ -101,11 +102,11 @@ internal sealed class ObjectRepair(Machine machine, UpgradeRunner runner)
     private string Describe(Value key) =>
         key.Ref is InstanceObject member && Structure.IsEnumMember(member)
             ? Structure.NameOfMember(member)
-            : ReportBuilder.Preview(Values, key);
+            : ValuePreview.Of(Values, key);
 
     private long? HashOf(Value key, bool mayRun)
     {
-        bool isPlain = PlainData.TryHash(Values.Meter, key, Values.Meter.Seed, out long hash);
+        bool isPlain = PlainData.TryHash(Values.Meter, key, Values.Meter.Heap.Seed, out long hash);
         runner.Charge(1 + Values.Meter.TakeDebt());
         return isPlain ? hash
             : mayRun
@@ -152,7 +153,7 @@ internal sealed class ObjectRepair(Machine machine, UpgradeRunner runner)
                     machine,
                     UpgradeStep.TopLevel,
                     $"Comparing a {Classes.Of(left).Name}",
-                    Values.PreludeFunction("are_same_key"),
+                    Values.Prelude.Get("are_same_key"),
                     left,
                     right
                 )

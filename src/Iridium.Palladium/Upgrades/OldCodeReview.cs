@@ -1,3 +1,4 @@
+using Iridium.Palladium.Analysis;
 using Iridium.Vm.Isa;
 using Iridium.Vm.Values;
 
@@ -92,7 +93,8 @@ internal sealed class OldCodeReview(ValueMachine machine, HeapMerge heaps, Repor
         var loaded = new Operand[256];
         foreach ((int index, EncodedInstruction instruction) in EncodedInstruction.AllOf(function).Index())
         {
-            (Operand result, string? problem) = (default, null);
+            Operand result = default;
+            string? problem = null;
             if (instruction.Opcode == Opcode.Getglobal)
             {
                 Value before = heaps
@@ -117,21 +119,19 @@ internal sealed class OldCodeReview(ValueMachine machine, HeapMerge heaps, Repor
                                 .Items.ToArray()
                                 .Select(one => one.String!),
                         ];
-                (Operand callee, int positional) = (loaded[instruction.A], instruction.B - keywords.Length);
+                Operand callee = loaded[instruction.A];
+                int positional = instruction.B - keywords.Length;
                 if (
                     callee.Value.Ref is NativeFunction
                     && callee.Name is "send" or "schedule"
                     && positional > 0
                     && instruction.A < 255
                 )
-                    (callee, positional, keywords) = (
-                        loaded[instruction.A + 1] with
-                        {
-                            Before = default,
-                        },
-                        positional - 1,
-                        [.. keywords.Except(["after", "at", "cron", "tz"])]
-                    );
+                {
+                    callee = loaded[instruction.A + 1] with { Before = default };
+                    positional = positional - 1;
+                    keywords = [.. keywords.Except(["after", "at", "cron", "tz"])];
+                }
                 problem = FindProblem(callee, positional, keywords);
             }
             loaded[instruction.A] = result;
@@ -176,7 +176,7 @@ internal sealed class OldCodeReview(ValueMachine machine, HeapMerge heaps, Repor
             ModuleObject { IsLibrary: false } module => (
                 new Operand(
                     $"{owner.Name}.{name}",
-                    machine.FindInModule(module, name),
+                    machine.Modules.GetVariable(module, name),
                     owner.Before.Ref is ModuleObject before
                         ? heaps.Live.Globals.ElementAtOrDefault(heaps.Live.Program.SlotOf(before.Number, name))
                         : default
@@ -186,8 +186,8 @@ internal sealed class OldCodeReview(ValueMachine machine, HeapMerge heaps, Repor
             ClassObject type
                 when DefinitionMap.MembersOf(type) is not null
                     && !name.StartsWith('_')
-                    && !machine.FindMember(type, name).IsBound
-                    && !machine.FindMember(type.Class, name).IsBound => (
+                    && !machine.Members.FindMember(type, name).IsBound
+                    && !machine.Members.FindMember(type.Class, name).IsBound => (
                 default,
                 $"uses {owner.Name}.{name}, which no longer exists"
             ),

@@ -1,4 +1,3 @@
-using Iridium.Palladium.Tracebacks;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
@@ -24,8 +23,6 @@ internal sealed class ReportBuilder(UpgradeLink link, string mainModule)
     public List<WaitingCode> OldCode { get; } = [];
 
     public List<string> Warnings { get; } = [];
-
-    public static string Preview(ValueMachine machine, Value value) => ValuePreview.Of(machine, value);
 
     /// <summary>Returns a variable's name as a reader of the main module would write it.</summary>
     public string NameOf(int slot) => NameOf(link.KeyOf(slot));

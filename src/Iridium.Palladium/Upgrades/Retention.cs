@@ -21,7 +21,8 @@ internal sealed class Retention
 
     public Retention(ValueMachine machine, UpgradeRunner runner)
     {
-        (_machine, _runner) = (machine, runner);
+        _machine = machine;
+        _runner = runner;
         Walker = new HeapWalker(machine) { OnFunction = Keep };
     }
 
@@ -63,12 +64,10 @@ internal sealed class Retention
     /// <summary>Follows the heap, old code and removed variables until nothing new is found.</summary>
     public void Complete()
     {
-        for (
-            int seen = 0, before = -1;
-            before != (before = Walker.Objects.Count + Reached.Count + Runnable.Count + Modules.Count);
-
-        )
+        int CountFound() => Walker.Objects.Count + Reached.Count + Runnable.Count + Modules.Count;
+        for (int seen = 0, before = -1; before != CountFound(); )
         {
+            before = CountFound();
             Walker.Walk();
             for (; seen < Walker.Objects.Count; seen++)
                 if (Walker.Objects[seen] is ModuleObject { IsLibrary: false } module)
@@ -111,7 +110,7 @@ internal sealed class Retention
     {
         if (module < Program.Own.Modules || !Modules.Add(module))
             return;
-        if (_machine.Modules[module] is { } imported)
+        if (_machine.Modules.All[module] is { } imported)
             Walker.Add(imported);
         if (Program.Modules[module].Name == TasksModule.LoopModule)
             KeepEventLoop();
@@ -124,7 +123,7 @@ internal sealed class Retention
             if (!Program.ModulesByName.TryGetValue(part, out int module))
                 continue;
             KeepModule(module);
-            if (_machine.Modules[module] is null)
+            if (_machine.Modules.All[module] is null)
                 Keep(Program.Functions[Program.Modules[module].Main], canRun: true);
         }
     }

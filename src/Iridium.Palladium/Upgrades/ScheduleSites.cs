@@ -39,7 +39,7 @@ internal sealed class ScheduleSites(ProgramCode old, ProgramCode current, Upgrad
     {
         if (request is not HostCallRequest.Send { Schedule: not null } || step == UpgradeStep.Migration)
             return;
-        if (machine.TraceCalls() is [.., var line])
+        if (machine.Introspection.TraceCalls() is [.., var line])
             (step == UpgradeStep.TopLevel ? _ranInNew : _ranInOld).Add((line.File, line.Position.Line));
     }
 

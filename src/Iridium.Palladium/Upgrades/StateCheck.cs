@@ -43,7 +43,10 @@ internal sealed class StateCheck(ValueMachine machine, HeapWalker walker, ClassC
     public static void CheckCallback(Value callback, int arguments)
     {
         if (callback.Ref is BoundMethod method)
-            (callback, arguments) = (method.Function, arguments + 1);
+        {
+            callback = method.Function;
+            arguments = arguments + 1;
+        }
         if (
             callback.Ref is FunctionObject function
             && CallSignature.FindMismatch(callback, arguments, []) is { } mismatch

@@ -1,4 +1,5 @@
 using System.Text;
+using Iridium.Palladium.Tracebacks;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
@@ -16,7 +17,8 @@ internal static class StatePath
         var text = new StringBuilder(root);
         for (int step = 1; step < path.Count && text.Length < MaxLength; step++)
         {
-            (HeapObject parent, HeapObject child) = (path[step - 1], path[step]);
+            HeapObject parent = path[step - 1];
+            HeapObject child = path[step];
             if (parent.Attributes == child && step + 1 < path.Count)
                 child = path[++step];
             if (parent is GeneratorObject generator && !machine.Program.Modules[generator.Body.Code.Module].IsLibrary)
@@ -70,7 +72,7 @@ internal static class StatePath
     private static string Key(ValueMachine machine, Value key) =>
         key.Ref is InstanceObject member && Structure.IsEnumMember(member)
             ? Structure.NameOfMember(member)
-            : ReportBuilder.Preview(machine, key);
+            : ValuePreview.Of(machine, key);
 
     private static int IndexOf(int count, Func<int, Value> itemAt, HeapObject child) =>
         Enumerable.Range(0, count).FirstOrDefault(index => itemAt(index).Ref == child, -1);

@@ -41,7 +41,7 @@ internal sealed class StateShape
             (string name, int module) = replayed.Program.Globals[slot];
             if (replayed.Program.Modules[module] is { IsLibrary: false } owner)
                 shape.Compare(
-                    module == replayed.MainModuleNumber ? name : $"{owner.Name}.{name}",
+                    module == replayed.Modules.MainNumber ? name : $"{owner.Name}.{name}",
                     upgraded.Globals[slot],
                     replayed.Globals[slot],
                     depth: 0
@@ -52,28 +52,23 @@ internal sealed class StateShape
 
     private void Compare(string path, Value existing, Value written, int depth)
     {
-        if (
-            !existing.IsBound
-            || !written.IsBound
-            || existing.IsNone
-            || written.IsNone
-            || depth > MaxDepth
-            || ++_steps > MaxSteps
-        )
+        bool isAbsent = !existing.IsBound || !written.IsBound || existing.IsNone || written.IsNone;
+        if (isAbsent || depth > MaxDepth)
             return;
-        (string was, string now) = (Classes.Of(existing).Name, Classes.Of(written).Name);
+        _steps++;
+        if (_steps > MaxSteps)
+            return;
+        string was = Classes.Of(existing).Name;
+        string now = Classes.Of(written).Name;
         if (was != now)
             _findings.Add(
                 $"`{path}` has the type {was} in existing instances, but the new code stores {now} there; "
                     + $"convert it in a @migration"
             );
-        if (
-            was != now
-            || written.Ref is not HeapObject item
-            || !_seen.Add(item)
-            || Structure.IsOfAsyncio(item)
-            || Structure.IsEnumMember(item)
-        )
+        if (was != now || written.Ref is not HeapObject item || !_seen.Add(item))
+            return;
+        bool isOpaque = Structure.IsOfAsyncio(item) || Structure.IsEnumMember(item);
+        if (isOpaque)
             return;
         switch (existing.Ref, item)
         {

@@ -1,5 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
-using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Errors;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Vm.Values;
 
@@ -62,7 +62,7 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
     /// Returns the name of an enum's member for a message. A program can make it as long as it likes.
     /// </summary>
     public static string NameOfMember(HeapObject member) =>
-        $"{member.Class.Name}.{WaitingTasks.Shorten(ObjectRepair.GetAttribute(member, "_name_").String ?? "")}";
+        $"{member.Class.Name}.{Excerpt.Of(ObjectRepair.GetAttribute(member, "_name_").String ?? "")}";
 
     /// <summary>Returns the entries of a dict that have string keys.</summary>
     public static IEnumerable<(string Name, Value Value)> Named(DictObject? dict)
@@ -101,7 +101,7 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
         while (waiting.TryPop(out (Value Left, Value Right) next))
         {
             runner.Charge(1 + (next.Left.String?.Length ?? (next.Left.Ref as BigIntegerObject)?.Size ?? 0) / 64);
-            if (ValueMachine.AreSame(next.Left, next.Right))
+            if (PlainData.AreSame(next.Left, next.Right))
                 continue;
             if (next.Left.Ref is not HeapObject one || next.Right.Ref is not HeapObject other)
                 return false;

@@ -1,3 +1,4 @@
+using Iridium.Palladium.Analysis;
 using Iridium.Palladium.Code;
 using Iridium.Palladium.Errors;
 using Iridium.Vm.Image;

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using Iridium.Palladium.Analysis;
 using Iridium.Vm.Image;
 using Iridium.Vm.Values;
 
@@ -32,7 +33,9 @@ internal sealed class UpgradeLink
     private UpgradeLink(ProgramCode old, VerifiedImage version, int oldVersion)
     {
         ProgramCode fresh = version.Values!;
-        (_version, Old, New) = (version, VersionFacts.Of(old), VersionFacts.Of(fresh));
+        _version = version;
+        Old = VersionFacts.Of(old);
+        New = VersionFacts.Of(fresh);
         int[] modules = Array.ConvertAll(old.Modules, module => fresh.ModulesByName.GetValueOrDefault(module.Name, -1));
         string[] names =
         [

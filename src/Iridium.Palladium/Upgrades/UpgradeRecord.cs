@@ -43,7 +43,7 @@ internal sealed class UpgradeRecord
     public void WriteTo(ValueMachine machine)
     {
         var meter = Meter.Unlimited();
-        meter.Seed = machine.Meter.Seed;
+        meter.Heap.Seed = machine.Meter.Heap.Seed;
         var singletons = new DictObject(meter);
         foreach (
             (string name, Value value) in Structure

@@ -1,5 +1,5 @@
-using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
 
@@ -13,7 +13,7 @@ namespace Iridium.Palladium.Upgrades;
 /// The new version as it was compiled. What depends only on the two images is cached with this object, so reuse it.
 /// </param>
 /// <param name="Host">Replies to the requests of top-level code and migrations.</param>
-internal sealed record UpgradeRequest(Machine Machine, VerifiedImage Version, IUpgradeHost Host)
+internal sealed record UpgradeRequest(PythonMachine Machine, VerifiedImage Version, IUpgradeHost Host)
 {
     /// <summary>
     /// The module whose functions are called, as in <see cref="Exchange.ProgramCalls.StartAt"/>; empty for the first.

@@ -1,4 +1,4 @@
-using Iridium.Vm.Execution;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
 
@@ -11,7 +11,7 @@ internal abstract record UpgradeResult(long FuelUsed)
     /// <see cref="UpgradeRequest.Version"/> itself unless old code was retained. In that case it is a linked image,
     /// which must be stored with the snapshot; instances that retain the same code get the same one.
     /// </param>
-    public sealed record Upgraded(Machine Machine, UpgradeReport Report, long FuelUsed) : UpgradeResult(FuelUsed);
+    public sealed record Upgraded(PythonMachine Machine, UpgradeReport Report, long FuelUsed) : UpgradeResult(FuelUsed);
 
     /// <param name="Reason">What failed, where, and what to do next.</param>
     /// <param name="Traceback">The traceback if Python code raised an exception; otherwise empty.</param>

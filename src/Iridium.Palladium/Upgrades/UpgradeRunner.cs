@@ -1,5 +1,4 @@
 using Iridium.Palladium.Exchange;
-using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
 using Iridium.Vm.Values;
@@ -44,7 +43,7 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
 
     /// <summary>The value of <c>__name__</c> in the main module while it is initialized.</summary>
     public string MainName =>
-        request.Machine.Values!.PeekVariable("__name__").String is { } name and not "__main__" ? name
+        request.Machine.Values.PeekVariable("__name__").String is { } name and not "__main__" ? name
         : Path.GetFileNameWithoutExtension(request.Version.Values!.Modules[0].File) is var stem and not "__main__"
             ? stem
         : "main";
@@ -62,20 +61,23 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
     /// </summary>
     public void Charge(long fuel)
     {
-        if ((FuelUsed += fuel + Meter.TakeDebt()) > _fuelEnd)
+        FuelUsed += fuel + Meter.TakeDebt();
+        if (FuelUsed > _fuelEnd)
             throw new UpgradeRejection(
                 $"Merging the state needs more than {request.Fuel:N0} fuel. "
                     + $"Raise the limit for a call, or reduce the state."
             );
         // Reading the thread's clock takes as long as dozens of charges.
-        if (_checkedAt == (_checkedAt = Environment.TickCount64))
+        long now = Environment.TickCount64;
+        if (now == _checkedAt)
             return;
+        _checkedAt = now;
         request.CancellationToken.ThrowIfCancellationRequested();
         // The backstop for work that is charged too little. Copying the heap is not charged, and takes time in
         // proportion to it.
         if (
             ThreadBackstop.ThreadTime - _began
-            > BaseTime + TimeSpan.FromMicroseconds(2 * FuelUsed + request.Machine.Values!.Meter.Used / 8)
+            > BaseTime + TimeSpan.FromMicroseconds(2 * FuelUsed + request.Machine.Values.Meter.Used / 8)
         )
             throw new UpgradeRejection(
                 "Merging the state takes much longer than its fuel allows. "
@@ -98,10 +100,10 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
     }
 
     /// <summary>Creates a machine at the start of the main module's top-level code.</summary>
-    public Machine Create(VerifiedImage image)
+    public PythonMachine Create(VerifiedImage image)
     {
-        var machine = new Machine(image, request.Machine.Limits) { Id = request.Machine.Id };
-        machine.Values!.Meter.Seed = request.Machine.Values!.Meter.Seed;
+        var machine = new PythonMachine(image, request.Machine.Limits) { Id = request.Machine.Id };
+        machine.Values.Meter.Heap.Seed = request.Machine.Values.Meter.Heap.Seed;
         if (request.Module.Length > 0)
             machine.Values.StartAt(request.Module);
         else
@@ -115,19 +117,19 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
     /// <exception cref="UpgradeRejection">
     /// The code failed, exceeded a limit, or did what an upgrade does not allow.
     /// </exception>
-    public void Initialize(Machine machine, UpgradeStep step)
+    public void Initialize(PythonMachine machine, UpgradeStep step)
     {
         const string What = "The top-level code";
         BeginStep();
         Finish(machine, step, What);
-        ValueMachine values = machine.Values!;
+        ValueMachine values = machine.Values;
         bool hasFiles = false;
-        foreach (ModuleObject module in request.Machine.Values!.Modules.OfType<ModuleObject>())
+        foreach (ModuleObject module in request.Machine.Values.Modules.All.OfType<ModuleObject>())
         {
             if (
                 values.Program.ModulesByName.GetValueOrDefault(module.Name) is > 1 and var number
                 && number < values.Program.Own.Modules
-                && values.Modules[number] is null
+                && values.Modules.All[number] is null
             )
             {
                 // The program may have written files before it imported the module.
@@ -136,14 +138,14 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
                     new WrittenFiles(request.Machine.Values, this).LendTo(values);
                     hasFiles = true;
                 }
-                Call(machine, step, What, values.BeginImport(number));
+                Call(machine, step, What, values.Modules.BeginImport(number));
             }
         }
     }
 
     /// <inheritdoc cref="Initialize" path="/exception"/>
     public Value Call(
-        Machine machine,
+        PythonMachine machine,
         UpgradeStep step,
         string what,
         Value callee,
@@ -152,12 +154,13 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
     {
         machine.Begin(callee, arguments);
         Finish(machine, step, what);
-        return machine.Values!.Result;
+        return machine.Values.Result;
     }
 
-    private void Finish(Machine machine, UpgradeStep step, string what)
+    private void Finish(PythonMachine machine, UpgradeStep step, string what)
     {
-        (machine.Values!.IsUpgrading, machine.Values.DrawingRandom) = (true, EntropyObserver);
+        machine.Values.IsUpgrading = true;
+        machine.Values.DrawingRandom = EntropyObserver;
         machine.Backstop = request.Machine.Backstop;
         while (true)
         {
@@ -180,11 +183,11 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
         }
     }
 
-    private UpgradeRejection Failure(Machine machine, string what) =>
+    private UpgradeRejection Failure(PythonMachine machine, string what) =>
         machine.State switch
         {
             { Stop: Stop.Halted } => new UpgradeRejection($"{what} calls sys.exit(). {Guards}"),
-            _ when machine.State.Fault == Fault.HeapLimit || machine.Values!.IsOutOfMemory => Exceeded(
+            _ when machine.State.Fault == Fault.HeapLimit || machine.Values.IsOutOfMemory => Exceeded(
                 machine,
                 what,
                 $"{request.Machine.Limits.HeapBytes:N0} bytes of memory"
@@ -201,25 +204,27 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
             ),
         };
 
-    private static UpgradeRejection Exceeded(Machine machine, string what, string limit) =>
+    private static UpgradeRejection Exceeded(PythonMachine machine, string what, string limit) =>
         new($"{what} was aborted{Place(machine)}: it needs more than {limit}. Make it do less, or raise the limit.");
 
-    private static string Place(Machine machine) =>
+    private static string Place(PythonMachine machine) =>
         (
-            machine.Values!.Uncaught is { } raised ? machine.Values.TraceOf(raised) : machine.Values.TraceCalls()
+            machine.Values.Exceptions.Uncaught is { } raised
+                ? machine.Values.Introspection.TraceOf(raised)
+                : machine.Values.Introspection.TraceCalls()
         ).LastOrDefault()
             is { } line
             ? $" at {line.File}:{line.Position.Line}"
             : "";
 
-    private void Complete(Machine machine, HostRequest pending, UpgradeStep step, string what)
+    private void Complete(PythonMachine machine, HostRequest pending, UpgradeStep step, string what)
     {
         if (pending.Kind == HostRequestKind.Line)
             throw Forbidden("reads input()");
         if (pending.Kind != HostRequestKind.Function)
         {
             if (pending.Kind != HostRequestKind.Argument)
-                EntropyObserver?.Invoke(machine.Values!);
+                EntropyObserver?.Invoke(machine.Values);
             bool isRandom = pending.Kind == HostRequestKind.Random;
             HostReply reply =
                 isRandom && step == UpgradeStep.OldTopLevel && _random.TryDequeue(out HostReply? same)
@@ -251,7 +256,7 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
         };
         if (action is not null)
             throw Forbidden(action);
-        Observer?.Invoke(call, step, machine.Values!);
+        Observer?.Invoke(call, step, machine.Values);
         calls.CompleteHostCall(
             call switch
             {

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Analysis;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
 using Iridium.Vm.Values;
@@ -13,6 +13,8 @@ namespace Iridium.Palladium.Upgrades;
 /// </summary>
 internal sealed class Upgrader
 {
+    public const string OnlyPython = "Only Python programs can be upgraded.";
+
     private readonly UpgradeRequest _request;
     private readonly UpgradeRunner _runner;
     private readonly UpgradeLink _link;
@@ -20,9 +22,10 @@ internal sealed class Upgrader
 
     private Upgrader(UpgradeRequest request, UpgradeRunner runner)
     {
-        (_request, _runner) = (request, runner);
-        if (request.Machine.Values is null || request.Version.Values is not { } version)
-            throw new UpgradeRejection("Only Python programs can be upgraded.");
+        _request = request;
+        _runner = runner;
+        if (request.Version.Values is not { } version)
+            throw new UpgradeRejection(OnlyPython);
         if (request.Module.Length > 0 && !version.ModulesByName.ContainsKey(request.Module))
             throw new UpgradeRejection(
                 $"The program runs the module '{request.Module}', which the new version does not have. "
@@ -32,7 +35,7 @@ internal sealed class Upgrader
         _report = new ReportBuilder(_link, request.Module.Length > 0 ? request.Module : version.Modules[0].Name);
     }
 
-    private ValueMachine Live => _request.Machine.Values!;
+    private ValueMachine Live => _request.Machine.Values;
 
     /// <summary>Upgrades a copy of a program.</summary>
     /// <exception cref="OperationCanceledException">The request was canceled.</exception>
@@ -92,7 +95,7 @@ internal sealed class Upgrader
             : [];
 
     /// <returns>Null if the new version has loaded modules, and the upgrade must start again with them.</returns>
-    private Machine? Upgrade(LoadedModules modules)
+    private PythonMachine? Upgrade(LoadedModules modules)
     {
         var effects = new EffectReview(_report);
         var sites = new ScheduleSites(Live.Program, _request.Version.Values!, _runner);
@@ -101,14 +104,14 @@ internal sealed class Upgrader
             effects.Observe(request, step);
             sites.Observe(request, step, machine);
         };
-        Machine fresh = _runner.Create(_link.Working.Image);
+        PythonMachine fresh = _runner.Create(_link.Working.Image);
         _runner.Initialize(fresh, UpgradeStep.TopLevel);
         if (modules.AddThoseOf(fresh))
             return null;
         var structure = new Structure(Live, _link, _runner);
         var heaps = new HeapMerge(
             Live,
-            fresh.Values!,
+            fresh.Values,
             new Baseline(_request, _link, _runner, structure),
             _link,
             structure
@@ -123,10 +126,8 @@ internal sealed class Upgrader
         (int Module, string Name)[] pending = MigrationRunner.FindPending(heaps.Fresh, _link, record);
         DictObject before = ListVariables(record, isNeeded: pending.Length > 0);
 
-        (var variables, var classes) = (
-            new VariableMerger(heaps, record, _report, _runner.Meter),
-            new ClassMerger(heaps, _report, _runner)
-        );
+        var variables = new VariableMerger(heaps, record, _report, _runner.Meter);
+        var classes = new ClassMerger(heaps, _report, _runner);
         classes.MapFlags(fresh);
         heaps.MergeMachineState(_runner.MainName);
         variables.MergeState();
@@ -143,7 +144,7 @@ internal sealed class Upgrader
         transfer.RelocatedExceptions.UnionWith(heaps.FreshObjects.OfType<ExceptionObject>());
         // A migration needs room for the old and the new form of the state.
         Vm.Isa.Limits limits = _request.Machine.Limits;
-        Machine merged = transfer.Run(
+        PythonMachine merged = transfer.Run(
             limits with
             {
                 HeapBytes = (int)Math.Min(int.MaxValue, 2L * limits.HeapBytes),

@@ -1,3 +1,4 @@
+using Iridium.Palladium.Analysis;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Vm.Values;
 
@@ -75,7 +76,8 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
     {
         foreach ((int slot, int old) in _constants)
         {
-            (Value live, Value fresh) = (heaps.Live.Globals[old], _initial[slot]);
+            Value live = heaps.Live.Globals[old];
+            Value fresh = _initial[slot];
             if (heaps.KeepIfEqual(live, fresh))
                 Merged[slot] = GrowingString.Peek(live, strings);
             else if (!Link.IsLibrary(slot))
@@ -92,11 +94,9 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
             && heaps.Definitions.Find(function) is null
         )
             heaps.Definitions.Add(function, fresh);
-        (string name, string before, string after) = (
-            report.NameOf(slot),
-            heaps.Baseline.Values.Globals[old] is { IsBound: true } initial ? heaps.Preview(initial) : "",
-            heaps.Preview(fresh)
-        );
+        string name = report.NameOf(slot);
+        string before = heaps.Baseline.Values.Globals[old] is { IsBound: true } initial ? heaps.Preview(initial) : "";
+        string after = heaps.Preview(fresh);
         if (fresh.Ref is not (FunctionObject or ClassObject))
             ChangedConstants.Add(slot);
         report.Changed.Add(before == after || before.Length == 0 ? name : $"{name} {before} -> {after}");
@@ -238,13 +238,10 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
     {
         for (var waiting = new Stack<Value>([_initial[slot]]); waiting.TryPop(out Value next); )
         {
-            if (
-                next.Ref is not HeapObject item
-                || item is ClassObject or FunctionObject or ModuleObject
-                || !heaps.FreshObjects.Contains(item)
-                || _state.Contains(_owners.GetValueOrDefault(item, -1))
-                || !_insideNewValues.Add(item)
-            )
+            if (next.Ref is not HeapObject item || item is ClassObject or FunctionObject or ModuleObject)
+                continue;
+            bool isNew = heaps.FreshObjects.Contains(item) && !_state.Contains(_owners.GetValueOrDefault(item, -1));
+            if (!isNew || !_insideNewValues.Add(item))
                 continue;
             foreach (Value part in heaps.Structure.PartsOf(item))
                 waiting.Push(part);
@@ -304,15 +301,12 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
     {
         Value before = old < 0 ? default : heaps.Baseline.Values.Globals[old],
             after = _initial[slot];
-        if (
-            Link.HasSameCode
-            || !before.IsBound
-            || !after.IsBound
-            || heaps.Baseline.IsVolatile(old)
-            || heaps.HasSameInitialValue(before, after, item =>
-                _owners.TryGetValue(item, out int owner) && (Link.IsLibrary(owner) || _state.Contains(owner))
-            )
-        )
+        bool mayHaveChanged = !Link.HasSameCode && before.IsBound && after.IsBound;
+        if (!mayHaveChanged || heaps.Baseline.IsVolatile(old))
+            return;
+        bool IsKept(HeapObject item) =>
+            _owners.TryGetValue(item, out int owner) && (Link.IsLibrary(owner) || _state.Contains(owner));
+        if (heaps.HasSameInitialValue(before, after, IsKept))
             return;
         (string from, string to) = (heaps.Preview(before), heaps.Preview(after));
         report.Warnings.Add(
@@ -327,11 +321,10 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
     private void MergeLibraryVariable(int slot, int old, Value live)
     {
         Value fresh = _initial[slot];
-        if (
-            !live.IsBound
-            || ValueMachine.AreSame(live, fresh)
-            || live.Ref is HeapObject item && fresh.IsBound && heaps.Definitions.Find(item) == fresh.Ref
-        )
+        if (!live.IsBound || PlainData.AreSame(live, fresh))
+            return;
+        bool isRedefined = live.Ref is HeapObject item && fresh.IsBound && heaps.Definitions.Find(item) == fresh.Ref;
+        if (isRedefined)
             return;
         if (!fresh.IsBound || Link.New.Has(slot, SlotUse.Imported))
             Merged[slot] = GrowingString.Peek(live, strings);

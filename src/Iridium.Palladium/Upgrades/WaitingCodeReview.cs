@@ -32,7 +32,8 @@ internal sealed class WaitingCodeReview(
             FunctionBody function = machine.Program.Functions[number];
             if (function.Code.Retained?.Lines.IsLibrary ?? machine.Program.Modules[function.Code.Module].IsLibrary)
                 continue;
-            (string name, int line) = (function.Code.QualifiedName, function.PositionOf(instruction).Line);
+            string name = function.Code.QualifiedName;
+            int line = function.PositionOf(instruction).Line;
             if (function.Code.Retained is { } source)
                 report.OldCode.Add(
                     new WaitingCode(name, source.Lines.File, Math.Max(source.Lines.FirstLine, line), source.Version)
@@ -80,7 +81,8 @@ internal sealed class WaitingCodeReview(
     {
         for (int indent = int.MaxValue; line >= source.FirstLine; line--)
         {
-            (string text, string code) = (source.LineOf(line), source.LineOf(line).TrimStart());
+            string text = source.LineOf(line);
+            string code = source.LineOf(line).TrimStart();
             if (code is "" or ['#', ..] || text.Length - code.Length >= indent)
                 continue;
             if (code.StartsWith("while ", StringComparison.Ordinal))

@@ -112,7 +112,7 @@ internal sealed class CallReplay
 
     private DataPreview Preview => new(Runtime.Execution.Current!.Machine);
 
-    private DataDifference Difference => new(Runtime.Execution.Current!.Machine.Values!);
+    private DataDifference Difference => new(Runtime.Execution.Current!.Python.Values);
 
     public static DateTimeOffset StartOf(ProgramEvent[] events) =>
         events.Select(TimeOf).FirstOrDefault(time => time is not null) ?? DateTimeOffset.UnixEpoch;

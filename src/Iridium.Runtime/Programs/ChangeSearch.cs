@@ -130,7 +130,7 @@ internal sealed class ChangeSearch(HistoryCursor cursor, HistoryStepper stepper,
     /// <returns>Null while the variable's frame does not exist.</returns>
     private VariableTree? Tree()
     {
-        Vm.Values.ValueMachine machine = cursor.Machine.Values!;
+        Vm.Values.ValueMachine machine = cursor.Python.Values;
         if (frame is not { } wanted)
             return new VariableTree(machine, 0);
         foreach (SourcePoint point in SourcePoint.OfStack(machine))

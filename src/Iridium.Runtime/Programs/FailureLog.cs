@@ -1,6 +1,7 @@
 using Iridium.Palladium;
 using Iridium.Runtime.Protocol;
 using Iridium.Vm.Execution;
+using Iridium.Vm.Values;
 
 namespace Iridium.Runtime.Programs;
 
@@ -65,9 +66,8 @@ internal sealed class FailureLog(EventLog log, ProgramOutput output, long count)
             Report("", message.Split(':')[0], message, PythonTraceback.Of(machine)!);
         }
         else if (
-            machine is
+            machine is PythonMachine
             {
-                Values: not null,
                 State.Fault: Fault.HeapLimit or Fault.OutputLimit or Fault.WorkLimit or Fault.FuelLimit
             }
         )

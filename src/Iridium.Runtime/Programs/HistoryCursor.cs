@@ -1,5 +1,6 @@
 using System.Text;
 using Iridium.Vm.Execution;
+using Iridium.Vm.Values;
 
 namespace Iridium.Runtime.Programs;
 
@@ -63,6 +64,9 @@ internal sealed class HistoryCursor : IEngine, IRuntimeObserver
     public long Position => Runtime.Execution.Fuel;
 
     public Machine Machine => Runtime.Execution.Current!.Machine;
+
+    /// <inheritdoc cref="ProgramMachine.Python"/>
+    public PythonMachine Python => Runtime.Execution.Current!.Python;
 
     public int Version => Runtime.Version;
 

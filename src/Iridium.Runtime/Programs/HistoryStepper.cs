@@ -148,13 +148,13 @@ internal sealed class HistoryStepper(HistoryCursor cursor, CancellationToken can
         SearchBack(isAll =>
         {
             (var lines, long from) = (new LineTracker(cursor, includesCurrent: true), cursor.Position);
-            SourcePoint.TakeRaised(cursor.Machine.Values!);
+            SourcePoint.TakeRaised(cursor.Python.Values);
             // The runtime may replace the machine before the cursor's next turn.
-            Vm.Values.ValueMachine running = cursor.Machine.Values!;
+            Vm.Values.ValueMachine running = cursor.Python.Values;
             ScanTo(end, () =>
             {
                 Check();
-                running = cursor.Machine.Values!;
+                running = cursor.Python.Values;
                 if (lines.Advance())
                     last = cursor.Position;
             });

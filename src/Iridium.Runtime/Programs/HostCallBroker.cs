@@ -1,4 +1,5 @@
 using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Runtime.Protocol;
 
 namespace Iridium.Runtime.Programs;
@@ -285,7 +286,7 @@ internal sealed class HostCallBroker(
             throw log.Diverged("it does not make a host call that it had made");
         if (result.Request != machine.Calls!.HashHostCall())
             throw log.Diverged(
-                $"it calls {machine.Machine.PendingRequest!.Value.Call![0].String}() where it had called "
+                $"it calls {machine.Python.PendingCall![0].String}() where it had called "
                     + $"another function or passed other arguments"
             );
         if (result.RetryDue > 0)

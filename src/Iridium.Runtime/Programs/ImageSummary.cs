@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Linkage;
 using Iridium.Vm.Image;
 using Iridium.Vm.Isa;
 

@@ -1,4 +1,5 @@
 using Iridium.Palladium.Debugging;
+using Iridium.Vm.Values;
 
 namespace Iridium.Runtime.Programs;
 
@@ -36,7 +37,7 @@ internal sealed class LineTracker
     public LineTracker(HistoryCursor cursor, bool includesCurrent = false)
     {
         (_cursor, _calls) = (cursor, cursor.CallsStarted);
-        if (includesCurrent || cursor.Machine.Values is not { } values)
+        if (includesCurrent || cursor.Machine is not PythonMachine { Values: var values })
             return;
         foreach (SourcePoint point in SourcePoint.OfStack(values).Take(1))
             Last = new LineStop(cursor.Position, point, cursor.Generation, false, false);
@@ -49,7 +50,7 @@ internal sealed class LineTracker
     /// <returns>Whether this is a new stop, which <see cref="Last"/> then is.</returns>
     public bool Advance()
     {
-        if (SourcePoint.OfNext(_cursor.Machine.Values!) is not { } point)
+        if (SourcePoint.OfNext(_cursor.Python.Values) is not { } point)
             return false;
         bool isNewCall = _calls != _cursor.CallsStarted;
         bool isSameFrame =

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Iridium.Palladium.Debugging;
 using Iridium.Vm.Assembly;
 using Iridium.Vm.Execution;
+using Iridium.Vm.Values;
 
 namespace Iridium.Runtime.Programs;
 
@@ -41,12 +42,12 @@ internal sealed class ProgramHistory : IProgramHistory
     public bool IsWaitingForInput => Machine.PendingRequest is { Kind: HostRequestKind.Line };
 
     public AssemblyState? Assembly =>
-        Machine.Values is null
+        Machine is AssemblyMachine assembly
             ? new AssemblyState(
                 Machine.State,
                 Machine.State.Ended ? "" : Disassembler.ToText(Machine.Image, Machine.ProgramCounter),
-                [.. Machine.Registers],
-                [.. Machine.FloatRegisters]
+                [.. assembly.Registers],
+                [.. assembly.FloatRegisters]
             )
             : null;
 
@@ -65,7 +66,7 @@ internal sealed class ProgramHistory : IProgramHistory
 
     public ImmutableArray<ProgramTimer> Timers => [.. _cursor.Runtime.Timers.Take(MaxTimers)];
 
-    private IEnumerable<SourcePoint> Stack => Machine.Values is { } values ? SourcePoint.OfStack(values) : [];
+    private IEnumerable<SourcePoint> Stack => Machine is PythonMachine python ? SourcePoint.OfStack(python.Values) : [];
 
     public void GoTo(long position) => _cursor.GoTo(position);
 
@@ -74,7 +75,7 @@ internal sealed class ProgramHistory : IProgramHistory
         ArgumentNullException.ThrowIfNull(entry);
         var stepper = new HistoryStepper(_cursor, cancellationToken);
         bool isWait = entry.IsStep || entry.Kind == TimelineEntryKind.Input;
-        if (Machine.Values is null)
+        if (Machine is AssemblyMachine)
             GoTo(entry.Failure is null ? entry.Start : entry.End!.Value);
         else if (entry is { Failure: { } failure, End: { } end } && !isWait)
             stepper.BackToRaise(entry.Start, end, failure.Type);
@@ -100,7 +101,7 @@ internal sealed class ProgramHistory : IProgramHistory
         var stepper = new HistoryStepper(_cursor, cancellationToken);
         if (count == 0)
             return true;
-        if (kind == StepKind.Instruction || Machine.Values is null)
+        if (kind == StepKind.Instruction || Machine is AssemblyMachine)
             return stepper.StepInstructions(count);
         if (count < 0)
             return stepper.StepBack(kind, -count);
@@ -116,7 +117,7 @@ internal sealed class ProgramHistory : IProgramHistory
     )
     {
         ArgumentNullException.ThrowIfNull(breakpoints);
-        if (breakpoints.Count == 0 || Machine.Values is null)
+        if (breakpoints.Count == 0 || Machine is AssemblyMachine)
         {
             GoTo(backward ? Start : End);
             return false;
@@ -140,7 +141,7 @@ internal sealed class ProgramHistory : IProgramHistory
                 "This is not a variable. Give a name, followed by any of .attribute, [index] and ['key'].",
                 nameof(path)
             );
-        return Machine.Values is null
+        return Machine is AssemblyMachine
             ? null
             : new ChangeSearch(_cursor, new HistoryStepper(_cursor, cancellationToken), steps, FrameAt(frame)).Run();
     }

@@ -4,6 +4,7 @@ using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Protocol;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
+using Iridium.Vm.Values;
 
 namespace Iridium.Runtime.Programs;
 
@@ -49,9 +50,9 @@ internal sealed class ProgramMachine
             // An imported state is untrusted, and a call that began in the future would never run out of fuel.
             Math.Max(Math.Min(state.CallBegan, machine.FuelUsed), long.MinValue / 2)
         );
-        if (machine.Values is null)
+        if (machine is not PythonMachine python)
             return;
-        Calls = new ProgramCalls(machine, Limits.Default, Naming.Default, host: null);
+        Calls = new ProgramCalls(python, Limits.Default, Naming.Default, host: null);
         Calls.ResumeAt(module);
         (Calls.HostCallCount, Calls.Step, StepArgument, HostCallsBefore) = (
             state.HostCalls,
@@ -67,6 +68,9 @@ internal sealed class ProgramMachine
     }
 
     public Machine Machine { get; }
+
+    /// <summary>The machine of a program that is known to be written in Python.</summary>
+    public PythonMachine Python => (PythonMachine)Machine;
 
     /// <summary>The module whose functions are called; empty for the first.</summary>
     public string Module { get; }
@@ -135,7 +139,7 @@ internal sealed class ProgramMachine
             );
         }
         var created = new ProgramMachine(
-            new Machine(image, machineLimits) { Id = id },
+            Machine.Create(image, machineLimits, id),
             limits,
             tenant,
             template.Module,
@@ -268,10 +272,10 @@ internal sealed class ProgramMachine
     /// </summary>
     public long EstimateLiveBytes()
     {
-        if (Calls is null)
-            return Machine.HeapBytes + (long)sizeof(int) * Machine.Stack.Length;
+        if (Machine is AssemblyMachine assembly)
+            return assembly.HeapBytes + (long)sizeof(int) * assembly.Stack.Length;
 
-        (long used, long charged) = (Machine.Values!.Meter.Used, Calls.ChargedBytes);
+        (long used, long charged) = (Python.Values.Meter.Used, Calls!.ChargedBytes);
         // One instruction can replace garbage by as many live bytes, which only the total shows.
         long change = Math.Max(Math.Abs(used - _usedWhenMeasured), Math.Abs(charged - _chargedWhenMeasured));
         if (change >= Math.Max(_measureInterval, _liveBytes / 2))

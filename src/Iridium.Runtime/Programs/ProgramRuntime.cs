@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
+using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Protocol;
 using Iridium.Vm.Execution;
@@ -174,7 +175,7 @@ internal sealed class ProgramRuntime
         _executor is { RunExit: null, Current: { Calls.Loop: { TaskCount: > 0 } loop } current }
             ?
             [
-                .. new WaitingTasks(current.Machine, loop)
+                .. new WaitingTasks(current.Python, loop)
                     .Read(MaxDescribedTasks)
                     .Select(task => new ProgramTask(
                         task.Name,
@@ -182,7 +183,7 @@ internal sealed class ProgramRuntime
                             ? new CallId(_context.Id.Name, call.Key.ToString()).ToString()
                             : null,
                         task.Function,
-                        WaitingTasks.Shorten(task.File),
+                        Excerpt.Of(task.File),
                         task.Line,
                         task.Source,
                         task.WaitsFor,
@@ -698,7 +699,7 @@ internal sealed class ProgramRuntime
     public (string Name, byte[] Arguments) Describe(ProgramEffect.CallHost call) =>
         _host.Operations.Find(call.Number) is { } operation ? (operation.Function, operation.Arguments.ToByteArray())
         : _host.IsCallingHost
-        && _executor.Current!.Machine.PendingRequest?.Call is { } request
+        && _executor.Current!.Python.PendingCall is { } request
         && call.Number == _executor.Current.HostCalls + 1
             ? (request[0].String!, DataWriter.TryToBytes(request[1]) ?? [])
         : ((call.Request as HostCallRequest.HostFunction)?.Name ?? "", []);

@@ -1,4 +1,5 @@
 using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Library.Modules.Programs;
 
 namespace Iridium.Runtime.Programs;
 

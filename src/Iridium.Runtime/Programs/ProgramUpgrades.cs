@@ -5,6 +5,7 @@ using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Upgrades;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
+using Iridium.Vm.Values;
 
 namespace Iridium.Runtime.Programs;
 
@@ -155,6 +156,11 @@ internal sealed class ProgramUpgrades(
             _outcome = StartOn(offer.Target);
             return true;
         }
+        if (executor.Current!.Machine is not PythonMachine python)
+        {
+            _outcome = new UpgradeOutcome(offer.Version, 0) { Rejection = Upgrader.OnlyPython };
+            return true;
+        }
         long latestNumber = host.LatestNumber(executor.Current!);
         var staging = new UpgradeHost(context, target, log.Clock, host.Schedule, inbox, executor, latestNumber)
         {
@@ -168,7 +174,7 @@ internal sealed class ProgramUpgrades(
             ],
         };
         UpgradeResult result = Upgrader.Run(
-            new UpgradeRequest(executor.Current!.Machine, image, staging)
+            new UpgradeRequest(python, image, staging)
             {
                 Module = current.Module,
                 OldVersionNumber = current.Version,

@@ -2,6 +2,7 @@ using Iridium.Palladium;
 using Iridium.Palladium.Debugging;
 using Iridium.Palladium.Exchange;
 using Iridium.Vm.Execution;
+using Iridium.Vm.Values;
 
 namespace Iridium.Runtime.Programs;
 
@@ -195,7 +196,7 @@ internal sealed class Timeline(
                 foreach (ProgramEvent happened in entry.Events.Where(happened => happened.Moved is not null))
                     _moves.Enqueue((happened.Moved, item.Timestamp));
             }
-            (_runtime.Observer, _preview) = (this, new DataPreview(new Machine(Machine.Image)));
+            (_runtime.Observer, _preview) = (this, new DataPreview(Machine.Create(Machine.Image)));
             if (segment.Snapshot is null)
                 Begin(TopLevelKey, _now, Entry(TimelineEntryKind.TopLevel, segment.Context.Template.File));
             else
@@ -280,7 +281,7 @@ internal sealed class Timeline(
         public void HostCallStarted(long number)
         {
             (string function, string arguments) = new DataPreview(Machine).HostCall(
-                Machine.PendingRequest!.Value.Call!
+                ((PythonMachine)Machine).PendingCall!
             );
             NoteWaits();
             string? program = _runtime.BlockingRequest switch

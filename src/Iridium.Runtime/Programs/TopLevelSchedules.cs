@@ -1,4 +1,5 @@
 using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Palladium.Upgrades;
 
 namespace Iridium.Runtime.Programs;

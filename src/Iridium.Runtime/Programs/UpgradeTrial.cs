@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Iridium.Palladium.Upgrades;
 using Iridium.Vm.Execution;
+using Iridium.Vm.Values;
 
 namespace Iridium.Runtime.Programs;
 
@@ -35,7 +36,7 @@ internal sealed class UpgradeTrial(
     private readonly List<string> _warnings = [];
 
     /// <summary>The copy of the present state after its upgrade; null if that state lacks a call.</summary>
-    private Machine? _upgraded;
+    private PythonMachine? _upgraded;
 
     /// <summary>
     /// What the replay has left out, and where the upgraded state has another form than the replay on the new code gave
@@ -71,7 +72,7 @@ internal sealed class UpgradeTrial(
             copy.Upgrades.ClearInheritedCall();
         UpgradeOutcome? outcome = Upgrade(copy, offer, now);
         Copy = copy;
-        _upgraded = isInCall ? null : copy.Execution.Current!.Machine;
+        _upgraded = isInCall ? null : copy.Execution.Current!.Machine as PythonMachine;
         return outcome;
     }
 
@@ -114,7 +115,7 @@ internal sealed class UpgradeTrial(
         if (!after.IsComplete || recording.IsCut)
             _warnings.Add(TooLong);
         else if (_upgraded is not null && after.Runtime.Execution.Current is { IsRunning: false } replayed)
-            _warnings.AddRange(StateShape.Compare(_upgraded.Values!, replayed.Machine.Values!));
+            _warnings.AddRange(StateShape.Compare(_upgraded.Values, replayed.Python.Values));
         if (result.Findings.Count == 0)
             return result;
         // Any upgrade changes the heap, and so the point at which a limit is reached. A difference that unchanged code

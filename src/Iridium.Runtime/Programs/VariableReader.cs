@@ -1,6 +1,7 @@
 using Iridium.Palladium.Debugging;
 using Iridium.Palladium.Exchange;
 using Iridium.Vm.Execution;
+using Iridium.Vm.Values;
 
 namespace Iridium.Runtime.Programs;
 
@@ -9,12 +10,12 @@ internal static class VariableReader
 {
     /// <param name="depth">The depth of a frame; 0 for the main module.</param>
     public static VariablePage Read(Machine machine, int depth, VariableQuery query) =>
-        machine.Values is { } values
-        && new VariableTree(values, depth)
+        machine is PythonMachine python
+        && new VariableTree(python.Values, depth)
         {
             TaskLocals = query.TaskId is null
                 ? null
-                : new WaitingTasks(machine, new ProgramLoop(machine)).LocalsOf(query.TaskId),
+                : new WaitingTasks(python, new ProgramLoop(python)).LocalsOf(query.TaskId),
         }.List(query.Path, Math.Max(0, query.Offset), Math.Clamp(query.Count, 0, VariableQuery.MaxCount))
             is var (nodes, total)
             ? new VariablePage(

@@ -1,5 +1,6 @@
 using Iridium.Palladium;
 using Iridium.Vm.Execution;
+using Iridium.Vm.Values;
 
 namespace Iridium.Runtime.Prompt;
 
@@ -20,7 +21,7 @@ internal static class LimitTexts
             { Fault: Fault.HeapLimit } => $"{traceback.TrimEnd()} {memory}",
             { Fault: Fault.OutputLimit } =>
                 $"{traceback.TrimEnd()} iridium.vm.output.total allows {machine.Limits.OutputBytes} bytes.\n",
-            { Stop: Stop.Raised } when machine.Values!.IsOutOfMemory => traceback + memory,
+            { Stop: Stop.Raised } when machine is PythonMachine { Values.IsOutOfMemory: true } => traceback + memory,
             { Fault: Fault.WorkLimit } =>
                 $"{traceback.TrimEnd()} One operation may cost {machine.Limits.InstructionFuel} fuel.\n",
             _ => traceback,

@@ -54,7 +54,7 @@ internal sealed class PromptMachines(Limits limits, Guid id)
     {
         Machine machine = _current!;
         RunResult result = machine.State;
-        if (machine.Values is null)
+        if (machine is AssemblyMachine)
             return new(result, result.Stop == Stop.Crashed ? (crash ?? CrashReport.Of(machine, [])).ToText() : null);
         // Reaching the end of Python source is not worth a message.
         if (result is { Stop: Stop.Halted, Code: 0 })
@@ -64,7 +64,7 @@ internal sealed class PromptMachines(Limits limits, Guid id)
 
     public VmView View(VmPart part)
     {
-        Machine machine = _assembly.Machine;
+        AssemblyMachine machine = _assembly.Machine;
         return part switch
         {
             VmPart.Registers => new VmView.Registers(

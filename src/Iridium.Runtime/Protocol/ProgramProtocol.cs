@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Vm.Execution;
 
 namespace Iridium.Runtime.Protocol;

@@ -1,4 +1,5 @@
 using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Runtime.Programs;
 using Iridium.Runtime.Protocol;
 

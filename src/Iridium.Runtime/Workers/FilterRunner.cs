@@ -142,7 +142,7 @@ internal sealed class FilterRunner(
             limit,
             copy.Limits.PayloadBytes
         );
-        var evaluation = new QueryEvaluation(query, current.Machine, host);
+        var evaluation = new QueryEvaluation(query, current.Python, host);
         try
         {
             byte[]? result = null;

@@ -6,6 +6,7 @@ using Iridium.Runtime.Programs;
 using Iridium.Runtime.Prompt;
 using Iridium.Runtime.Protocol;
 using Iridium.Vm.Execution;
+using Iridium.Vm.Values;
 
 namespace Iridium.Runtime.Workers;
 
@@ -395,7 +396,7 @@ internal sealed class HostedProgram
             HasQueries = _queries is { IsEmpty: false },
             Status = WaitingPlace.StatusOf(execution.Status, place),
             WaitsAt = place,
-            Labels = ProgramLabels.Of(execution.Current?.Machine.Values),
+            Labels = ProgramLabels.Of((execution.Current?.Machine as PythonMachine)?.Values),
             Detail = execution.Detail,
             End = execution is { HasEnded: true, RunExit: { } exit }
                 ? new ProgramEnd(

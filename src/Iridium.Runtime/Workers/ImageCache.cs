@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using BitFaster.Caching.Lru;
+using Iridium.Palladium;
 using Iridium.Palladium.Library;
 using Iridium.Palladium.Queries;
 using Iridium.Runtime.Programs;

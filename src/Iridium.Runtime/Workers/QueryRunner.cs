@@ -106,7 +106,7 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramContext context
                     runtime.Limits.CallFuel,
                     runtime.Limits.PayloadBytes
                 );
-                _evaluation = new QueryEvaluation(query, current.Machine, host);
+                _evaluation = new QueryEvaluation(query, current.Python, host);
             }
             return _evaluation.Run(engine, context.Options.SliceFuel) is { } result ? new Returned(result) : null;
         }

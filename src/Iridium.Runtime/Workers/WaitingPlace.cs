@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Iridium.Palladium.Tracebacks;
 using Iridium.Runtime.Programs;
+using Iridium.Vm.Values;
 
 namespace Iridium.Runtime.Workers;
 
@@ -16,7 +17,7 @@ internal static class WaitingPlace
         // A plain call that is blocked holds up all the tasks of its service.
         if (current.IsRunning && (kind == ProgramKind.Service || tasks.IsEmpty))
         {
-            return current.Machine.Values is not null && PythonLocation.Of(current.Machine) is { } place
+            return current.Machine is PythonMachine python && PythonLocation.Of(python) is { } place
                 ? SourceLocation.Of(place.File, place.Line)
                 : SourceLocation.Unknown;
         }

@@ -38,7 +38,8 @@ internal sealed class AssemblyRun
         _start = start;
         _scope = new Scope(diagnostics, start.Names);
         _encoder = new Encoder(_scope, diagnostics);
-        (_dataLength, _codeLength) = (start.DataLength, start.CodeLength);
+        _dataLength = start.DataLength;
+        _codeLength = start.CodeLength;
         // A constant can be used before its definition, so collect them all first.
         foreach (Statement.Constant constant in statements.OfType<Statement.Constant>())
             _scope.DeclareConstant(

@@ -14,7 +14,12 @@ internal readonly record struct Number
 
     private static readonly Number Largest = OfReal(double.PositiveInfinity);
 
-    private Number(BigInteger whole, double real, bool isReal) => (Whole, Real, IsReal) = (whole, real, isReal);
+    private Number(BigInteger whole, double real, bool isReal)
+    {
+        Whole = whole;
+        Real = real;
+        IsReal = isReal;
+    }
 
     /// <summary>The integer value, or 0 for a real number.</summary>
     public BigInteger Whole { get; }
@@ -72,7 +77,8 @@ internal readonly record struct Number
     {
         if (left.IsReal || right.IsReal)
         {
-            (double x, double y) = (left.Real, right.Real);
+            double x = left.Real;
+            double y = right.Real;
             return sign switch
             {
                 "+" => OfReal(x + y),
@@ -82,7 +88,8 @@ internal readonly record struct Number
                 _ => null,
             };
         }
-        (BigInteger a, BigInteger b) = (left.Whole, right.Whole);
+        BigInteger a = left.Whole;
+        BigInteger b = right.Whole;
         return sign switch
         {
             "+" => OfWhole(a + b),

@@ -238,7 +238,8 @@ internal sealed class Parser(IReadOnlyList<Token> tokens, IEnumerable<string> ma
     private Expression? ParsePrimary()
     {
         Token token = Current;
-        if (++_parts > MaxParts)
+        _parts++;
+        if (_parts > MaxParts)
         {
             if (_parts == MaxParts + 1)
                 Report(token.Span, $"this operand has more than {MaxParts} parts");

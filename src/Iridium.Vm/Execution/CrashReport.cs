@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
 using Iridium.Vm.Assembly;
+using Iridium.Vm.Image;
 
 namespace Iridium.Vm.Execution;
 
@@ -70,7 +71,9 @@ public sealed record CrashReport
     public static CrashReport Of(Machine machine, IEnumerable<VmEvent> events, IEnumerable<SourceLine>? lines = null)
     {
         int address = machine.ProgramCounter;
-        ReadOnlySpan<int> stack = machine.Stack;
+        // Another kind of machine has none of these registers, so its report shows those of an unused one.
+        AssemblyMachine cpu = machine as AssemblyMachine ?? new(VerifiedImage.FromCode([]), machine.Limits);
+        ReadOnlySpan<int> stack = cpu.Stack;
         int[] top = stack[Math.Max(0, stack.Length - StackSlotsShown)..].ToArray();
         Array.Reverse(top);
         return new CrashReport
@@ -80,15 +83,15 @@ public sealed record CrashReport
             Address = address,
             Instruction = Disassembler.ToText(machine.Image, address),
             Source = lines?.Where(line => line.Address == address).Select(line => (SourceLine?)line).FirstOrDefault(),
-            Registers = [.. machine.Registers],
-            FloatRegisters = [.. machine.FloatRegisters],
-            EqualFlag = machine.EqualFlag,
-            Remainder = machine.Remainder,
-            LoopCounter = machine.LoopCounter,
-            BasePointer = machine.BasePointer,
+            Registers = [.. cpu.Registers],
+            FloatRegisters = [.. cpu.FloatRegisters],
+            EqualFlag = cpu.EqualFlag,
+            Remainder = cpu.Remainder,
+            LoopCounter = cpu.LoopCounter,
+            BasePointer = cpu.BasePointer,
             StackDepth = stack.Length,
             StackTop = [.. top],
-            HeapBytes = machine.HeapBytes,
+            HeapBytes = cpu.HeapBytes,
             FuelUsed = machine.FuelUsed,
             Events = [.. events],
         };

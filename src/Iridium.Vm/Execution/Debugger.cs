@@ -1,9 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using System.Text;
 using Iridium.Vm.Assembly;
-using Iridium.Vm.Isa;
-using Iridium.Vm.Values;
 
 namespace Iridium.Vm.Execution;
 
@@ -45,8 +42,11 @@ public sealed class Debugger : IEngine
 
     /// <summary>Sets a breakpoint.</summary>
     /// <returns>False if no instruction starts at the address or it already has a breakpoint.</returns>
-    public bool AddBreakpoint(Machine machine, int address) =>
-        machine.Image.HasInstructionAt(address) && _breakpoints.Add(address);
+    public bool AddBreakpoint(Machine machine, int address)
+    {
+        bool isInCode = address >= machine.Image.CodeStart && address < machine.Image.CodeEnd;
+        return isInCode && machine.IsInstructionStart(address) && _breakpoints.Add(address);
+    }
 
     /// <summary>Removes a breakpoint.</summary>
     /// <returns>False if the address had no breakpoint.</returns>
@@ -90,55 +90,17 @@ public sealed class Debugger : IEngine
 
     private RunResult StepOnce(Machine machine, List<VmEffect> effects)
     {
-        if (_traceLength == 0 || machine.State.Ended || machine.State.Stop == Stop.Waiting)
+        if (_traceLength == 0 || !machine.CanRun)
             return Interpreter.Step(machine, 1, effects);
         int address = machine.ProgramCounter;
-        int[] integers = machine.Registers.ToArray();
-        double[] floats = machine.FloatRegisters.ToArray();
-        bool flag = machine.EqualFlag;
-        Value[] values = machine.Values?.CurrentRegisters ?? [];
-        int? depth = machine.Values?.Depth;
+        Func<string> describeChanges = machine.WatchRegisters();
         RunResult result = Interpreter.Step(machine, 1, effects);
         if (_trace.Count == _traceLength)
             _trace.Dequeue();
-        string changes =
-            machine.Values is null ? Changes(machine, integers, floats, flag)
-            : machine.Values.Depth == depth ? Changes(values, machine.Values.CurrentRegisters)
-            : "";
+        string changes = describeChanges();
         if (result.Ended)
             changes = $"{changes} {result.ToText()}".TrimStart();
         _trace.Enqueue(new TraceEntry(address, Disassembler.ToText(machine.Image, address), changes));
         return result;
-    }
-
-    private static string Changes(Machine machine, int[] integers, double[] floats, bool flag)
-    {
-        var text = new StringBuilder();
-        for (int register = 0; register < InstructionSet.RegisterCount; register++)
-        {
-            if (machine.Registers[register] != integers[register])
-                text.Append(CultureInfo.InvariantCulture, $" ${register}={machine.Registers[register]}");
-            if (!machine.FloatRegisters[register].Equals(floats[register]))
-                text.Append(CultureInfo.InvariantCulture, $" f${register}={machine.FloatRegisters[register]:R}");
-        }
-        if (machine.EqualFlag != flag)
-            text.Append(flag ? " flag clear" : " flag set");
-        return text.ToString().TrimStart();
-    }
-
-    private static string Changes(Value[] before, ReadOnlySpan<Value> after)
-    {
-        var text = new StringBuilder();
-        for (int register = 0; register < Math.Min(before.Length, after.Length); register++)
-        {
-            Value value = after[register];
-            if (ValueMachine.AreSame(before[register], value))
-                continue;
-            // An object's contents can be arbitrarily large, or cyclic.
-            bool isShort = value.Ref is not (HeapObject or string { Length: > 40 });
-            text.Append(CultureInfo.InvariantCulture, $" ${register}=");
-            text.Append(isShort ? value.ToString() : $"<{Classes.Of(value).Name}>");
-        }
-        return text.ToString().TrimStart();
     }
 }

@@ -1,5 +1,5 @@
+using Iridium.Vm.Image;
 using Iridium.Vm.Isa;
-using Iridium.Vm.Jit;
 
 namespace Iridium.Vm.Execution;
 
@@ -11,7 +11,9 @@ namespace Iridium.Vm.Execution;
 /// <param name="data">The read-only section.</param>
 internal sealed class DecodedProgram(int codeStart, byte[] data)
 {
-    private CompiledProgram? _compiled;
+    /// <summary>The state that the JIT keeps here. It is dropped when the program grows.</summary>
+    public object? JitState;
+
     private int _constants;
 
     /// <summary>
@@ -43,17 +45,20 @@ internal sealed class DecodedProgram(int codeStart, byte[] data)
     /// <summary>The number of words, excluding the final sentinel.</summary>
     public int Length { get; private set; }
 
-    /// <summary>The JIT's state for this program. If two threads race to create it, the first wins.</summary>
-    public CompiledProgram Compiled =>
-        Volatile.Read(ref _compiled)
-        ?? Interlocked.CompareExchange(ref _compiled, new CompiledProgram(Grows ? Copy() : this), null)
-        ?? _compiled;
-
-    /// <summary>Whether <see cref="Compiled"/> was accessed since the program last grew.</summary>
-    public bool HasCompiled => Volatile.Read(ref _compiled) is not null;
-
-    /// <summary>The fuel used by interpreting the program before <see cref="Compiled"/> was created.</summary>
+    /// <summary>The fuel used by interpreting the program before it had a <see cref="JitState"/>.</summary>
     public long ColdFuel { get; set; }
+
+    /// <summary>Returns an image's code, which is decoded on first use. If two threads race, the first wins.</summary>
+    /// <exception cref="ArgumentException">The image does not have version 0 or 1.</exception>
+    public static DecodedProgram Of(VerifiedImage image)
+    {
+        if (Volatile.Read(ref image.Decoded) is DecodedProgram known)
+            return known;
+        if (image is IMachineFactory)
+            throw new ArgumentException("The image is not an assembly program. Use Machine.Create.", nameof(image));
+        DecodedProgram decoded = Decoder.Decode(image.CodeBytes, image.ReadOnlyBytes, image.CodeStart, image.Version);
+        return (DecodedProgram?)Interlocked.CompareExchange(ref image.Decoded, decoded, null) ?? decoded;
+    }
 
     public int AddressOf(int index) => CodeStart + index * InstructionSet.WordBytes;
 
@@ -82,7 +87,7 @@ internal sealed class DecodedProgram(int codeStart, byte[] data)
             FusedWords = Enlarge(FusedWords);
         }
         Words[Length] = FusedWords[Length] = new Decoded { Code = Operation.RanOff };
-        _compiled = null;
+        JitState = null;
         ColdFuel = 0;
     }
 
@@ -99,7 +104,11 @@ internal sealed class DecodedProgram(int codeStart, byte[] data)
         return _constants++;
     }
 
-    public void SetData(ArraySegment<byte> data) => (Data, DataLength) = (data.Array!, data.Count);
+    public void SetData(ArraySegment<byte> data)
+    {
+        Data = data.Array!;
+        DataLength = data.Count;
+    }
 
     public List<(int Index, Decoded Jump)> TakeOpenJumps()
     {
@@ -110,7 +119,7 @@ internal sealed class DecodedProgram(int codeStart, byte[] data)
     }
 
     /// <summary>Returns a copy for a compiler that runs while the program grows.</summary>
-    private DecodedProgram Copy() =>
+    public DecodedProgram Copy() =>
         new(CodeStart, Data[..DataLength])
         {
             Words = Words[..(Length + 1)],

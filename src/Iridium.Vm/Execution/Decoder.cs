@@ -22,7 +22,8 @@ internal static class Decoder
     {
         int start = program.Length;
         program.Grow(code.Length / InstructionSet.WordBytes);
-        (Decoded[] words, int length) = (program.Words, program.Length);
+        Decoded[] words = program.Words;
+        int length = program.Length;
         for (int index = start; index < length; )
         {
             ReadOnlySpan<byte> rest = code[((index - start) * InstructionSet.WordBytes)..];
@@ -99,22 +100,30 @@ internal static class Decoder
         switch ((Opcode)word.Code)
         {
             case Opcode.Djmpe or Opcode.Gotoe:
-                (word.Code, bad, ahead) = ((ushort)Opcode.Djmpe, Operation.BadDjmpe, Operation.DjmpeAhead);
+                word.Code = (ushort)Opcode.Djmpe;
+                bad = Operation.BadDjmpe;
+                ahead = Operation.DjmpeAhead;
                 break;
             case Opcode.Loop or Opcode.Loopw:
-                (word.Code, bad, ahead) = ((ushort)Opcode.Loop, Operation.BadLoop, Operation.LoopAhead);
+                word.Code = (ushort)Opcode.Loop;
+                bad = Operation.BadLoop;
+                ahead = Operation.LoopAhead;
                 break;
             case Opcode.Call or Opcode.Callw:
-                (word.Code, bad, ahead) = ((ushort)Opcode.Call, Operation.BadCall, (ushort)Opcode.Call);
+                word.Code = (ushort)Opcode.Call;
+                bad = Operation.BadCall;
+                ahead = (ushort)Opcode.Call;
                 break;
             case Opcode.Ret or Opcode.Retn:
                 word.Target = index;
                 return;
             case Opcode.Goto:
-                (bad, ahead) = (Operation.BadGoto, Operation.GotoAhead);
+                bad = Operation.BadGoto;
+                ahead = Operation.GotoAhead;
                 break;
             case Opcode.Gotone:
-                (bad, ahead) = (Operation.BadGotone, Operation.GotoneAhead);
+                bad = Operation.BadGotone;
+                ahead = Operation.GotoneAhead;
                 break;
             default:
                 return;

@@ -1,5 +1,3 @@
-using Iridium.Vm.Values;
-
 namespace Iridium.Vm.Execution;
 
 /// <summary>The kinds of request that a program can make to its host.</summary>
@@ -26,8 +24,7 @@ public enum HostRequestKind
     Random,
 
     /// <summary>
-    /// A call of the host function in <see cref="HostRequest.Call"/>. Reply with <see cref="HostReply.Result"/> or
-    /// <see cref="HostReply.Failure"/>.
+    /// A call of a host function, which only a program of version 2 can make.
     /// </summary>
     Function,
 }
@@ -42,10 +39,9 @@ public enum HostRequestKind
 public readonly record struct HostRequest(HostRequestKind Kind, int Index, int Bytes)
 {
     /// <summary>
-    /// For <see cref="HostRequestKind.Function"/>, a tuple of the function's name and arguments. The program owns these
-    /// objects.
+    /// For <see cref="HostRequestKind.Function"/>, the function and its arguments, as values of the program.
     /// </summary>
-    public TupleObject? Call { get; init; }
+    internal object? Payload { get; init; }
 }
 
 /// <summary>
@@ -54,7 +50,7 @@ public readonly record struct HostRequest(HostRequestKind Kind, int Index, int B
 /// </summary>
 public abstract record HostReply
 {
-    private HostReply() { }
+    private protected HostReply() { }
 
     /// <summary>An argument, or a line without its line ending.</summary>
     /// <param name="Value">The text.</param>
@@ -74,12 +70,4 @@ public abstract record HostReply
     /// <summary>A random number.</summary>
     /// <param name="Value">Any 32-bit integer.</param>
     public sealed record Number(int Value) : HostReply;
-
-    /// <summary>The result of a host function.</summary>
-    /// <param name="Value">The result. The program takes ownership of it.</param>
-    internal sealed record Result(Value Value) : HostReply;
-
-    /// <summary>The failure of a host function.</summary>
-    /// <param name="Exception">The exception to raise in the program.</param>
-    internal sealed record Failure(ExceptionObject Exception) : HostReply;
 }

@@ -13,7 +13,7 @@ namespace Iridium.Vm.Execution;
 public sealed partial class Interpreter
 {
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static int IndexOf(Machine machine, ref Decoded op) =>
+    private static int IndexOf(AssemblyMachine machine, ref Decoded op) =>
         (int)((nuint)Unsafe.ByteOffset(ref First(machine.SliceWords), ref op) / (nuint)Unsafe.SizeOf<Decoded>());
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -24,17 +24,17 @@ public sealed partial class Interpreter
     /// array.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static ref int Slot(Machine machine, int index) =>
+    private static ref int Slot(AssemblyMachine machine, int index) =>
         ref Unsafe.Add(ref First(machine.StackArray), (uint)index);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static ref byte HeapAt(Machine machine, int address) =>
+    private static ref byte HeapAt(AssemblyMachine machine, int address) =>
         ref Unsafe.Add(ref First(machine.HeapArray), (uint)address);
 
     /// <summary>Pushes the two slots of a call. The caller has checked that there is room.</summary>
     /// <returns>The new depth, which is the new frame's base.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static int PushFrame(Machine machine, int depth, int returnAddress)
+    private static int PushFrame(AssemblyMachine machine, int depth, int returnAddress)
     {
         ref int slot = ref Slot(machine, depth);
         slot = returnAddress;
@@ -45,7 +45,7 @@ public sealed partial class Interpreter
     /// <summary>Writes the loop's locals back to the machine and records how the slice ended.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static void Leave(
-        Machine machine,
+        AssemblyMachine machine,
         ref Decoded op,
         int depth,
         long budget,
@@ -64,7 +64,7 @@ public sealed partial class Interpreter
             machine.EndOutput(machine.SliceEffects!);
     }
 
-    internal static Fault Divide(Machine machine, int dividend, int divisor, ref int quotient)
+    internal static Fault Divide(AssemblyMachine machine, int dividend, int divisor, ref int quotient)
     {
         if (divisor == 0)
             return Fault.DivideByZero;
@@ -76,7 +76,7 @@ public sealed partial class Interpreter
         return Fault.None;
     }
 
-    internal static void DivideUnsigned(Machine machine, ref int r, in Decoded op)
+    internal static void DivideUnsigned(AssemblyMachine machine, ref int r, in Decoded op)
     {
         (uint quotient, uint remainder) = Math.DivRem((uint)Unsafe.Add(ref r, op.A), (uint)Unsafe.Add(ref r, op.B));
         machine.RemainderValue = (int)remainder;
@@ -89,11 +89,11 @@ public sealed partial class Interpreter
     private static double PopFloat(int[] stack, int depth) =>
         BinaryPrimitives.ReadDoubleLittleEndian(MemoryMarshal.AsBytes(stack.AsSpan(depth, 2)));
 
-    internal static bool IsInData(Machine machine, int address, int bytes) =>
+    internal static bool IsInData(AssemblyMachine machine, int address, int bytes) =>
         address >= 0 && (long)address + bytes <= machine.Program.DataLength;
 
     /// <summary>PRTS: prints the string at an offset in the read-only section, if it is terminated.</summary>
-    internal static Fault PrintText(Machine machine, int offset, List<VmEffect> effects)
+    internal static Fault PrintText(AssemblyMachine machine, int offset, List<VmEffect> effects)
     {
         ReadOnlySpan<byte> data = machine.Program.Data.AsSpan(0, machine.Program.DataLength);
         if (offset >= data.Length)
@@ -102,7 +102,7 @@ public sealed partial class Interpreter
         return length < 0 ? Fault.ReadOnlyBounds : machine.Print(data.Slice(offset, length), effects);
     }
 
-    internal static Fault PrintNumber(Machine machine, Opcode opcode, int value, List<VmEffect> effects)
+    internal static Fault PrintNumber(AssemblyMachine machine, Opcode opcode, int value, List<VmEffect> effects)
     {
         Span<byte> text = stackalloc byte[16];
         int length;
@@ -113,7 +113,7 @@ public sealed partial class Interpreter
         return machine.Print(text[..length], effects);
     }
 
-    internal static Fault PrintFloat(Machine machine, double value, List<VmEffect> effects)
+    internal static Fault PrintFloat(AssemblyMachine machine, double value, List<VmEffect> effects)
     {
         Span<byte> text = stackalloc byte[32];
         value.TryFormat(text, out int length, "R", CultureInfo.InvariantCulture);
@@ -122,7 +122,7 @@ public sealed partial class Interpreter
 
     /// <summary>Sets the pending request of READLN, ARG, CLOCK or RANDOM.</summary>
     /// <returns>False if the buffer for the reply is not within the heap.</returns>
-    private static bool TryRequest(Machine machine, ref int r, in Decoded op)
+    private static bool TryRequest(AssemblyMachine machine, ref int r, in Decoded op)
     {
         machine.Request = (Opcode)op.Code switch
         {
@@ -141,7 +141,7 @@ public sealed partial class Interpreter
     }
 
     /// <summary>Recreates the pending request of a machine that was restored while waiting.</summary>
-    internal static bool TryRequestAgain(Machine machine)
+    internal static bool TryRequestAgain(AssemblyMachine machine)
     {
         ref Decoded op = ref machine.Program.Words[machine.Index];
         if ((Opcode)op.Code is Opcode.Clock)

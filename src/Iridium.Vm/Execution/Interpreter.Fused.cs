@@ -152,7 +152,7 @@ public sealed partial class Interpreter
 
     /// <summary>POP, PUSH and an arithmetic instruction.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static void PopPush<TArithmetic>(Machine machine, ref int r, in Decoded op, int depth)
+    private static void PopPush<TArithmetic>(AssemblyMachine machine, ref int r, in Decoded op, int depth)
         where TArithmetic : struct, IArithmetic
     {
         ref int slot = ref Slot(machine, depth - 1);
@@ -163,7 +163,7 @@ public sealed partial class Interpreter
 
     /// <summary>POP and an arithmetic instruction.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static void PopInto<TArithmetic>(Machine machine, ref int r, in Decoded op, int depth)
+    private static void PopInto<TArithmetic>(AssemblyMachine machine, ref int r, in Decoded op, int depth)
         where TArithmetic : struct, IArithmetic
     {
         Unsafe.Add(ref r, op.D) = Slot(machine, depth);
@@ -172,7 +172,7 @@ public sealed partial class Interpreter
 
     /// <summary>SETM at a valid address, ADD to that address, and a comparison.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static bool StoreHolds<TComparison>(Machine machine, ref int r, in Decoded op)
+    private static bool StoreHolds<TComparison>(AssemblyMachine machine, ref int r, in Decoded op)
         where TComparison : struct, IComparison
     {
         int address = Unsafe.Add(ref r, op.A);
@@ -183,7 +183,7 @@ public sealed partial class Interpreter
 
     /// <summary>LOADM from a valid address, and a comparison.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static bool LoadHolds<TComparison>(Machine machine, ref int r, in Decoded op)
+    private static bool LoadHolds<TComparison>(AssemblyMachine machine, ref int r, in Decoded op)
         where TComparison : struct, IComparison
     {
         Unsafe.Add(ref r, op.A) = Unsafe.ReadUnaligned<int>(ref HeapAt(machine, Unsafe.Add(ref r, op.C)));

@@ -14,7 +14,7 @@ public sealed partial class Interpreter
     // The dispatch loop, with one case per operation in the order of the instruction table. The loop can be long, but
     // each case must be short.
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    private static void Loop<TMode>(Machine machine, long fuel)
+    private static void Loop<TMode>(AssemblyMachine machine, long fuel)
         where TMode : struct, IMode
     {
         ref Decoded op = ref machine.SliceWords[machine.Index];

@@ -1,8 +1,3 @@
-using System.Runtime.CompilerServices;
-using System.Runtime.InteropServices;
-using Iridium.Vm.Isa;
-using Iridium.Vm.Values;
-
 namespace Iridium.Vm.Execution;
 
 /// <summary>
@@ -26,22 +21,21 @@ public sealed partial class Interpreter : IEngine
     public RunResult Run(Machine machine, long fuel, List<VmEffect> effects)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(fuel, 1);
-        if (machine.Last.Ended || machine.Last.Stop == Stop.Waiting)
-            return machine.Last with { FuelUsed = 0 };
-        return machine.Values is null
-            ? Continue(machine, fuel, effects, machine.Output + machine.Limits.SliceOutputBytes)
-            : ValueInterpreter.Run(machine, fuel, effects);
+        return machine.CanRun ? machine.RunSlice(fuel, effects, tiering: null) : machine.Last with { FuelUsed = 0 };
     }
 
     /// <summary>
     /// Continues a slice that another engine started. With fuel of 1 or less, runs to the next point where a slice can
     /// end.
     /// </summary>
-    internal static RunResult Continue(Machine machine, long fuel, List<VmEffect> effects, long outputEnd) =>
+    internal static RunResult Continue(AssemblyMachine machine, long fuel, List<VmEffect> effects, long outputEnd) =>
         Begin<Freely>(machine, fuel, effects, outputEnd);
 
+    internal static RunResult StepOnce(AssemblyMachine machine, List<VmEffect> effects) =>
+        Begin<ByStep>(machine, 1, effects, long.MaxValue);
+
     /// <summary>Stores rarely used values in the machine to keep CPU registers free for the loop.</summary>
-    private static RunResult Begin<TMode>(Machine machine, long fuel, List<VmEffect> effects, long outputEnd)
+    private static RunResult Begin<TMode>(AssemblyMachine machine, long fuel, List<VmEffect> effects, long outputEnd)
         where TMode : struct, IMode
     {
         machine.EnsureIntegers();
@@ -60,22 +54,13 @@ public sealed partial class Interpreter : IEngine
     public static RunResult Step(Machine machine, long instructions, List<VmEffect> effects)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(instructions, 1);
-        if (machine.Last.Ended || machine.Last.Stop == Stop.Waiting)
+        if (!machine.CanRun)
             return machine.Last with { FuelUsed = 0 };
         RunResult result = default;
         long used = 0;
-        if (machine.Values is not null)
-        {
-            for (long count = 0; count < instructions && result.Stop == Stop.OutOfFuel; count++)
-            {
-                result = ValueInterpreter.Step(machine, effects);
-                used += result.FuelUsed;
-            }
-            return result with { FuelUsed = used };
-        }
         for (long count = 0; count < instructions && result.Stop == Stop.OutOfFuel; count++)
         {
-            result = Begin<ByStep>(machine, 1, effects, long.MaxValue);
+            result = machine.RunInstruction(effects);
             used += result.FuelUsed;
         }
         return result with { FuelUsed = used };

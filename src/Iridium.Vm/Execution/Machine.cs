@@ -1,122 +1,39 @@
-using System.Text.Unicode;
 using Iridium.Vm.Image;
 using Iridium.Vm.Isa;
-using Iridium.Vm.Values;
 
 namespace Iridium.Vm.Execution;
 
 /// <summary>
-/// The state of one running program, which an <see cref="IEngine"/> advances. Memory is allocated on demand, so an idle
-/// machine takes a few hundred bytes. This type is not thread-safe.
+/// The state of one running program, which an <see cref="IEngine"/> advances. Images of versions 0 and 1 run on an
+/// <see cref="AssemblyMachine"/>, and those of version 2 on a <c>PythonMachine</c>. This type is not thread-safe.
 /// </summary>
-public sealed class Machine
+public abstract class Machine
 {
-    internal int Index;
-    internal int[] IntegerFile = [];
-    internal double[] FloatFile = [];
-    internal byte[] HeapArray = [];
-    internal int[] StackArray = [];
-    internal int Depth;
-    internal bool Flag;
-    internal int RemainderValue;
-    internal uint Counter;
-    internal int FrameBase;
     internal long Fuel;
     internal long Output;
-    internal PartialCharacter Partial;
-    internal int HeapLength = Limits.InitialHeapBytes;
-
-    /// <summary>The allocated part of the heap: all of it, or the part in use before it last grew.</summary>
-    internal int HeapTop;
     internal RunResult Last;
     internal HostRequest Request;
 
-    // The state of the current slice.
-    internal long SliceFuel;
-    internal long SliceOutputEnd;
-    internal Decoded[] SliceWords = [];
-    internal List<VmEffect>? SliceEffects;
-
-    private readonly Func<VerifiedImage>? _takeImage;
-    private VerifiedImage? _image;
-
-    /// <summary>Creates a machine at the start of a program.</summary>
-    /// <param name="image">The program to run.</param>
-    /// <param name="limits">The resource limits, or null for the defaults.</param>
-    public Machine(VerifiedImage image, Limits? limits = null)
-        : this(image.Program, limits ?? Limits.Default)
-    {
-        _image = image;
-        if (image.Values is { } values)
-            Values = new ValueMachine(values, Limits);
-    }
-
-    /// <summary>Creates a machine for a growing program.</summary>
-    internal Machine(DecodedProgram program, Func<VerifiedImage> takeImage, Limits limits)
-        : this(program, limits) => _takeImage = takeImage;
-
-    private Machine(DecodedProgram program, Limits limits)
-    {
-        Program = program;
-        Limits = limits;
-        HeapLength = Math.Min(Limits.InitialHeapBytes, Limits.HeapBytes);
-    }
+    private protected Machine(Limits limits) => Limits = limits;
 
     /// <summary>The identifier of the run in its events.</summary>
     public Guid Id { get; init; }
 
     /// <summary>The program's image. For a REPL, this is the program as entered so far.</summary>
-    public VerifiedImage Image => _image ??= _takeImage!();
-
-    /// <summary>
-    /// The state of a version 2 program, which uses neither the registers nor the byte heap. Null for other versions.
-    /// </summary>
-    public ValueMachine? Values { get; private set; }
-
-    /// <summary>Observes each reply to a version 2 program before it is delivered.</summary>
-    internal Action<HostReply>? Replying { get; set; }
-
-    /// <summary>The image's decoded code, cached here to save an indirection on hot paths.</summary>
-    internal DecodedProgram Program;
+    public abstract VerifiedImage Image { get; }
 
     /// <summary>The machine's resource limits.</summary>
     public Limits Limits { get; }
 
     /// <summary>
-    /// Watches the slices of a Python program for work that was not charged; null for none. It can be changed between
-    /// slices. Leave it null during a replay. When it trips, the engine throws a <see cref="HostFailureException"/>.
+    /// Watches the slices for work that native functions did not charge; null for none. It can be changed between
+    /// slices. Leave it null during a replay. When it trips, the engine throws a <see cref="HostFailureException"/>. An
+    /// <see cref="AssemblyMachine"/> has no native functions, and ignores it.
     /// </summary>
     public IBackstop? Backstop { get; set; }
 
     /// <summary>The byte address of the next instruction or, after a crash, of the faulting one.</summary>
-    public int ProgramCounter => Values is null ? Program.AddressOf(Index) : Image.AddressOf(Values.Instruction);
-
-    /// <summary>The 32 integer registers.</summary>
-    public ReadOnlySpan<int> Registers => EnsureIntegers();
-
-    /// <summary>The 32 registers of the F64 instructions.</summary>
-    public ReadOnlySpan<double> FloatRegisters => EnsureFloats();
-
-    /// <summary>The result of the last comparison.</summary>
-    public bool EqualFlag => Flag;
-
-    /// <summary>The remainder of the last division.</summary>
-    public int Remainder => RemainderValue;
-
-    /// <summary>The counter of CLOOP and LOOP.</summary>
-    public uint LoopCounter => Counter;
-
-    /// <summary>Where the current call frame starts on the stack.</summary>
-    public int BasePointer => FrameBase;
-
-    /// <summary>The size of the heap in bytes. Unwritten bytes are zero.</summary>
-    public int HeapBytes => HeapLength;
-
-    /// <summary>The contents of the heap.</summary>
-    public ReadOnlySpan<byte> Heap => EnsureHeap();
-
-    /// <summary>The used slots of the stack, bottom first.</summary>
-    public ReadOnlySpan<int> Stack => StackArray.AsSpan(0, Depth);
+    public abstract int ProgramCounter { get; }
 
     /// <summary>The fuel used since the machine was created, or since a complete program started in a REPL.</summary>
     public long FuelUsed => Fuel;
@@ -130,21 +47,15 @@ public sealed class Machine
     /// <summary>The request of a machine in <see cref="Stop.Waiting"/>; otherwise null.</summary>
     public HostRequest? PendingRequest => Last.Stop == Stop.Waiting ? Request : null;
 
-    /// <summary>Sets an integer register, numbered from 0 to 31.</summary>
-    public void SetRegister(int register, int value) => EnsureIntegers()[register] = value;
+    /// <summary>Whether an engine can run the machine: it has not ended, and does not wait for its host.</summary>
+    internal bool CanRun => !Last.Ended && Last.Stop != Stop.Waiting;
 
-    /// <summary>Sets a float register, numbered from 0 to 31.</summary>
-    public void SetFloatRegister(int register, double value) => EnsureFloats()[register] = value;
-
-    /// <summary>Sets all integer and float registers to zero.</summary>
-    public void ClearRegisters()
-    {
-        IntegerFile.AsSpan().Clear();
-        FloatFile.AsSpan().Clear();
-    }
-
-    /// <summary>Writes to the heap, for debuggers and tests.</summary>
-    public void SetHeap(int address, ReadOnlySpan<byte> bytes) => bytes.CopyTo(EnsureHeap()[address..]);
+    /// <summary>Creates the kind of machine that an image needs, at the start of its program.</summary>
+    /// <param name="image">The program to run.</param>
+    /// <param name="limits">The resource limits, or null for the defaults.</param>
+    /// <param name="id">The identifier of the run in its events.</param>
+    public static Machine Create(VerifiedImage image, Limits? limits = null, Guid id = default) =>
+        image is IMachineFactory factory ? factory.Create(limits, id) : new AssemblyMachine(image, limits) { Id = id };
 
     /// <summary>Replies to <see cref="PendingRequest"/> and advances to the next instruction.</summary>
     /// <exception cref="InvalidOperationException">No request is pending, or the reply does not match it.</exception>
@@ -152,64 +63,12 @@ public sealed class Machine
     {
         if (Last.Stop != Stop.Waiting)
             throw new InvalidOperationException("No request is pending.");
-        if (Values is not null)
-        {
-            Values.CheckReply(reply);
-            Replying?.Invoke(reply);
-            ValueInterpreter.RunForHost(this, values => values.Reply(reply));
-            return;
-        }
-        ref Decoded word = ref Program.Words[Index];
-        switch (Request.Kind, reply)
-        {
-            case (HostRequestKind.Line, HostReply.Text text):
-                IntegerFile[word.B] = StoreString(IntegerFile[word.A], text.Value);
-                break;
-            case (HostRequestKind.Line, HostReply.End):
-                IntegerFile[word.B] = -1;
-                break;
-            case (HostRequestKind.Argument, HostReply.Text text):
-                IntegerFile[word.C] = StoreString(IntegerFile[word.B], text.Value);
-                break;
-            case (HostRequestKind.Argument, HostReply.End):
-                IntegerFile[word.C] = -1;
-                break;
-            case (HostRequestKind.Clock, HostReply.Milliseconds time):
-                FloatFile[word.A] = time.Value;
-                break;
-            case (HostRequestKind.Random, HostReply.Number number):
-                IntegerFile[word.A] = number.Value;
-                break;
-            default:
-                throw new InvalidOperationException($"{reply} is not a valid reply to {Request}.");
-        }
-        Index++;
-        Last = default;
+        Deliver(reply);
     }
 
-    /// <summary>
-    /// Starts a call in a version 2 program after its top-level code or previous call has completed. Run the machine
-    /// afterwards.
-    /// </summary>
-    internal void Begin(Value callee, ReadOnlySpan<Value> arguments, DictObject? keywords = null)
-    {
-        // The output limit applies per call.
-        Values!.Output = 0;
-        Value[] given = arguments.ToArray();
-        ValueInterpreter.RunForHost(this, values => values.Begin(callee, given, keywords));
-    }
-
-    /// <summary>
-    /// Raises KeyboardInterrupt in a paused or waiting version 2 program. Run the machine afterwards.
-    /// </summary>
-    /// <returns>False if the program has another version or has ended.</returns>
-    public bool Interrupt()
-    {
-        if (Values is null || Last.Ended)
-            return false;
-        ValueInterpreter.Interrupt(this);
-        return true;
-    }
+    /// <summary>Interrupts a paused or waiting program, as Ctrl+C does. Run the machine afterwards.</summary>
+    /// <returns>False if the program has ended, or its language cannot handle an interrupt.</returns>
+    public virtual bool Interrupt() => false;
 
     /// <summary>Ends a program that has not ended with <see cref="Fault.FuelLimit"/>. No handler runs.</summary>
     public void EndAtFuelLimit()
@@ -218,132 +77,26 @@ public sealed class Machine
             Last = new RunResult(Stop.Crashed, Fault.FuelLimit, (int)Fault.FuelLimit, 0);
     }
 
-    /// <summary>Starts the main module's top-level code, regardless of the current state.</summary>
-    internal void BeginTopLevelCode()
-    {
-        Values!.BeginTopLevelCode();
-        Last = default;
-    }
+    /// <summary>Runs one slice of a machine that <see cref="CanRun"/>.</summary>
+    /// <param name="tiering">
+    /// When to compile hot code, for a machine that has its own compiler; null to interpret everything.
+    /// </param>
+    internal abstract RunResult RunSlice(long fuel, List<VmEffect> effects, TieringPolicy? tiering);
 
-    /// <summary>Aborts the current call.</summary>
-    internal void Abandon()
-    {
-        Values!.Abandon();
-        Fuel += Values.Meter.TakeDebt();
-        Last = new RunResult(Stop.Halted, Fault.None, 0, 0);
-    }
+    /// <summary>Runs exactly one instruction of a machine that <see cref="CanRun"/>.</summary>
+    internal abstract RunResult RunInstruction(List<VmEffect> effects);
 
-    /// <summary>Restores the values of an earlier copy. Fuel used since then stays used.</summary>
-    internal void RollBackTo(Machine earlier) => (Values, Last) = (earlier.Values, earlier.Last);
+    /// <inheritdoc cref="Snapshot.Take(Machine)"/>
+    internal abstract byte[] TakeSnapshot();
 
-    /// <summary>Empties the stack and the heap.</summary>
-    internal void ClearMemory()
-    {
-        ClearStack();
-        HeapArray = [];
-        HeapTop = 0;
-        HeapLength = Math.Min(Limits.InitialHeapBytes, Limits.HeapBytes);
-    }
+    /// <summary>Whether an instruction starts at a byte address inside the code section.</summary>
+    internal abstract bool IsInstructionStart(int address);
 
-    internal void ClearStack()
-    {
-        Depth = 0;
-        FrameBase = 0;
-    }
+    /// <summary>Remembers the registers, for a trace.</summary>
+    /// <returns>A function that describes how they have changed since.</returns>
+    internal abstract Func<string> WatchRegisters();
 
-    /// <summary>Resets the machine to its initial state.</summary>
-    internal void Reset()
-    {
-        ClearRegisters();
-        ClearMemory();
-        (Flag, RemainderValue, Counter, Fuel) = (false, 0, 0, 0);
-    }
-
-    /// <summary>Starts running a REPL's program after it has grown or been cleared.</summary>
-    internal void Start(DecodedProgram program, int address)
-    {
-        Program = program;
-        _image = null;
-        Index = Program.IndexOf(address);
-        Last = default;
-        Partial = default;
-        Output = 0;
-    }
-
-    internal int[] EnsureIntegers() =>
-        IntegerFile.Length > 0 ? IntegerFile : IntegerFile = new int[InstructionSet.RegisterCount];
-
-    internal double[] EnsureFloats() =>
-        FloatFile.Length > 0 ? FloatFile : FloatFile = new double[InstructionSet.RegisterCount];
-
-    internal Span<byte> EnsureHeap()
-    {
-        if (HeapArray.Length < HeapLength)
-        {
-            // Grow by doubling, or a program that allocates one byte at a time would copy its heap each time.
-            long capacity = Math.Max(HeapLength, Math.Min(2L * HeapArray.Length, Limits.HeapBytes));
-            Array.Resize(ref HeapArray, (int)capacity);
-        }
-        HeapTop = HeapLength;
-        return HeapArray.AsSpan(0, HeapLength);
-    }
-
-    /// <summary>Ensures that the stack has room for more slots.</summary>
-    /// <returns>False if that exceeds the limit.</returns>
-    internal bool TryReserve(int depth, int slots)
-    {
-        long wanted = (long)depth + slots;
-        if (wanted > Limits.StackSlots)
-            return false;
-        if (wanted > StackArray.Length)
-        {
-            long doubled = Math.Max(Math.Max(wanted, 16), 2L * StackArray.Length);
-            // Copy the whole array, because an engine might have pushed values without storing the depth yet.
-            Array.Resize(ref StackArray, (int)Math.Min(doubled, Limits.StackSlots));
-        }
-        return true;
-    }
-
-    /// <summary>ALOC. The bytes are allocated on first access.</summary>
-    internal Fault Allocate(int bytes)
-    {
-        if (bytes < 0)
-            return Fault.NegativeAllocation;
-        long wanted = (long)HeapLength + bytes;
-        if (wanted > Limits.HeapBytes)
-            return Fault.HeapLimit;
-        HeapLength = (int)wanted;
-        return Fault.None;
-    }
-
-    internal bool IsInHeap(int address, int bytes) => address >= 0 && bytes >= 0 && (long)address + bytes <= HeapLength;
-
-    /// <summary>Adds a print effect if the output limit allows it. An incomplete character is buffered.</summary>
-    internal Fault Print(ReadOnlySpan<byte> utf8, List<VmEffect> effects)
-    {
-        if (utf8.Length > Limits.OutputBytes - Output)
-            return Fault.OutputLimit;
-        Output += utf8.Length;
-        string text = Partial.Append(utf8, out PartialCharacter left);
-        Partial = left;
-        if (text.Length > 0)
-            effects.Add(new VmEffect.Print(text));
-        return Fault.None;
-    }
-
-    /// <summary>Ends the output. An incomplete character is emitted as U+FFFD.</summary>
-    internal void EndOutput(List<VmEffect> effects)
-    {
-        if (Partial != default)
-            effects.Add(new VmEffect.Print("\uFFFD"));
-        Partial = default;
-    }
-
-    /// <summary>Stores as much of a string as fits in the requested buffer, without splitting a character.</summary>
-    private int StoreString(int address, string text)
-    {
-        Span<byte> buffer = EnsureHeap().Slice(address, Request.Bytes);
-        Utf8.FromUtf16(text, buffer, out _, out int stored);
-        return stored;
-    }
+    /// <summary>Completes the instruction that waits for a reply.</summary>
+    /// <exception cref="InvalidOperationException">The reply does not match the request.</exception>
+    private protected abstract void Deliver(HostReply reply);
 }

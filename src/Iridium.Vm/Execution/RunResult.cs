@@ -39,6 +39,9 @@ public enum Stop
 /// <param name="FuelUsed">The fuel used by this slice: one unit per word of each executed instruction.</param>
 public readonly record struct RunResult(Stop Stop, Fault Fault, int Code, long FuelUsed)
 {
+    /// <summary>The result that represents a rejected image: a crash before the first instruction.</summary>
+    public static RunResult InvalidImage => new(Stop.Crashed, Fault.Image, (int)Fault.Image, 0);
+
     /// <summary>Whether the program has ended.</summary>
     public bool Ended => Stop is Stop.Halted or Stop.RanOff or Stop.Illegal or Stop.Crashed or Stop.Raised;
 

@@ -4,7 +4,6 @@ using System.Numerics;
 using System.Runtime.InteropServices;
 using Iridium.Vm.Image;
 using Iridium.Vm.Isa;
-using Iridium.Vm.Values;
 
 namespace Iridium.Vm.Execution;
 
@@ -63,7 +62,7 @@ public sealed record RestoreResult(Machine? Machine, SnapshotError Error)
 
 /// <summary>
 /// Serializes the whole state of a machine between two instructions. A snapshot can be resumed by any engine on any
-/// processor. All numbers are little-endian:
+/// processor. For an <see cref="AssemblyMachine"/>, it has this layout, with little-endian numbers:
 /// <code>
 ///    0  magic "ESNP"          4  format version, 2         5  equal flag       6  stop       7  fault
 ///    8  program hash, 32      40  id, 16                   56  pc              60  remainder 64  loop counter
@@ -83,10 +82,10 @@ public static class Snapshot
     internal static ReadOnlySpan<byte> Magic => "ESNP"u8;
 
     /// <summary>Serializes the state of a machine that is not currently running a slice.</summary>
-    public static byte[] Take(Machine machine)
+    public static byte[] Take(Machine machine) => machine.TakeSnapshot();
+
+    internal static byte[] Write(AssemblyMachine machine)
     {
-        if (machine.Values is not null)
-            return ValueSnapshot.Take(machine);
         ReadOnlySpan<byte> heap = machine.HeapArray.AsSpan(0, Math.Min(machine.HeapArray.Length, machine.HeapLength));
         heap = heap[..(heap.LastIndexOfAnyExcept((byte)0) + 1)];
         ReadOnlySpan<byte> stack = MemoryMarshal.AsBytes(machine.Stack);
@@ -122,7 +121,7 @@ public static class Snapshot
 
     /// <summary>Restores a machine like the span overload, but without copying the snapshot first.</summary>
     public static RestoreResult Restore(byte[] bytes, VerifiedImage image, Limits? limits = null) =>
-        image.Values is not null ? ValueSnapshot.Restore(bytes, image, limits) : Restore(bytes.AsSpan(), image, limits);
+        image is IMachineFactory factory ? factory.Restore(bytes, limits) : Restore(bytes.AsSpan(), image, limits);
 
     /// <summary>Restores a machine from a snapshot.</summary>
     /// <param name="bytes">The snapshot, which is treated as untrusted.</param>
@@ -130,9 +129,9 @@ public static class Snapshot
     /// <param name="limits">The limits of the new machine.</param>
     public static RestoreResult Restore(ReadOnlySpan<byte> bytes, VerifiedImage image, Limits? limits = null)
     {
-        if (image.Values is not null)
-            return ValueSnapshot.Restore(bytes.ToArray(), image, limits);
-        var machine = new Machine(image, limits)
+        if (image is IMachineFactory factory)
+            return factory.Restore(bytes.ToArray(), limits);
+        var machine = new AssemblyMachine(image, limits)
         {
             Id = bytes.Length >= FixedBytes ? new Guid(bytes.Slice(40, 16)) : default,
         };
@@ -159,19 +158,12 @@ public static class Snapshot
             return SnapshotError.Checksum;
         if (!machine.Image.Hash.Span.SequenceEqual(bytes.Slice(8, 32)))
             return SnapshotError.Program;
-        (int heap, int heapStored, int stack, int floats) = (
-            Read(bytes, 92),
-            Read(bytes, 96),
-            Read(bytes, 100),
-            Read(bytes, 104)
-        );
-        if (
-            heap < 0
-            || heapStored < 0
-            || heapStored > heap
-            || stack < 0
-            || floats is not 0 and not InstructionSet.RegisterCount
-        )
+        int heap = Read(bytes, 92);
+        int heapStored = Read(bytes, 96);
+        int stack = Read(bytes, 100);
+        int floats = Read(bytes, 104);
+        bool hasValidSizes = heapStored >= 0 && heapStored <= heap && stack >= 0;
+        if (!hasValidSizes || floats is not (0 or InstructionSet.RegisterCount))
             return SnapshotError.State;
         if (heap > machine.Limits.HeapBytes || stack > machine.Limits.StackSlots)
             return SnapshotError.Limits;
@@ -180,9 +172,9 @@ public static class Snapshot
             : SnapshotError.Length;
     }
 
-    private static bool TryFill(Machine machine, ReadOnlySpan<byte> bytes)
+    private static bool TryFill(AssemblyMachine machine, ReadOnlySpan<byte> bytes)
     {
-        machine.Index = machine.Image.Program.IndexOf(Read(bytes, 56));
+        machine.Index = machine.Program.IndexOf(Read(bytes, 56));
         machine.Flag = bytes[5] == 1;
         machine.RemainderValue = Read(bytes, 60);
         machine.Counter = (uint)Read(bytes, 64);

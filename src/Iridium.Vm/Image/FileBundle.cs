@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
-using Iridium.Vm.Values;
 
 namespace Iridium.Vm.Image;
 

@@ -1,5 +1,3 @@
-using Iridium.Vm.Execution;
-
 namespace Iridium.Vm.Image;
 
 /// <summary>The reason that an image is invalid.</summary>
@@ -51,9 +49,6 @@ public enum ImageErrorKind
 /// <param name="Message">A description for display.</param>
 public sealed record ImageError(ImageErrorKind Kind, int Address, string Message)
 {
-    /// <summary>The run result that represents a rejected image: a crash before the first instruction.</summary>
-    public static RunResult Result => new(Stop.Crashed, Fault.Image, (int)Fault.Image, 0);
-
     /// <inheritdoc/>
     public override string ToString() => Message;
 }

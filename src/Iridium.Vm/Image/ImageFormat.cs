@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using Iridium.Vm.Isa;
-using Iridium.Vm.Values;
 
 namespace Iridium.Vm.Image;
 

@@ -1,8 +1,6 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
-using Iridium.Vm.Execution;
 using Iridium.Vm.Isa;
-using Iridium.Vm.Values;
 
 namespace Iridium.Vm.Image;
 
@@ -10,22 +8,23 @@ namespace Iridium.Vm.Image;
 /// An image that passed verification and is safe to run. Only this assembly can create one. It is immutable, decoded
 /// once, and shared by every machine that runs it.
 /// </summary>
-public sealed class VerifiedImage
+public class VerifiedImage
 {
     // The sections in consecutive parts. Images with the same prelude share the parts that hold it.
     private readonly byte[][] _data;
     private readonly byte[][] _code;
 
     private byte[]? _hash;
-    private DecodedProgram? _program;
 
-    private VerifiedImage(
+    /// <summary>The decoded form that an engine keeps here, so that all machines of the image share it.</summary>
+    internal object? Decoded;
+
+    private protected VerifiedImage(
         int version,
         byte[][] data,
         byte[][] code,
         int codeStart,
-        ImmutableArray<ImageError> findings,
-        ProgramCode? values = null
+        ImmutableArray<ImageError> findings
     )
     {
         Version = version;
@@ -34,7 +33,6 @@ public sealed class VerifiedImage
         CodeStart = codeStart;
         CodeEnd = codeStart + LengthOf(code);
         Warnings = findings;
-        Values = values;
     }
 
     /// <summary>The image version, from byte 4 of the header.</summary>
@@ -64,46 +62,18 @@ public sealed class VerifiedImage
     public ReadOnlyMemory<byte> Hash => _hash ??= ComputeHash();
 
     /// <summary>The source and data files that the image carries.</summary>
-    public ProgramFiles Files => Values?.Files ?? ProgramFiles.Empty;
+    public virtual ProgramFiles Files => ProgramFiles.Empty;
 
     internal byte[] ReadOnlyBytes => field ??= Join(_data);
 
     internal byte[] CodeBytes => field ??= Join(_code);
-
-    /// <summary>Decoded on first run. If two threads race, the first wins.</summary>
-    internal DecodedProgram Program =>
-        Volatile.Read(ref _program)
-        ?? Interlocked.CompareExchange(
-            ref _program,
-            Decoder.Decode(Values is null ? CodeBytes : [], Values is null ? ReadOnlyBytes : [], CodeStart, Version),
-            null
-        )
-        ?? _program;
-
-    /// <summary>The decoded code of a version 2 image; otherwise null.</summary>
-    internal ProgramCode? Values { get; }
 
     /// <summary>
     /// Returns the SHA-256 hash of the user's source code, which is independent of the compiler, library and stubs.
     /// Returns <see cref="Hash"/> if the image does not include the source.
     /// </summary>
     /// <param name="only">The name of one module, an empty string for the main module, or null for all modules.</param>
-    public ReadOnlyMemory<byte> SourceHash(string? only = null)
-    {
-        ModuleCode[] own = Array.FindAll(Values?.Modules[..Values.Own.Modules] ?? [], module =>
-            !module.IsLibrary && !module.File.EndsWith(".pyi", StringComparison.Ordinal)
-        );
-        if (only is not null)
-            own = [.. own.Where(module => only.Length == 0 || module.Name == only).Take(1)];
-        if (own.Length == 0 || own.Any(module => module.Source is null))
-            return Hash;
-        IEnumerable<string> sources = own.Select(module => $"{module.Source!.Length} {module.Source}");
-        if (only is null)
-            sources = sources.Concat(Files.Bundles.Select(bundle => Convert.ToHexString(bundle.Hash.Span)));
-        return SHA256.HashData(
-            System.Text.Encoding.UTF8.GetBytes(string.Concat(sources.Order(StringComparer.Ordinal)))
-        );
-    }
+    public virtual ReadOnlyMemory<byte> SourceHash(string? only = null) => Hash;
 
     /// <summary>Returns the whole image, including the header.</summary>
     public byte[] ToBytes() => ImageFormat.Attach(ImageFormat.Compose(Version, Join(_data), Join(_code)), Files);
@@ -136,27 +106,7 @@ public sealed class VerifiedImage
         ImmutableArray<ImageError> findings
     ) => new(version, [data.ToArray()], [code.ToArray()], ImageFormat.HeaderBytes + data.Length, findings);
 
-    internal static VerifiedImage Create(ProgramCode values) =>
-        new(
-            InstructionSet.ValueVersion,
-            values.Data,
-            [values.Prelude.Code, values.CodeAfterPrelude],
-            ImageFormat.HeaderBytes + LengthOf(values.Data),
-            [],
-            values
-        );
-
-    /// <summary>Returns the address of a value instruction. Each takes two words.</summary>
-    internal int AddressOf(int instruction) => CodeStart + instruction * 2 * InstructionSet.WordBytes;
-
-    internal bool HasInstructionAt(int address) =>
-        address >= CodeStart
-        && address < CodeEnd
-        && (
-            Values is null ? Program.IndexOf(address) >= 0 : (address - CodeStart) % (2 * InstructionSet.WordBytes) == 0
-        );
-
-    private static int LengthOf(byte[][] parts) => parts.Sum(part => part.Length);
+    private protected static int LengthOf(byte[][] parts) => parts.Sum(part => part.Length);
 
     private static byte[] Join(byte[][] parts)
     {

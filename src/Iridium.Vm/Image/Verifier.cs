@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using Iridium.Vm.Isa;
-using Iridium.Vm.Values;
 
 namespace Iridium.Vm.Image;
 
@@ -32,7 +31,11 @@ public static class Verifier
     /// <param name="image">The untrusted image bytes.</param>
     /// <param name="limits">Supplies the maximum image size.</param>
     /// <param name="library">The library for version 2 programs.</param>
-    public static VerificationResult Verify(ReadOnlyMemory<byte> image, Limits? limits = null, ILibrary? library = null)
+    public static VerificationResult Verify(
+        ReadOnlyMemory<byte> image,
+        Limits? limits = null,
+        IImageLoader? library = null
+    )
     {
         try
         {
@@ -53,7 +56,7 @@ public static class Verifier
         ReadOnlyMemory<byte> image,
         ProgramFiles files,
         Limits? limits,
-        ILibrary? library
+        IImageLoader? library
     )
     {
         ReadOnlySpan<byte> bytes = image.Span;
@@ -75,7 +78,7 @@ public static class Verifier
         ProgramFiles files,
         ReadOnlySpan<byte> data,
         ReadOnlySpan<byte> code,
-        ILibrary? library
+        IImageLoader? library
     )
     {
         if (library is null)
@@ -89,9 +92,7 @@ public static class Verifier
             );
         try
         {
-            ProgramCode program = ImageLoader.Load(data.ToArray(), code, library);
-            program.Files = files;
-            return new VerificationResult(VerifiedImage.Create(program), null);
+            return new VerificationResult(library.Load(data, code, files), null);
         }
         catch (ImageException wrong)
         {

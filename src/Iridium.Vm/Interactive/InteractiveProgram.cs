@@ -34,13 +34,13 @@ public sealed class InteractiveProgram
     public InteractiveProgram(Limits? limits = null, SourceResolver? include = null, Guid id = default)
     {
         _options = new AssemblerOptions { Limits = limits ?? Limits.Default, Include = include };
-        Machine = new Machine(_decoded, TakeImage, _options.Limits) { Id = id };
+        Machine = new AssemblyMachine(_decoded, TakeImage, _options.Limits) { Id = id };
     }
 
     /// <summary>
     /// The machine that runs every line. Adding a line while another is running abandons the running one.
     /// </summary>
-    public Machine Machine { get; }
+    public AssemblyMachine Machine { get; }
 
     /// <summary>The labels and constants declared so far.</summary>
     public SymbolTable Symbols => _symbols ??= _names.ToTable();
@@ -94,7 +94,11 @@ public sealed class InteractiveProgram
     /// <summary>Clears the code, data, symbols, stack and heap. Registers keep their values.</summary>
     public void Clear()
     {
-        (_code, _data, _names, _symbols, _decoded) = (new(), new(), NoNames(), null, NoCode());
+        _code = new();
+        _data = new();
+        _names = NoNames();
+        _symbols = null;
+        _decoded = NoCode();
         Machine.ClearMemory();
         Machine.Start(_decoded, 0);
     }

@@ -5,8 +5,14 @@ namespace Iridium.Vm.Isa;
 /// <summary>One row of the instruction table.</summary>
 public sealed class Instruction
 {
-    internal Instruction(Opcode opcode, string name, OperandForm form, int version, string effect) =>
-        (Opcode, Name, Form, Version, Effect) = (opcode, name, form, version, effect);
+    internal Instruction(Opcode opcode, string name, OperandForm form, int version, string effect)
+    {
+        Opcode = opcode;
+        Name = name;
+        Form = form;
+        Version = version;
+        Effect = effect;
+    }
 
     /// <summary>The uppercase mnemonic. Sources can use any case.</summary>
     public string Name { get; }

@@ -41,7 +41,8 @@ internal sealed record BoundsCheckElimination(byte Address, byte Limit, bool Inc
     /// <returns>0 if anything else may fault, or if no step writes the address.</returns>
     private static int ReachOf(RegionGraph graph, int head, int compare, byte address, byte limit)
     {
-        (int reach, bool stepped) = (0, false);
+        int reach = 0;
+        bool stepped = false;
         for (int index = head; index < compare; index = graph.Next(index))
         {
             ref Decoded word = ref graph[index];

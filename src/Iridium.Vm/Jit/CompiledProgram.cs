@@ -12,7 +12,7 @@ namespace Iridium.Vm.Jit;
 /// <param name="fuel">The remaining fuel.</param>
 /// <param name="entry">The entry point's number.</param>
 /// <returns>The remaining fuel, or <see cref="CompiledRegion.GuardFailed"/>.</returns>
-internal delegate long RegionCode(Machine machine, ref int r, ref double f, long fuel, int entry);
+internal delegate long RegionCode(AssemblyMachine machine, ref int r, ref double f, long fuel, int entry);
 
 /// <summary>A compiled region and its entry points.</summary>
 /// <param name="Start">The index of its first word.</param>
@@ -85,5 +85,14 @@ internal sealed class CompiledProgram
     {
         Volatile.Write(ref _regions[region], code);
         HasCode = true;
+    }
+
+    /// <summary>Returns the JIT's state for a program. If two threads race to create it, the first wins.</summary>
+    public static CompiledProgram Of(DecodedProgram program)
+    {
+        if (Volatile.Read(ref program.JitState) is CompiledProgram known)
+            return known;
+        var created = new CompiledProgram(program.Grows ? program.Copy() : program);
+        return (CompiledProgram?)Interlocked.CompareExchange(ref program.JitState, created, null) ?? created;
     }
 }

@@ -26,8 +26,13 @@ internal sealed class Inliner
     private readonly int _maxWords;
     private int _visited;
 
-    private Inliner(RegionGraph graph, Func<int, bool> isAllowed, int levels, int maxWords) =>
-        (_graph, _isAllowed, _levels, _maxWords) = (graph, isAllowed, levels, maxWords);
+    private Inliner(RegionGraph graph, Func<int, bool> isAllowed, int levels, int maxWords)
+    {
+        _graph = graph;
+        _isAllowed = isAllowed;
+        _levels = levels;
+        _maxWords = maxWords;
+    }
 
     /// <param name="isAllowed">Whether an instruction can be inlined at the call.</param>
     /// <param name="maxWords">The maximum words to inline.</param>
@@ -49,7 +54,10 @@ internal sealed class Inliner
     /// <returns>Null if no short path from here returns.</returns>
     private InlinePath? FindFrom(int index, VirtualStack stack, int level, int length)
     {
-        if (length >= MaxPathLength || ++_visited > _maxWords)
+        if (length >= MaxPathLength)
+            return null;
+        _visited++;
+        if (_visited > _maxWords)
             return null;
         if (!_graph.IsInside(index) || !_isAllowed(index))
             return null;
@@ -84,7 +92,8 @@ internal sealed class Inliner
     {
         if (_graph.FlowOf(jump) == Flow.RegisterJumpIf || _graph[jump].Target <= jump)
             return null;
-        (int target, int next) = (_graph[jump].Target, _graph.Next(jump));
+        int target = _graph[jump].Target;
+        int next = _graph.Next(jump);
         InlinePath? taken = FindFrom(target, stack, level, length);
         InlinePath? not = FindFrom(next, stack, level, length);
         return taken is null && not is null

@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
-using Iridium.Vm.Values;
 
 namespace Iridium.Vm.Jit;
 
@@ -25,21 +24,15 @@ public sealed class JitEngine : IEngine
     /// <summary>The free stack slots provided on entry to compiled code, if the limit allows.</summary>
     private const int ReservedSlots = 32;
 
-    private readonly Action<Action> _compileLater;
-    private readonly int _hotFuel;
-    private readonly HotBodies _hotBodies;
+    private readonly TieringPolicy _tiering;
 
     /// <summary>Creates an engine.</summary>
     /// <param name="compileLater">
     /// Runs a compilation later, on any thread. If null, code is compiled synchronously.
     /// </param>
     /// <param name="hotFuel">The interpreted fuel at which a region becomes hot.</param>
-    public JitEngine(Action<Action>? compileLater = null, int hotFuel = DefaultHotFuel)
-    {
-        _compileLater = compileLater ?? (compile => compile());
-        _hotFuel = hotFuel;
-        _hotBodies = new HotBodies(_compileLater, hotFuel);
-    }
+    public JitEngine(Action<Action>? compileLater = null, int hotFuel = DefaultHotFuel) =>
+        _tiering = new TieringPolicy(compileLater ?? (compile => compile()), hotFuel);
 
     /// <summary>Whether the runtime supports dynamic code. If not, the engine only interprets.</summary>
     public static bool IsSupported => RuntimeFeature.IsDynamicCodeSupported;
@@ -48,7 +41,8 @@ public sealed class JitEngine : IEngine
     internal bool Compiles { get; init; } = IsSupported;
 
     /// <summary>Whether any of the image's code has been compiled yet.</summary>
-    public static bool HasCompiled(VerifiedImage image) => image.Program.Compiled.HasCode;
+    public static bool HasCompiled(VerifiedImage image) =>
+        image.Decoded is DecodedProgram { JitState: CompiledProgram { HasCode: true } };
 
     /// <inheritdoc/>
     public RunResult Run(Machine machine, long fuel, List<VmEffect> effects)
@@ -56,10 +50,16 @@ public sealed class JitEngine : IEngine
         ArgumentOutOfRangeException.ThrowIfLessThan(fuel, 1);
         if (!Compiles)
             return Interpreter.Instance.Run(machine, fuel, effects);
-        if (machine.Last.Ended || machine.Last.Stop == Stop.Waiting)
+        if (!machine.CanRun)
             return machine.Last with { FuelUsed = 0 };
-        if (machine.Values is not null)
-            return ValueInterpreter.Run(machine, fuel, effects, _hotBodies);
+        return machine is AssemblyMachine assembly
+            ? RunRegions(assembly, fuel, effects)
+            : machine.RunSlice(fuel, effects, _tiering);
+    }
+
+    /// <summary>Runs a slice, and switches between compiled regions and the interpreter.</summary>
+    private RunResult RunRegions(AssemblyMachine machine, long fuel, List<VmEffect> effects)
+    {
         long outputEnd = machine.Output + machine.Limits.SliceOutputBytes;
         if (IsCold(machine.Program))
         {
@@ -67,7 +67,7 @@ public sealed class JitEngine : IEngine
             machine.Program.ColdFuel += interpreted.FuelUsed;
             return interpreted;
         }
-        CompiledProgram program = machine.Program.Compiled;
+        CompiledProgram program = CompiledProgram.Of(machine.Program);
         long left = fuel;
         machine.EnsureIntegers();
         if (program.Program.UsesFloats)
@@ -94,7 +94,7 @@ public sealed class JitEngine : IEngine
             long cold = Math.Min(left, program.At(region) is null ? max : 1);
             RunResult result = Interpreter.Continue(machine, cold, effects, outputEnd);
             left -= result.FuelUsed;
-            if (program.Heat(region, result.FuelUsed, _hotFuel))
+            if (program.Heat(region, result.FuelUsed, _tiering.HotFuel))
                 CompileLater(program, region);
             if (result.Stop != Stop.OutOfFuel)
                 return machine.Last = result with { FuelUsed = fuel - left };
@@ -109,7 +109,7 @@ public sealed class JitEngine : IEngine
     /// than most runs.
     /// </summary>
     private bool IsCold(DecodedProgram program) =>
-        program is { Length: > RegionPartitioner.MaxWords, HasCompiled: false } && program.ColdFuel < _hotFuel;
+        program is { Length: > RegionPartitioner.MaxWords, JitState: null } && program.ColdFuel < _tiering.HotFuel;
 
     /// <summary>Compiles a whole program immediately, for tests and benchmarks.</summary>
     /// <param name="checksFuel">
@@ -118,13 +118,13 @@ public sealed class JitEngine : IEngine
     /// <param name="speculates">Whether registers can be assumed to hold constants.</param>
     internal static void CompileAll(VerifiedImage image, bool checksFuel = true, bool speculates = true)
     {
-        CompiledProgram program = image.Program.Compiled;
+        CompiledProgram program = CompiledProgram.Of(DecodedProgram.Of(image));
         for (int region = 0; region < program.RegionCount; region++)
             Compile(program, region, checksFuel, speculates);
     }
 
     private void CompileLater(CompiledProgram program, int region, bool speculates = true) =>
-        _compileLater(() => Compile(program, region, checksFuel: true, speculates));
+        _tiering.CompileLater(() => Compile(program, region, checksFuel: true, speculates));
 
     private static void Compile(CompiledProgram program, int region, bool checksFuel = true, bool speculates = true)
     {
@@ -135,7 +135,7 @@ public sealed class JitEngine : IEngine
 
     /// <returns>Whether a slice can end at the exit point.</returns>
     private bool Enter(
-        Machine machine,
+        AssemblyMachine machine,
         CompiledProgram program,
         int region,
         CompiledRegion compiled,

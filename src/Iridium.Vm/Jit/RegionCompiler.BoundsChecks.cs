@@ -59,7 +59,9 @@ internal sealed partial class RegionCompiler
         foreach ((Label label, Deferred deferred) in exits)
         {
             _il.MarkLabel(label);
-            (_deferred, _current, _elimination) = (deferred, jump, loop);
+            _deferred = deferred;
+            _current = jump;
+            _elimination = loop;
             StoreHeapAddress();
             WriteDeferred();
             // A negative address is also below the limit. Leave that case to the original loop.

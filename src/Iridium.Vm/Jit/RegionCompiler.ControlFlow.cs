@@ -67,10 +67,13 @@ internal sealed partial class RegionCompiler
         if (!charges && _graph.FlowOf(target) == Flow.Return)
         {
             // Duplicate the return for each jump to it, so that the CPU predicts each copy separately.
-            (int current, FlagState state) = (_current, _flagState);
-            (_current, _flagState) = (target, FlagState.InLocal);
+            int current = _current;
+            FlagState state = _flagState;
+            _current = target;
+            _flagState = FlagState.InLocal;
             WriteReturn(target);
-            (_current, _flagState) = (current, state);
+            _current = current;
+            _flagState = state;
             return;
         }
         _il.Emit(OpCodes.Br, LabelOf(target));

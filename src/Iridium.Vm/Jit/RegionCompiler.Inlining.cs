@@ -26,7 +26,8 @@ internal sealed partial class RegionCompiler
         if (Inliner.Find(_graph, call, index => ScopeOf(index) == scope, maxWords) is not { } path)
             return;
         _repeated += path.Words;
-        (FlagState flag, int room) = (_flagState, _room);
+        FlagState flag = _flagState;
+        int room = _room;
         Label plain = _il.DefineLabel();
         BranchUnlessFuel(path.Fuel + 1 + Shift(call), plain);
         BranchUnlessStack(path, plain);
@@ -42,7 +43,9 @@ internal sealed partial class RegionCompiler
                 ChangeDepth(-path.Dropped.Value);
             ContinueAt(site, returned.Spent);
         }
-        (_current, _flagState, _room) = (call, flag, room);
+        _current = call;
+        _flagState = flag;
+        _room = room;
         _il.MarkLabel(plain);
     }
 
@@ -86,18 +89,21 @@ internal sealed partial class RegionCompiler
                     WritePath(branch.Taken, stack, after, returns);
                     _il.MarkLabel(not);
                     _flagState = taken == FlagState.Set ? FlagState.Clear : FlagState.Set;
-                    (path, spent) = (branch.Not, after);
+                    path = branch.Not;
+                    spent = after;
                     break;
                 case InlinePath.Call call:
                     var inner = new List<InlinedReturn>();
                     VirtualStack called = stack.Call(_graph.AddressOf(_graph.Next(call.Index)));
                     WritePath(call.Function, called, spent + 1, inner);
                     stack = stack.Pop(call.Function.Dropped!.Value)!;
-                    (path, spent) = (call.After, Join(inner));
+                    path = call.After;
+                    spent = Join(inner);
                     break;
                 case InlinePath.Instruction instruction:
                     stack = WriteInlined(instruction.Index, stack, spent);
-                    (path, spent) = (instruction.Next, spent + _graph.Next(instruction.Index) - instruction.Index);
+                    path = instruction.Next;
+                    spent = spent + _graph.Next(instruction.Index) - instruction.Index;
                     break;
             }
         }

@@ -54,7 +54,10 @@ internal sealed partial class RegionCompiler
 
     private void WriteStraight(int index, ref Decoded word)
     {
-        (byte a, byte b, byte c, int value) = (word.A, word.B, word.C, word.Value);
+        byte a = word.A;
+        byte b = word.B;
+        byte c = word.C;
+        int value = word.Value;
         switch ((Opcode)word.Code)
         {
             // The guard has checked that the register already holds the constant.
@@ -174,7 +177,9 @@ internal sealed partial class RegionCompiler
     /// <summary>Adds a known number to a register later, once for all unrolled iterations.</summary>
     private bool TryStep(ref Decoded word)
     {
-        (byte a, byte b, byte c) = (word.A, word.B, word.C);
+        byte a = word.A;
+        byte b = word.B;
+        byte c = word.C;
         return (Opcode)word.Code switch
         {
             Opcode.Inc => TryDefer(a, 1),
@@ -190,7 +195,10 @@ internal sealed partial class RegionCompiler
 
     private void WriteFloat(int index, ref Decoded word)
     {
-        (byte a, byte b, byte c, int value) = (word.A, word.B, word.C, word.Value);
+        byte a = word.A;
+        byte b = word.B;
+        byte c = word.C;
+        int value = word.Value;
         switch ((Opcode)word.Code)
         {
             case Opcode.Loadf64:
@@ -257,7 +265,9 @@ internal sealed partial class RegionCompiler
 
     private void WriteMemory(int index, ref Decoded word)
     {
-        (byte a, byte b, int value) = (word.A, word.B, word.Value);
+        byte a = word.A;
+        byte b = word.B;
+        int value = word.Value;
         switch ((Opcode)word.Code)
         {
             case Opcode.Loadm or Opcode.Ldw:

@@ -49,7 +49,9 @@ internal sealed partial class RegionCompiler
     /// </returns>
     private (int Grown, int SlotsBelow) StackNeeds(int index)
     {
-        (int depth, int grown, int dipped) = (0, 0, 0);
+        int depth = 0;
+        int grown = 0;
+        int dipped = 0;
         for (int at = index; _graph.IsInside(at) && (at == index || !_graph.IsLeader(at)); at = _graph.Next(at))
         {
             int value = _graph[at].Value;
@@ -73,7 +75,8 @@ internal sealed partial class RegionCompiler
 
     private void WriteStack(int index)
     {
-        (byte a, int value) = (_graph[index].A, _graph[index].Value);
+        byte a = _graph[index].A;
+        int value = _graph[index].Value;
         var opcode = (Opcode)_graph[index].Code;
         if (opcode is not (Opcode.Lds or Opcode.Sts))
             CheckStack(index);

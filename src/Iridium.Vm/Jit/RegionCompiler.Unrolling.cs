@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Reflection.Emit;
-using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Jit;
 
@@ -51,7 +50,8 @@ internal sealed partial class RegionCompiler
         else
             WriteUnrolled(head, jump);
         _defers = false;
-        (_flagState, _stackChecked) = (FlagState.InLocal, false);
+        _flagState = FlagState.InLocal;
+        _stackChecked = false;
         _il.MarkLabel(plain);
     }
 
@@ -89,7 +89,9 @@ internal sealed partial class RegionCompiler
         foreach ((Label label, Deferred deferred, FlagState flag) in exits)
         {
             _il.MarkLabel(label);
-            (_deferred, _flagState, _current) = (deferred, flag, jump);
+            _deferred = deferred;
+            _flagState = flag;
+            _current = jump;
             WriteDeferred();
             FallInto(after);
             if (_graph.IsInside(after))

@@ -127,7 +127,13 @@ internal sealed partial class RegionCompiler
         var method = new DynamicMethod(
             $"iridium_{start}",
             typeof(long),
-            [typeof(Machine), typeof(int).MakeByRefType(), typeof(double).MakeByRefType(), typeof(long), typeof(int)],
+            [
+                typeof(AssemblyMachine),
+                typeof(int).MakeByRefType(),
+                typeof(double).MakeByRefType(),
+                typeof(long),
+                typeof(int),
+            ],
             typeof(RegionCompiler).Module,
             skipVisibility: true
         )
@@ -257,7 +263,9 @@ internal sealed partial class RegionCompiler
             if (_graph.IsLeader(index))
             {
                 _il.MarkLabel(LabelOf(index));
-                (_flagState, _stackChecked, _current) = (FlagState.InLocal, false, index);
+                _flagState = FlagState.InLocal;
+                _stackChecked = false;
+                _current = index;
                 WriteUnrolled(index);
             }
             index = WriteInstruction(index);

@@ -21,7 +21,8 @@ internal sealed class RegionGraph
     public RegionGraph(DecodedProgram program, int start, int end)
     {
         _program = program;
-        (Start, End) = (start, end);
+        Start = start;
+        End = end;
         _leader = new bool[end - start + 1];
         _entry = new bool[end - start + 1];
         _flagLive = new bool[end - start + 1];

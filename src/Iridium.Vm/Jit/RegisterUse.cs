@@ -12,7 +12,9 @@ internal readonly record struct RegisterUse(uint Reads, uint Writes, uint FloatR
 
     public static RegisterUse Of(in Decoded word)
     {
-        (uint a, uint b, uint c) = (1u << word.A, 1u << word.B, 1u << word.C);
+        uint a = 1u << word.A;
+        uint b = 1u << word.B;
+        uint c = 1u << word.C;
         return (Opcode)word.Code switch
         {
             Opcode.Load or Opcode.Loadi32 or Opcode.Rem or Opcode.Pop or Opcode.Lds or Opcode.Heap or Opcode.Sete =>

@@ -45,7 +45,10 @@ internal sealed class CodePoints(Meter meter)
             return true;
         bool isSimple = text.Length <= Long ? !HasSurrogates(text) : Find(text).Marks is null;
         if (isSimple)
-            (_earlierSimple, _lastSimple) = (_lastSimple, text);
+        {
+            _earlierSimple = _lastSimple;
+            _lastSimple = text;
+        }
         return isSimple;
     }
 

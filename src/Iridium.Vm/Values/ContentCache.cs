@@ -66,10 +66,10 @@ internal sealed class ContentCache
             && count >= dropped
             && count <= bits
         )
-            (number, count) = (
-                FactsOf(meter, number).HighPart ??= new BigIntegerObject(number.Number >> (int)dropped),
-                count - dropped
-            );
+        {
+            number = FactsOf(meter, number).HighPart ??= new BigIntegerObject(number.Number >> (int)dropped);
+            count = count - dropped;
+        }
         return (number.Number, count);
     }
 
@@ -88,7 +88,7 @@ internal sealed class ContentCache
     }
 
     private static Facts FactsOf(Meter meter, object owner) =>
-        (meter.Contents ??= new())._facts.GetOrCreateValue(owner);
+        (meter.Caches.Contents ??= new())._facts.GetOrCreateValue(owner);
 
     private sealed class Facts
     {

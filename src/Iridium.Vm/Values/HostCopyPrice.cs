@@ -28,7 +28,11 @@ internal sealed class HostCopyPrice : IFieldVisitor
     private bool _isTooDeep;
     private int _depth;
 
-    private HostCopyPrice(Meter meter, ILibrary library) => (_meter, _library) = (meter, library);
+    private HostCopyPrice(Meter meter, ILibrary library)
+    {
+        _meter = meter;
+        _library = library;
+    }
 
     public bool IsReading => false;
 
@@ -39,13 +43,15 @@ internal sealed class HostCopyPrice : IFieldVisitor
         price.Charge(request);
         if (!price._isTooDeep)
             return;
-        (price._isConversion, price._isTooDeep) = (true, false);
+        price._isConversion = true;
+        price._isTooDeep = false;
         price.Charge(request);
     }
 
     private void Charge(Value value)
     {
-        if (_isTooDeep |= _depth == MaxDepth)
+        _isTooDeep |= _depth == MaxDepth;
+        if (_isTooDeep)
             return;
         long bytes = value.Ref is string text ? 2L * text.Length : value.Object?.Size ?? 0;
         _meter.Work(
@@ -77,7 +83,8 @@ internal sealed class HostCopyPrice : IFieldVisitor
                 break;
         }
         // Arguments are converted in the order of the parameters, which need not be that of the keywords.
-        if (--_depth <= ArgumentDepth && _isConversion)
+        _depth--;
+        if (_depth <= ArgumentDepth && _isConversion)
             _isTooDeep = false;
     }
 

@@ -15,10 +15,10 @@ internal interface IFieldVisitor
     bool IsReading { get; }
 
     /// <summary>
-    /// The format version of the snapshot being written or read, for fields that older formats lack. 0 for other
-    /// visitors.
+    /// Whether the visitor needs all that a snapshot holds. Otherwise it skips weak references, and the numbers that
+    /// only affect prices.
     /// </summary>
-    int SnapshotFormat => 0;
+    bool IsSnapshot => false;
 
     /// <summary>
     /// Whether only references are followed, to count memory. An object then need not encode its other fields.

@@ -1,10 +1,12 @@
+using Iridium.Vm.Image;
+
 namespace Iridium.Vm.Values;
 
 /// <summary>
 /// The built-in functions, types and modules available to programs. A library is immutable and shared by all programs.
 /// The VM does not depend on any particular library.
 /// </summary>
-public interface ILibrary
+public interface ILibrary : IImageLoader
 {
     /// <summary>The library version. It must change whenever anything that a snapshot can refer to changes.</summary>
     internal string Version { get; }
@@ -38,7 +40,7 @@ public interface ILibrary
     /// Returns a note to append to a ModuleNotFoundError if the program's files have the module in a form that cannot
     /// run; otherwise null.
     /// </summary>
-    internal string? NoteOnModule(Image.ProgramFiles files, string name) => null;
+    internal string? NoteOnModule(ProgramFiles files, string name) => null;
 
     /// <summary>
     /// Returns a note to append to a TypeError if CPython's function accepts the keyword but the library's does not;
@@ -47,10 +49,18 @@ public interface ILibrary
     internal string? NoteOnKeyword(string qualifiedName, string keyword) => null;
 
     /// <summary>Tells whether the library or a program's files have the source of a module.</summary>
-    internal ModuleKind FindSource(Iridium.Vm.Image.ProgramFiles files, string name) => ModuleKind.Missing;
+    internal ModuleKind FindSource(ProgramFiles files, string name) => ModuleKind.Missing;
 
     /// <summary>Compiles a module that <see cref="FindSource"/> has found, and charges the machine for that.</summary>
     /// <returns>The image of a <see cref="CodeUnit"/>.</returns>
     /// <exception cref="ProgramError">The source has an error, or is too large.</exception>
     internal byte[] CompileModule(ValueMachine machine, string name) => throw new NotSupportedException();
+
+    [Bounded("The limit on the size of an image bounds it, and no program is running yet.")]
+    VerifiedImage IImageLoader.Load(ReadOnlySpan<byte> data, ReadOnlySpan<byte> code, ProgramFiles files)
+    {
+        ProgramCode program = ImageLoader.Load(data.ToArray(), code, this);
+        program.Files = files;
+        return new PythonImage(program);
+    }
 }

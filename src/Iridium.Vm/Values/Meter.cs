@@ -37,16 +37,24 @@ public sealed class Meter
     private long _unpaidBytes;
     private long _scratchBytes;
     private int _deepestNesting;
-    private int _identities;
-    private CodePoints? _codePoints;
-    private Dictionary<HeapObject, int>? _shared;
+    private long _before;
+
+    /// <summary>Fuel charged by native code and not yet deducted from the slice.</summary>
+    internal long Debt;
+
+    /// <summary>The part of the backstop that looks for memory which is kept without a charge.</summary>
+    internal RetentionAudit Audit;
+
+    // Objects get their program's meter but not its machine, so the meter carries these two for them.
+    internal HeapContext Heap;
+    internal HeapCaches Caches;
 
     internal Meter(long limitBytes, int seed, long maxWork = Isa.Limits.DefaultInstructionFuel)
     {
         _limit = limitBytes;
         MaxWork = maxWork;
         TakeDebt();
-        Seed = seed;
+        Heap.Seed = seed;
     }
 
     /// <summary>
@@ -55,33 +63,12 @@ public sealed class Meter
     /// </summary>
     public static Meter Unlimited() => new(UnlimitedBytes, 0);
 
-    /// <summary>
-    /// The seed for string hashes. It is per program, so that untrusted input cannot be crafted to collide.
-    /// </summary>
-    internal int Seed { get; set; }
-
-    /// <summary>The program's cache for indexing strings by code point.</summary>
+    /// <summary>Indexes strings by code point, and charges this meter for that.</summary>
     internal CodePoints CodePoints
     {
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
-        get => _codePoints ??= new(this);
+        get => Caches.CodePoints ??= new(this);
     }
-
-    /// <summary>
-    /// The program's cache for facts about large values, or null until first use. It keeps nothing alive.
-    /// </summary>
-    internal ContentCache? Contents { get; set; }
-
-    /// <summary>Drops the caches that can keep uncounted memory alive.</summary>
-    internal void DropCaches()
-    {
-        _arrayPool = null;
-        _codePoints = null;
-        RecentLayouts = null;
-    }
-
-    /// <summary>The cache of <see cref="HashTable.ShareRecentKeys"/>. No charge depends on it.</summary>
-    internal HashTable.Layout?[]? RecentLayouts { get; set; }
 
     /// <summary>The bytes that were live at the last recount, plus the bytes charged since then.</summary>
     public long Used { get; private set; }
@@ -90,11 +77,6 @@ public sealed class Meter
 
     /// <summary>The fuel that one instruction may cost.</summary>
     internal long MaxWork { get; set; }
-
-    /// <summary>The number of shapes cached by the program's classes. No charge depends on it.</summary>
-    internal int SharedShapes { get; set; }
-
-    private long _before;
 
     /// <summary>Marks the start of an instruction that can allocate.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -106,7 +88,12 @@ public sealed class Meter
 
     /// <summary>An instruction begins, or the next step of a native function that works in steps.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal void BeginStep() => (_unpaidBytes, _scratchBytes, _deepestNesting) = (0, 0, 0);
+    internal void BeginStep()
+    {
+        _unpaidBytes = 0;
+        _scratchBytes = 0;
+        _deepestNesting = 0;
+    }
 
     /// <summary>Notes how deep native code has recursed, for <see cref="ChargeThrow"/>.</summary>
     internal void Reach(int depth) => _deepestNesting = Math.Max(_deepestNesting, depth);
@@ -128,9 +115,6 @@ public sealed class Meter
     /// <summary>Consults the host's <see cref="IBackstop"/>, if there is one.</summary>
     internal Action? CheckBackstop { get; set; }
 
-    /// <summary>The part of the backstop that looks for memory which is kept without a charge.</summary>
-    internal RetentionAudit Audit;
-
     /// <summary>Clears <see cref="Debt"/>, and returns what it was.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal long TakeDebt()
@@ -149,9 +133,6 @@ public sealed class Meter
             WorkLimitException => Fault.WorkLimit,
             _ => null,
         };
-
-    /// <summary>Fuel charged by native code and not yet deducted from the slice.</summary>
-    internal long Debt;
 
     /// <summary>Measures the live objects, excluding those that only native code holds. Set by the machine.</summary>
     internal Func<long>? Recount { get; set; }
@@ -378,93 +359,36 @@ public sealed class Meter
         public void Dispose() => meter.Nesting -= levels;
     }
 
-    /// <summary>
-    /// A pool of arrays that lists have outgrown, indexed by log2 of the length. Reuse saves most of the garbage
-    /// collector's work.
-    /// </summary>
-    private Value[]?[]? _arrayPool;
-
-    /// <remarks>
-    /// Charges do not depend on the pool, because a restored machine has an empty one and must behave identically.
-    /// </remarks>
-    internal Value[] RentArray(int length)
-    {
-        int place = System.Numerics.BitOperations.Log2((uint)length);
-        if (_arrayPool?[place] is not { } array || array.Length != length)
-            return new Value[length];
-        _arrayPool[place] = null;
-        return array;
-    }
-
-    /// <param name="array">An array that is no longer referenced.</param>
-    /// <param name="used">The number of leading items that can be bound.</param>
-    internal void ReturnArray(Value[] array, int used)
-    {
-        if (array.Length == 0)
-            return;
-        array.AsSpan(0, used).Clear();
-        (_arrayPool ??= new Value[]?[32])[System.Numerics.BitOperations.Log2((uint)array.Length)] = array;
-    }
-
     /// <param name="fields">The visitor.</param>
     /// <param name="isInInstruction">
     /// Whether an instruction is incomplete, so that the next recount must add what it has charged.
     /// </param>
     internal void Visit(IFieldVisitor fields, bool isInInstruction)
     {
-        (int seed, long used) = (Seed, Used);
-        fields.Visit(ref seed);
+        long used = Used;
+        fields.Visit(ref Heap.Seed);
         fields.Visit(ref used);
-        fields.Visit(ref _identities);
-        (Seed, Used) = (seed, used);
+        fields.Visit(ref Heap.LastIdentity);
+        Used = used;
         long held = isInInstruction ? Used - _before : 0;
-        if (isInInstruction && fields.SnapshotFormat >= 6)
+        if (isInInstruction && fields.IsSnapshot)
             fields.Visit(ref held);
         if (fields.IsReading)
             _before = Used - Math.Clamp(held, 0, Math.Max(0, Used));
-        int count = _shared?.Count ?? 0;
-        fields.Visit(ref count);
-        KeyValuePair<HeapObject, int>[] known = _shared is null ? [] : [.. _shared];
-        for (int index = 0; index < count; index++)
-        {
-            (Value item, int identity) = fields.IsReading
-                ? (default, 0)
-                : ((Value)known[index].Key, known[index].Value);
-            fields.Visit(ref item);
-            fields.Visit(ref identity);
-            if (fields.IsReading && item.Ref is HeapObject shared)
-                (_shared ??= new Dictionary<HeapObject, int>(ReferenceEqualityComparer.Instance))[shared] = identity;
-        }
+        Heap.VisitSharedIdentities(fields);
     }
-
-    /// <summary>
-    /// The library's arithmetic context, such as the decimal precision, or null until first use. It is stored here
-    /// because comparisons need it and have no access to the machine.
-    /// </summary>
-    internal HeapObject? ArithmeticContext;
 
     /// <summary>
     /// Takes another meter's seed, identities and memory count, because its objects move to this meter's program.
     /// </summary>
-    internal void TakeStateFrom(Meter other) =>
-        (Seed, Used, _identities, _shared) = (other.Seed, other.Used, other._identities, other._shared?.ToDictionary());
+    internal void TakeStateFrom(Meter other)
+    {
+        Used = other.Used;
+        Heap.TakeIdentitiesFrom(other.Heap);
+    }
 
     /// <summary>Sets <see cref="Used"/> to a measured size.</summary>
     internal void SetUsed(long bytes) => Used = _before = bytes;
-
-    internal int NewIdentity() => ++_identities;
-
-    /// <summary>
-    /// Returns the identity of a library type or function. These objects are shared, so each program numbers them
-    /// separately.
-    /// </summary>
-    internal int IdentityOfShared(HeapObject item)
-    {
-        _shared ??= new Dictionary<HeapObject, int>(ReferenceEqualityComparer.Instance);
-        if (!_shared.TryGetValue(item, out int identity))
-            _shared[item] = identity = NewIdentity();
-        return identity;
-    }
 
     private void Settle()
     {
@@ -482,7 +406,7 @@ public sealed class Meter
     /// </summary>
     private void RecountLive()
     {
-        DropCaches();
+        Caches.Drop();
         if (Recount is null)
             return;
         long held = Used - _before;

@@ -55,7 +55,8 @@ internal sealed class NameMap(int capacity = 8)
     private bool TryProbe(string name, int start, out Value value)
     {
         (string? Name, Value Value)[] entries = _entries;
-        (int mask, int end) = (entries.Length - 1, start);
+        int mask = entries.Length - 1;
+        int end = start;
         while (end < start + MaxProbes && entries[end & mask].Name is { } known && !ReferenceEquals(known, name))
             end++;
         int place = end < start + MaxProbes && entries[end & mask].Name is not null ? end : start;
@@ -73,7 +74,8 @@ internal sealed class NameMap(int capacity = 8)
     private void Grow()
     {
         (string? Name, Value Value)[] old = _entries;
-        (_entries, Count) = (new (string?, Value)[2 * old.Length], 0);
+        _entries = new (string?, Value)[2 * old.Length];
+        Count = 0;
         foreach ((string? name, Value value) in old)
             if (name is not null)
                 TryAdd(name, value);

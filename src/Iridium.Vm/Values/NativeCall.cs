@@ -68,7 +68,7 @@ internal ref struct NativeCall
                 $"'{Classes.Of(this[index]).FullName}' object cannot be interpreted as an integer"
             )
             {
-                Conversion = Machine.FindMember(value, "__index__").IsBound ? (index, Classes.Int) : null,
+                Conversion = Machine.Members.FindMember(value, "__index__").IsBound ? (index, Classes.Int) : null,
             };
     }
 
@@ -83,7 +83,7 @@ internal ref struct NativeCall
         if (value.Ref is not BigIntegerObject big)
             throw new ProgramError(ErrorKind.TypeError, $"must be real number, not {Classes.Of(this[index]).FullName}")
             {
-                Conversion = Machine.FindMember(value, "__float__").IsBound ? (index, Classes.Float) : null,
+                Conversion = Machine.Members.FindMember(value, "__float__").IsBound ? (index, Classes.Float) : null,
             };
         return PlainData.ToFloat(big.Number);
     }
@@ -94,7 +94,7 @@ internal ref struct NativeCall
     /// </summary>
     public readonly bool Truth(int index) =>
         ValueMachine.TryTruth(this[index], out bool truth) ? truth
-        : !Machine.HasPrelude("call_converted") ? true
+        : !Machine.Prelude.Has("call_converted") ? true
         : throw new ProgramError(ErrorKind.TypeError, "a bool is required") { Conversion = (index, Classes.Bool) };
 
     /// <summary>Returns an argument of a VM or library type.</summary>
@@ -139,7 +139,7 @@ internal ref struct NativeCall
     public readonly Value RequestFromHost(TupleObject function)
     {
         HostCopyPrice.Charge(Meter, Machine.Library, function);
-        return Machine.Ask(new HostRequest(HostRequestKind.Function, 0, int.MaxValue) { Call = function });
+        return Machine.Ask(new HostRequest(HostRequestKind.Function, 0, int.MaxValue) { Payload = function });
     }
 
     /// <summary>Writes to the program's output without adding a newline.</summary>

@@ -14,8 +14,12 @@ internal static partial class PlainData
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool TryEquals(Meter meter, Value left, Value right, int depth, out bool equal)
     {
-        if (ReferenceEquals(left.Ref, right.Ref) && ((equal = left.Bits == right.Bits) || left.IsInteger))
-            return true;
+        if (ReferenceEquals(left.Ref, right.Ref))
+        {
+            equal = left.Bits == right.Bits;
+            if (equal || left.IsInteger)
+                return true;
+        }
         return TryEqualsDistinct(meter, left, right, depth, out equal);
     }
 
@@ -69,7 +73,8 @@ internal static partial class PlainData
     {
         if (left.IsFloat && right.IsFloat)
         {
-            (double a, double b) = (left.Float, right.Float);
+            double a = left.Float;
+            double b = right.Float;
             return a < b ? -1
                 : a > b ? 1
                 : a == b ? 0
@@ -200,13 +205,26 @@ internal static partial class PlainData
     }
 
     /// <summary>
+    /// Implements <c>is</c>. Strings, and numbers of the same type, have no identity and are compared by value.
+    /// </summary>
+    internal static bool AreSame(Value left, Value right)
+    {
+        if (ReferenceEquals(left.Ref, right.Ref))
+            return left.Bits == right.Bits;
+        return left.Ref is string a && right.Ref is string b && a == b
+            || left.Ref is TupleObject { IsPlainEmpty: true } && right.Ref is TupleObject { IsPlainEmpty: true }
+            || left.Ref is BytesObject { Count: 0 } && right.Ref is BytesObject { Count: 0 }
+            || left.Ref is BigIntegerObject x && right.Ref is BigIntegerObject y && x.Number == y.Number;
+    }
+
+    /// <summary>
     /// Implements <c>is</c>, and charges for the strings and large integers that it compares by value.
     /// </summary>
     internal static bool AreSame(Meter meter, Value left, Value right)
     {
         if (left.Ref != right.Ref)
             ChargeForComparison(meter, left, right);
-        return ValueMachine.AreSame(left, right);
+        return AreSame(left, right);
     }
 
     /// <summary>

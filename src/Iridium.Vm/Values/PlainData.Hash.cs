@@ -88,9 +88,9 @@ internal static partial class PlainData
     public static long HashIdentity(Meter meter, HeapObject item)
     {
         if (item.Mark == HeapObject.Shared)
-            return meter.IdentityOfShared(item);
+            return meter.Heap.IdentityOfShared(item);
         if (item.Identity == 0)
-            item.Identity = meter.NewIdentity();
+            item.Identity = meter.Heap.NewIdentity();
         return item.Identity;
     }
 
@@ -143,7 +143,7 @@ internal static partial class PlainData
         {
             case Hashing.ByName
                 when item is InstanceObject member && member.GetAttribute("_name_") is { Ref: string } name:
-                return TryHash(meter, name, meter.Seed, depth, out hash);
+                return TryHash(meter, name, meter.Heap.Seed, depth, out hash);
             case Hashing.UserDefined
                 when item is InstanceObject record && record.Class.GeneratedMethods.Hash is { } fields:
                 using (meter.Nest(depth + 1))
@@ -222,7 +222,8 @@ internal static partial class PlainData
 
     private static bool TryHashSet(Meter meter, SetObject set, int seed, int depth, out long hash)
     {
-        if ((hash = set.CachedHash(seed)) != 0)
+        hash = set.CachedHash(seed);
+        if (hash != 0)
             return true;
         CheckDepth(meter, depth, "while calculating a hash");
         meter.Work(set.Count);

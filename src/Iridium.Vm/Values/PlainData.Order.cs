@@ -100,7 +100,8 @@ internal static partial class PlainData
         int common = left.AsSpan().CommonPrefixLength(right);
         if (common == left.Length || common == right.Length)
             return left.Length.CompareTo(right.Length);
-        (char a, char b) = (left[common], right[common]);
+        char a = left[common];
+        char b = right[common];
         return char.IsSurrogate(a) != char.IsSurrogate(b) && a >= 0xD800 && b >= 0xD800
             ? char.IsSurrogate(a)
                 ? 1

@@ -31,7 +31,7 @@ internal sealed class ReferenceSearch(long allowance)
 
     public void Visit(IFieldVisitor fields)
     {
-        if (fields.SnapshotFormat >= 6)
+        if (fields.IsSnapshot)
             fields.Visit(ref _budget);
     }
 }

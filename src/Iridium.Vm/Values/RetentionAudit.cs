@@ -41,7 +41,8 @@ internal struct RetentionAudit
     {
         Meter meter = machine.Meter;
         long difference = backstop.AllocatedBytes - meter.TotalBytes;
-        (_uncharged, _difference) = (Math.Max(0, _uncharged + difference - _difference), difference);
+        _uncharged = Math.Max(0, _uncharged + difference - _difference);
+        _difference = difference;
         long most = meter.Limit + meter.Limit / 2 + SlackBytes;
         if (
             _uncharged < MinInterval
@@ -50,7 +51,8 @@ internal struct RetentionAudit
         )
             return;
         long live = MemoryCounter.Measure(machine);
-        (_uncharged, _excess) = (0, Math.Max(0, live - meter.Used));
+        _uncharged = 0;
+        _excess = Math.Max(0, live - meter.Used);
         // The measurement's own allocations are not the program's.
         meter.CheckBackstop?.Invoke();
         Begin(meter, backstop);
@@ -63,5 +65,9 @@ internal struct RetentionAudit
     }
 
     /// <summary>Called after a recount, which has replaced the charges with the real count.</summary>
-    public void Reset() => (_uncharged, _excess) = (0, 0);
+    public void Reset()
+    {
+        _uncharged = 0;
+        _excess = 0;
+    }
 }

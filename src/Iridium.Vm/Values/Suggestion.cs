@@ -65,11 +65,9 @@ internal static class Suggestion
             costs[column] = column * Change;
         for (int row = 1; row <= from.Length; row++)
         {
-            (char letter, char lowerLetter, int diagonal) = (
-                from[row - 1],
-                char.ToLowerInvariant(from[row - 1]),
-                costs[0]
-            );
+            char letter = from[row - 1];
+            char lowerLetter = char.ToLowerInvariant(from[row - 1]);
+            int diagonal = costs[0];
             costs[0] = row * Change;
             for (int column = 1; column < costs.Length; column++)
             {

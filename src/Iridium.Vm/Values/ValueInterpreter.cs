@@ -1,5 +1,4 @@
 using Iridium.Vm.Execution;
-using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
@@ -18,14 +17,14 @@ internal static unsafe partial class ValueInterpreter
     /// <param name="machine">A machine that has not ended.</param>
     /// <param name="fuel">The fuel for the slice.</param>
     /// <param name="effects">Receives the program's effects.</param>
-    /// <param name="hot">Samples the current function and compiles hot ones.</param>
+    /// <param name="tiering">When hot functions are compiled; null to interpret everything.</param>
     [Amortized("Every round spends fuel, and the slice ends when that is used up.")]
-    public static RunResult Run(Machine machine, long fuel, List<VmEffect> effects, HotBodies? hot = null)
+    public static RunResult Run(PythonMachine machine, long fuel, List<VmEffect> effects, TieringPolicy? tiering)
     {
-        ValueMachine values = machine.Values!;
+        ValueMachine values = machine.Values;
         values.Effects = effects;
         values.OutputEnd = values.Output + machine.Limits.SliceOutputBytes;
-        long part = hot is null ? fuel : Math.Min(fuel, HotBodies.Interval - values.UnsampledFuel);
+        long part = tiering is null ? fuel : Math.Min(fuel, HotBodies.Interval - values.UnsampledFuel);
         values.Granted = part;
         values.Budget = (long)values.Next + part * Op.Bytes;
         Watch(values, machine.Backstop);
@@ -45,10 +44,9 @@ internal static unsafe partial class ValueInterpreter
             if (machine.Backstop is { } backstop)
                 values.Meter.Audit.Check(values, backstop);
             // A host request ends a part early. Compiling is paid for only by fuel that was used.
-            hot?.Sample(
-                values,
-                Math.Clamp(part - values.Granted + values.SliceFuelUsed, 0, part) + values.UnsampledFuel
-            );
+            long partFuel = Math.Clamp(part - values.Granted + values.SliceFuelUsed, 0, part);
+            if (tiering is not null)
+                HotBodies.Sample(values, tiering, partFuel + values.UnsampledFuel);
             // A call that has ended leaves nothing to sample. Its fuel counts toward the next sample, or short calls
             // would never get hot.
             values.UnsampledFuel =
@@ -68,9 +66,9 @@ internal static unsafe partial class ValueInterpreter
     }
 
     /// <summary>Runs one instruction without specialization or fusion.</summary>
-    public static RunResult Step(Machine machine, List<VmEffect> effects)
+    public static RunResult Step(PythonMachine machine, List<VmEffect> effects)
     {
-        ValueMachine values = machine.Values!;
+        ValueMachine values = machine.Values;
         // A call that the host has begun may already be over, as when it only creates a coroutine.
         if (values.Stopped != Stop.OutOfFuel)
             return Report(machine, 0);
@@ -89,9 +87,9 @@ internal static unsafe partial class ValueInterpreter
         return Report(machine, 1 - (values.Budget - (long)values.Next) / Op.Bytes);
     }
 
-    public static void Interrupt(Machine machine)
+    public static void Interrupt(PythonMachine machine)
     {
-        Guard(machine.Values!, static values => values.Interrupt());
+        Guard(machine.Values, static values => values.Interrupt());
         Report(machine, 0);
     }
 
@@ -99,9 +97,9 @@ internal static unsafe partial class ValueInterpreter
     /// Runs what the host does between slices, such as starting a call or delivering a reply. It can run native code
     /// and exceed a limit as an instruction can; the next slice reports that.
     /// </summary>
-    internal static void RunForHost(Machine machine, Action<ValueMachine> run)
+    internal static void RunForHost(PythonMachine machine, Action<ValueMachine> run)
     {
-        ValueMachine values = machine.Values!;
+        ValueMachine values = machine.Values;
         machine.Fuel += values.Meter.TakeDebt();
         values.Meter.BeginStep();
         Contain(values, run);
@@ -125,9 +123,9 @@ internal static unsafe partial class ValueInterpreter
     }
 
     /// <summary>Copies the value machine's status to the outer machine.</summary>
-    internal static RunResult Report(Machine machine, long used)
+    internal static RunResult Report(PythonMachine machine, long used)
     {
-        ValueMachine values = machine.Values!;
+        ValueMachine values = machine.Values;
         machine.Fuel += used;
         machine.Output = values.Output;
         if (values.Stopped == Stop.Waiting)
@@ -136,7 +134,7 @@ internal static unsafe partial class ValueInterpreter
         {
             Stop.Raised => 1,
             Stop.Crashed => (int)values.Fault,
-            _ => values.ExitCode,
+            _ => values.Exceptions.ExitCode,
         };
         return machine.Last = new RunResult(values.Stopped, values.Fault, code, used);
     }
@@ -195,7 +193,7 @@ internal static unsafe partial class ValueInterpreter
         machine.Meter.ChargeThrow();
         if (raised.Arguments.Items is [{ Ref: string message }])
             machine.Meter.Work(message.Length / 8);
-        return Catch(machine, values => values.Throw(raised));
+        return Catch(machine, values => values.Exceptions.Throw(raised));
     }
 
     private static ExceptionObject? Catch(ValueMachine machine, Action<ValueMachine> run)

@@ -4,6 +4,7 @@ using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library;
 using Iridium.Vm.Image;
+using Iridium.Vm.Values;
 
 namespace Iridium.Actors.Tests.Runtime;
 
@@ -123,7 +124,7 @@ internal sealed class DrivenProgram
         UpgradeOutcome? outcome = Runtime.Upgrades.TakeOutcome();
         if (outcome?.Code is not { } code)
             return outcome;
-        bool isLinked = code.Image.Values!.Functions.Length != code.Image.Values.Own.Functions;
+        bool isLinked = code.Image.Values!.Functions.Length != code.Image.Values!.Own.Functions;
         _versions[code.Template.Hash] = isLinked ? code with { Image = Reloaded.GetValue(code.Image, Reload) } : code;
         return outcome;
     }

@@ -33,7 +33,10 @@ public sealed class MemoryEstimateTests
                 kept = None
                 bytes(5_000_000)
             """;
-        var machine = new Machine(PythonScript.Compile(Source).Verified, new Vm.Isa.Limits { HeapBytes = 16 << 20 });
+        var machine = new PythonMachine(
+            PythonScript.Compile(Source).Verified,
+            new Vm.Isa.Limits { HeapBytes = 16 << 20 }
+        );
         _program = new ProgramMachine(machine, new RecordedLimits(), tenant: "", module: "", new MachineState());
         Finish();
     }
@@ -61,12 +64,12 @@ public sealed class MemoryEstimateTests
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private WeakReference Kept() => new(_program.Machine.Values!.FindVariable("kept").Ref);
+    private WeakReference Kept() => new(_program.Python.Values.FindVariable("kept").Ref);
 
     /// <returns>The estimate after the call.</returns>
     private long Call(string function, long argument)
     {
-        _program.Machine.Begin(_program.Machine.Values!.FindVariable(function), [(Value)argument]);
+        _program.Python.Begin(_program.Python.Values.FindVariable(function), [(Value)argument]);
         Finish();
         return _program.EstimateLiveBytes();
     }

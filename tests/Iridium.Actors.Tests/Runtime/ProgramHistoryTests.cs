@@ -2,6 +2,7 @@ using Iridium.Actors.Protocol;
 using Iridium.Actors.Tests.Programs;
 using Iridium.Palladium.Tracebacks;
 using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
 using Iridium.Vm.Jit;
 using Iridium.Vm.Values;
 
@@ -152,7 +153,7 @@ public sealed class ProgramHistoryTests
         );
         history.GoTo(0);
         List<(long Position, int Line)> stops = [];
-        do stops.Add((history.Position, PythonLocation.Of(history.Machine)!.Line));
+        do stops.Add((history.Position, PythonLocation.Of((PythonMachine)history.Machine)!.Line));
         while (history.Step(StepKind.Into));
 
         Assert.Equal([1, 2, 3, 2, 3, 4, 2, 3, 2, 5], stops.Select(stop => stop.Line));
@@ -179,10 +180,10 @@ public sealed class ProgramHistoryTests
     /// </summary>
     private static string StateOf(Machine machine)
     {
-        if (machine.Values is null)
+        if (machine is not PythonMachine python)
             return Convert.ToHexString(Snapshot.Take(machine));
         var to = new ByteWriter();
-        SnapshotWriter.Write(machine.Values, to);
+        SnapshotWriter.Write(python.Values, to);
         return $"{machine.FuelUsed} {Convert.ToHexString(to.Written)}";
     }
 

@@ -252,7 +252,7 @@ internal sealed partial class StoryRunner
             current = runtime.Execution.Current!;
             var evaluation = new QueryEvaluation(
                 QueryCompiler.Compile(current.Machine.Image, current.Module, expression),
-                current.Machine,
+                current.Python,
                 host
             );
             while (true)

@@ -65,7 +65,7 @@ internal sealed class VmBenchmark : IBenchmark
         VerifiedImage image = Assemble(workload.Source);
         var jit = new JitEngine(hotFuel: 1);
         // The first run finds the code hot and compiles it.
-        Machine first = Execute(jit, image, SliceFuel);
+        AssemblyMachine first = Execute(jit, image, SliceFuel);
         long instructions = first.FuelUsed;
         double result = first.FloatRegisters[0] != 0 ? first.FloatRegisters[0] : first.Registers[0];
         if (options.Wants($"jit {workload.Name}"))
@@ -142,7 +142,7 @@ internal sealed class VmBenchmark : IBenchmark
                     () =>
                     {
                         var watch = Stopwatch.StartNew();
-                        var machine = new Machine(small);
+                        var machine = new AssemblyMachine(small);
                         Interpreter.Instance.Run(machine, 1000, []);
                         return watch.Elapsed.TotalMicroseconds;
                     },
@@ -155,7 +155,7 @@ internal sealed class VmBenchmark : IBenchmark
         if (options.Wants("snapshot"))
         {
             VerifiedImage image = Assemble(".data\n.code\nload $0 #65472\naloc $0\nload $1 #65532\nsetm $1 $0\nhlt");
-            var large = new Machine(image);
+            var large = new AssemblyMachine(image);
             Interpreter.Instance.Run(large, 1000, []);
             foreach (
                 Figure figure in Duel.Run(
@@ -181,11 +181,11 @@ internal sealed class VmBenchmark : IBenchmark
     {
         const int Count = 1000;
         VerifiedImage image = Assemble(".data\n.code\nload $0 #5\npush $0\nload $1 #16\nreadln $2 $1\nhlt");
-        var machines = new Machine[Count];
+        var machines = new AssemblyMachine[Count];
         long before = GC.GetTotalMemory(forceFullCollection: true);
         for (int i = 0; i < Count; i++)
         {
-            machines[i] = new Machine(image);
+            machines[i] = new AssemblyMachine(image);
             Interpreter.Instance.Run(machines[i], 1000, []);
         }
         double bytes = (GC.GetTotalMemory(forceFullCollection: true) - before) / (double)Count;
@@ -201,9 +201,9 @@ internal sealed class VmBenchmark : IBenchmark
             : throw new InvalidOperationException(assembled.ErrorText());
     }
 
-    private static Machine Execute(IEngine engine, VerifiedImage image, long slice)
+    private static AssemblyMachine Execute(IEngine engine, VerifiedImage image, long slice)
     {
-        var machine = new Machine(image);
+        var machine = new AssemblyMachine(image);
         var effects = new List<VmEffect>();
         RunResult result;
         do result = engine.Run(machine, slice, effects);

@@ -1,4 +1,3 @@
-using Iridium.Palladium.Library;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
 using Iridium.Vm.Values;
@@ -112,8 +111,8 @@ public sealed class HostFailureTests
     {
         byte[] image = PythonScript.Compile($"try:\n    {source}\nexcept BaseException: pass").Image!;
         VerifiedImage verified = Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!;
-        var machine = new Machine(verified, new Vm.Isa.Limits { HeapBytes = Memory }) { Backstop = backstop };
-        machine.Values!.SetVariable("native", new NativeFunction("native", "", native));
+        var machine = new PythonMachine(verified, new Vm.Isa.Limits { HeapBytes = Memory }) { Backstop = backstop };
+        machine.Values.SetVariable("native", new NativeFunction("native", "", native));
         for (int count = 0; count < 200 && !machine.State.Ended; count++)
             Interpreter.Instance.Run(machine, slice, []);
         return machine.State.Stop;

@@ -1,7 +1,7 @@
-using Iridium.Palladium.Library;
 using Iridium.Palladium.Tracebacks;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Calls;
 
@@ -168,10 +168,10 @@ public sealed class LimitAttackTests
     public void Inspecting_a_machine_costs_it_nothing()
     {
         var image = PythonScript.Compile("x = 1\ny = 2").Image!;
-        var machine = new Machine(Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
+        var machine = new PythonMachine(Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
         Interpreter.Step(machine, 1, []);
         PythonLocation.Of(machine);
-        Assert.Equal(0, machine.Values!.Meter.Debt);
+        Assert.Equal(0, machine.Values.Meter.Debt);
     }
 
     [Fact]

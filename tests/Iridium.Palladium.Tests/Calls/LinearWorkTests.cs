@@ -1,6 +1,6 @@
-using Iridium.Palladium.Library;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Calls;
 
@@ -43,7 +43,7 @@ public sealed class LinearWorkTests
     [MemberData(nameof(Idioms))]
     public void Four_times_the_work_costs_about_four_times_the_fuel(string idiom)
     {
-        var machine = new Machine(Image.Value, new Vm.Isa.Limits { HeapBytes = 1 << 30 });
+        var machine = new PythonMachine(Image.Value, new Vm.Isa.Limits { HeapBytes = 1 << 30 });
         Finish(machine);
         (long small, long large) = (FuelOf(Size), FuelOf(4 * Size));
         Assert.True(
@@ -54,13 +54,13 @@ public sealed class LinearWorkTests
         long FuelOf(long size)
         {
             long before = machine.FuelUsed;
-            machine.Begin(machine.Values!.FindVariable(idiom), [size]);
+            machine.Begin(machine.Values.FindVariable(idiom), [size]);
             Finish(machine);
             return machine.FuelUsed - before;
         }
     }
 
-    private static void Finish(Machine machine)
+    private static void Finish(PythonMachine machine)
     {
         while (!machine.State.Ended)
         {

@@ -1,8 +1,9 @@
 using System.Diagnostics;
 using Iridium.Palladium.Exchange;
-using Iridium.Palladium.Library;
+using Iridium.Palladium.Linkage;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Calls;
 
@@ -87,7 +88,7 @@ public sealed class OutsideCallTests
     [Fact]
     public void A_program_can_send_to_its_private_functions_and_such_a_call_can_be_undone()
     {
-        (Machine machine, ProgramCalls calls) = Start(Shop);
+        (PythonMachine machine, ProgramCalls calls) = Start(Shop);
         for (int call = 0; call < 2; call++)
         {
             calls.Begin("_private", NoArguments, isInternal: true);
@@ -123,8 +124,8 @@ public sealed class OutsideCallTests
             del garbage
             def count(): return len(Base.__subclasses__())
             """;
-        (Machine measured, ProgramCalls calls) = Start(Source);
-        (Machine untouched, _) = Start(Source);
+        (PythonMachine measured, ProgramCalls calls) = Start(Source);
+        (PythonMachine untouched, _) = Start(Source);
         Assert.InRange(calls.MeasureLiveBytes(), 200_000, 650_000);
         Assert.Equal(["count"], calls.Functions);
         Assert.Equal(Snapshot.Take(untouched), Snapshot.Take(measured));
@@ -136,7 +137,7 @@ public sealed class OutsideCallTests
     public void Intervals_use_the_monotonic_clock(string functions, int index) =>
         Assert.All(functions.Split(' '), function =>
         {
-            Machine machine = Start($"import time\ntime.{function}()").Machine;
+            PythonMachine machine = Start($"import time\ntime.{function}()").Machine;
             HostRequest request = Snapshot
                 .Restore(Snapshot.Take(machine), machine.Image, machine.Limits)
                 .Machine!.PendingRequest!.Value;
@@ -175,7 +176,7 @@ public sealed class OutsideCallTests
         }
     }
 
-    private static (Machine Machine, ProgramCalls Calls) Start(string source)
+    private static (PythonMachine Machine, ProgramCalls Calls) Start(string source)
     {
         PythonScript script = PythonScript.Compile(
             source,
@@ -183,12 +184,12 @@ public sealed class OutsideCallTests
             host: Host
         );
         Assert.Empty(script.Errors);
-        var machine = new Machine(Verifier.Verify(script.Image!, library: StandardLibrary.Instance).Image!);
+        var machine = new PythonMachine(Verifier.Verify(script.Image!, library: StandardLibrary.Instance).Image!);
         var calls = new ProgramCalls(machine, new Limits(), Naming.Default, Host);
         Run(machine);
-        Assert.Null(machine.Values!.Uncaught);
+        Assert.Null(machine.Values.Exceptions.Uncaught);
         return (machine, calls);
     }
 
-    private static void Run(Machine machine) => Interpreter.Instance.Run(machine, 10_000_000, []);
+    private static void Run(PythonMachine machine) => Interpreter.Instance.Run(machine, 10_000_000, []);
 }

@@ -2,6 +2,7 @@ using System.Text;
 using Iridium.Palladium.Tests.Upgrades;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Code;
 
@@ -136,7 +137,7 @@ public sealed class RunTimeCodeTests
             """
         );
         Assert.Equal("[0, 1, 2, (0, 'text'), (4000, 'text'), (8000, 'text')]", program.Call("run"));
-        Assert.InRange(program.Machine.Values!.Program.Functions.Length, 0, 4000);
+        Assert.InRange(program.Machine.Values.Program.Functions.Length, 0, 4000);
     }
 
     [Theory]
@@ -156,7 +157,7 @@ public sealed class RunTimeCodeTests
 
         static long FuelOf(VerifiedImage image)
         {
-            var machine = new Machine(image);
+            var machine = new PythonMachine(image);
             Assert.Equal(Stop.Halted, Interpreter.Instance.Run(machine, 10_000_000, []).Stop);
             return machine.FuelUsed;
         }
@@ -318,10 +319,10 @@ public sealed class RunTimeCodeTests
     private static string Run(string source, params (string Path, string Text)[] files)
     {
         VerifiedImage image = Compile(source, files).Verified;
-        var machine = new Machine(image);
+        var machine = new PythonMachine(image);
         List<VmEffect> effects = [];
         while (!Interpreter.Instance.Run(machine, 500, effects).Ended)
-            machine = Snapshot.Restore(Snapshot.Take(machine), image).Machine!;
+            machine = (PythonMachine)Snapshot.Restore(Snapshot.Take(machine), image).Machine!;
         return string.Concat(effects.OfType<VmEffect.Print>().Select(print => print.Text))
             + PythonTraceback.Of(machine);
     }

@@ -1,4 +1,3 @@
-using Iridium.Palladium.Library;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
 using Iridium.Vm.Values;
@@ -47,14 +46,14 @@ public sealed class AgreementTests
             for text in outer(): print(text[-4:])
             """
         );
-        var machine = new Machine(image, limits);
+        var machine = new PythonMachine(image, limits);
         int inPlace = 0;
         while (!machine.State.Ended)
         {
-            Machine restored = Snapshot.Restore(Snapshot.Take(machine), image, limits).Machine!;
+            PythonMachine restored = (PythonMachine)Snapshot.Restore(Snapshot.Take(machine), image, limits).Machine!;
             Assert.Equal(Interpreter.Step(restored, 1, []), Interpreter.Step(machine, 1, []));
             Assert.Equal(Snapshot.Take(restored), Snapshot.Take(machine));
-            Frame frame = machine.Values!.Frames[machine.Values.Depth];
+            Frame frame = machine.Values.Frames[machine.Values.Depth];
             if (frame.Generator is null)
                 continue;
             Assert.NotNull(frame.InPlace);
@@ -111,12 +110,12 @@ public sealed class AgreementTests
     {
         var limits = Vm.Isa.Limits.Default with { HeapBytes = 200_000 };
         VerifiedImage image = Verify("for _ in range(30): str.upper.__call__('a' * 9_000)");
-        var machine = new Machine(image, limits);
+        var machine = new PythonMachine(image, limits);
         int pending = 0;
         while (!machine.State.Ended)
         {
-            Machine? restored = machine.Values!.HasPending
-                ? Snapshot.Restore(Snapshot.Take(machine), image, limits).Machine
+            PythonMachine? restored = machine.Values.HasPending
+                ? (PythonMachine?)Snapshot.Restore(Snapshot.Take(machine), image, limits).Machine
                 : null;
             RunResult expected = Interpreter.Step(machine, 1, []);
             if (restored is null)
@@ -124,7 +123,7 @@ public sealed class AgreementTests
             pending++;
             Assert.Equal(
                 (expected, machine.Values.Meter.Used),
-                (Interpreter.Step(restored, 1, []), restored.Values!.Meter.Used)
+                (Interpreter.Step(restored, 1, []), restored.Values.Meter.Used)
             );
         }
         Assert.InRange(pending, 30, int.MaxValue);
@@ -136,17 +135,17 @@ public sealed class AgreementTests
     public void A_program_that_fails_in_a_call_ends_alike_from_any_snapshot(string source)
     {
         VerifiedImage image = Verify(source);
-        (Machine direct, Machine restored) = (new Machine(image), new Machine(image));
+        (PythonMachine direct, PythonMachine restored) = (new PythonMachine(image), new PythonMachine(image));
         Interpreter.Instance.Run(direct, 100_000, []);
         while (!Interpreter.Instance.Run(restored, 1, []).Ended)
-            restored = Snapshot.Restore(Snapshot.Take(restored), image).Machine!;
+            restored = (PythonMachine)Snapshot.Restore(Snapshot.Take(restored), image).Machine!;
         Assert.Equal(Snapshot.Take(direct), Snapshot.Take(restored));
     }
 
     private static (RunResult, long Memory) Run(VerifiedImage image, int fuel)
     {
-        var machine = new Machine(image);
-        return (Interpreter.Instance.Run(machine, fuel, []), machine.Values!.Meter.Used);
+        var machine = new PythonMachine(image);
+        return (Interpreter.Instance.Run(machine, fuel, []), machine.Values.Meter.Used);
     }
 
     private static VerifiedImage Verify(string source, Predicate<string>? isCompiled = null)

@@ -1,4 +1,3 @@
-using Iridium.Palladium.Library;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
 using Iridium.Vm.Jit;
@@ -63,7 +62,10 @@ public sealed class CompiledCodeTests
         (VerifiedImage plain, VerifiedImage hot) = (Verify(script, limits), Verify(script, limits));
         foreach (FunctionBody body in hot.Values!.Functions.Where(body => isEager && body.Code.Module == 0))
             body.Compile();
-        (Machine interpreted, Machine compiled) = (new Machine(plain, limits), new Machine(hot, limits));
+        (PythonMachine interpreted, PythonMachine compiled) = (
+            new PythonMachine(plain, limits),
+            new PythonMachine(hot, limits)
+        );
         var engine = new JitEngine(hotFuel: 1);
         var random = new Random(1);
         for (int slice = 0; slice < MaxSlices; slice++)
@@ -75,7 +77,7 @@ public sealed class CompiledCodeTests
             RunResult other = engine.Run(compiled, fuel, effects);
             Assert.True(
                 result == other,
-                $"{result}\n{other}\n{compiled.Values!.Uncaught}\n{compiled.Values.NativeFault}"
+                $"{result}\n{other}\n{compiled.Values.Exceptions.Uncaught}\n{compiled.Values.NativeFault}"
             );
             Assert.Equal(expected, effects);
             output.AppendJoin("", effects.OfType<VmEffect.Print>().Select(print => print.Text));
@@ -111,13 +113,13 @@ public sealed class CompiledCodeTests
         if (script.Errors.Length > 0)
             return;
         VerifiedImage image = Verify(script);
-        (Machine fast, Machine stepped) = (new Machine(image), new Machine(image));
+        (PythonMachine fast, PythonMachine stepped) = (new PythonMachine(image), new PythonMachine(image));
         for (int slice = 0; !fast.State.Ended && fast.FuelUsed < 1_000_000; slice++)
         {
             Stop stop = Interpreter.Instance.Run(fast, 500 + fast.FuelUsed / 8, []).Stop;
             while (stepped.State.Stop == Stop.OutOfFuel && (stop != Stop.OutOfFuel || stepped.FuelUsed < fast.FuelUsed))
                 Interpreter.Step(stepped, 1, []);
-            Assert.Equal((stepped.FuelUsed, stepped.Values!.Meter.Used), (fast.FuelUsed, fast.Values!.Meter.Used));
+            Assert.Equal((stepped.FuelUsed, stepped.Values.Meter.Used), (fast.FuelUsed, fast.Values.Meter.Used));
             if (stop == Stop.OutOfFuel)
                 fast = Restore(Snapshot.Take(fast), image);
             if (stop != Stop.Waiting)
@@ -187,21 +189,21 @@ public sealed class CompiledCodeTests
         );
         PythonScript script = PythonScript.Compile(source.ToString());
         Assert.Empty(script.Errors);
-        var machine = new Machine(Verify(script));
+        var machine = new PythonMachine(Verify(script));
         List<VmEffect> effects = [];
         var thread = new Thread(
             () =>
             {
                 var engine = new JitEngine(hotFuel: 1);
                 while (!engine.Run(machine, 1_000_000, effects).Ended)
-                    Assert.Null(machine.Values!.Uncaught);
+                    Assert.Null(machine.Values.Exceptions.Uncaught);
             },
             maxStackSize: 512 << 10
         );
         thread.Start();
         thread.Join();
         Assert.Equal("900\n", string.Concat(effects.OfType<VmEffect.Print>().Select(print => print.Text)));
-        Assert.Contains(machine.Values!.Program.Functions, function =>
+        Assert.Contains(machine.Values.Program.Functions, function =>
             function is { Compiled: not null, Code.Name: "deep" }
         );
     }
@@ -209,14 +211,14 @@ public sealed class CompiledCodeTests
     [Fact]
     public void Code_that_meets_other_operands_is_compiled_again()
     {
-        var machine = new Machine(
+        var machine = new PythonMachine(
             Verify(
                 PythonScript.Compile(
                     "def twice(x): return x + x\nfor x in 1, 0.5:\n    for _ in range(50_000): twice(x)"
                 )
             )
         );
-        FunctionBody twice = machine.Values!.Program.Functions.Single(body => body.Code.Name == "twice");
+        FunctionBody twice = machine.Values.Program.Functions.Single(body => body.Code.Name == "twice");
         var versions = new HashSet<CompiledBody?>();
         for (var engine = new JitEngine(hotFuel: 1); !engine.Run(machine, 500, []).Ended; )
             versions.Add(twice.Compiled);
@@ -226,7 +228,7 @@ public sealed class CompiledCodeTests
     [Fact]
     public void Host_requests_do_not_make_a_function_hot()
     {
-        var machine = new Machine(Verify(PythonScript.Compile("import time\nfor _ in range(500): time.time()")));
+        var machine = new PythonMachine(Verify(PythonScript.Compile("import time\nfor _ in range(500): time.time()")));
         var waiting = new Queue<Action>();
         for (var engine = new JitEngine(waiting.Enqueue); !engine.Run(machine, 1_000_000, []).Ended; )
             if (machine.PendingRequest is { } request)
@@ -241,7 +243,7 @@ public sealed class CompiledCodeTests
     [Fact]
     public void A_failure_in_native_code_spills_a_frame_below_the_one_that_entered_compiled_code()
     {
-        var machine = new Machine(
+        var machine = new PythonMachine(
             Verify(
                 PythonScript.Compile(
                     """
@@ -260,7 +262,7 @@ public sealed class CompiledCodeTests
             )
         );
         FunctionBody Find(string name) =>
-            machine.Values!.Program.Functions.Single(body => body.Code is { Module: 0 } code && code.Name == name);
+            machine.Values.Program.Functions.Single(body => body.Code is { Module: 0 } code && code.Name == name);
         Find("middle").Compile();
         Find("outer").Compile();
         // Without its first entry point, outer is interpreted until its handler.
@@ -304,7 +306,7 @@ public sealed class CompiledCodeTests
         long TranslateMain()
         {
             var waiting = new Queue<Action>();
-            new JitEngine(waiting.Enqueue, hotFuel: 1).Run(new Machine(Verify(script)), 100_000, []);
+            new JitEngine(waiting.Enqueue, hotFuel: 1).Run(new PythonMachine(Verify(script)), 100_000, []);
             Action compile = Assert.Single(waiting);
             long before = System.Runtime.JitInfo.GetCompiledMethodCount(currentThread: true);
             compile();
@@ -319,21 +321,21 @@ public sealed class CompiledCodeTests
             select Path.GetRelativePath(AppContext.BaseDirectory, file),
         ];
 
-    private static HostReply ReplyTo(Machine machine, int slice) =>
+    private static HostReply ReplyTo(PythonMachine machine, int slice) =>
         machine.PendingRequest!.Value.Kind switch
         {
             HostRequestKind.Clock => new HostReply.Milliseconds(1_700_000_000_000 + slice),
             HostRequestKind.Random => new HostReply.Number(slice * 31_415_927),
             // A sleep, which completes at once.
-            HostRequestKind.Function => new HostReply.Result(Vm.Values.Value.None),
+            HostRequestKind.Function => new FunctionReply.Result(Vm.Values.Value.None),
             _ => new HostReply.End(),
         };
 
-    private static Machine Restore(byte[] snapshot, VerifiedImage image, Vm.Isa.Limits? limits = null)
+    private static PythonMachine Restore(byte[] snapshot, VerifiedImage image, Vm.Isa.Limits? limits = null)
     {
         RestoreResult restored = Snapshot.Restore(snapshot, image, limits);
         Assert.True(restored.Succeeded, restored.ToText());
-        return restored.Machine;
+        return (PythonMachine)restored.Machine;
     }
 
     private static VerifiedImage Verify(PythonScript script, Vm.Isa.Limits? limits = null) =>

@@ -1,5 +1,4 @@
 using Iridium.Palladium.Exchange;
-using Iridium.Palladium.Library;
 using Iridium.Palladium.Tests.Library;
 using Iridium.Palladium.Upgrades;
 using Iridium.Vm.Execution;
@@ -42,15 +41,15 @@ public sealed class FrameFuzzTests
     {
         int upgrades = 0;
         var random = new Random(seed);
-        var first = new Machine(Compile(seed, 0), Limits);
-        first.Values!.SetVariable("__name__", "app");
+        var first = new PythonMachine(Compile(seed, 0), Limits);
+        first.Values.SetVariable("__name__", "app");
         while (!Interpreter.Instance.Run(first, 1_000_000, []).Ended)
             first.Reply(ScriptRunner.ReplyTo(first.PendingRequest!.Value, seed));
-        Machine[] machines = Copy(first, random);
+        PythonMachine[] machines = Copy(first, random);
         for (int call = 1; call <= Calls; call++)
         {
-            foreach (Machine machine in machines)
-                machine.Begin(machine.Values!.FindVariable("run"), []);
+            foreach (PythonMachine machine in machines)
+                machine.Begin(machine.Values.FindVariable("run"), []);
             for (
                 int slices = random.Next(4) == 0 ? random.Next(10) : 1000;
                 slices > 0 && !machines[0].State.Ended;
@@ -67,20 +66,24 @@ public sealed class FrameFuzzTests
         return upgrades;
     }
 
-    private static void RunSlice(Machine[] machines, Random random)
+    private static void RunSlice(PythonMachine[] machines, Random random)
     {
-        (Machine interpreted, Machine compiled, Machine stepped) = (machines[0], machines[1], machines[2]);
+        (PythonMachine interpreted, PythonMachine compiled, PythonMachine stepped) = (
+            machines[0],
+            machines[1],
+            machines[2]
+        );
         int fuel = random.Next(1, random.Next(2) == 0 ? 300 : 5000);
         RunResult result = Interpreter.Instance.Run(interpreted, fuel, []);
         Assert.Equal(result, new JitEngine(hotFuel: 1).Run(compiled, fuel, []));
         while (!stepped.State.Ended && (result.Ended || stepped.FuelUsed < interpreted.FuelUsed))
             Interpreter.Step(stepped, 1, []);
         Assert.NotEqual(Stop.Raised, result.Stop);
-        Assert.All(machines, machine => Assert.Null(machine.Values!.NativeFault));
+        Assert.All(machines, machine => Assert.Null(machine.Values.NativeFault));
         Assert.All(machines, machine =>
             Assert.Equal(
-                (interpreted.FuelUsed, interpreted.Values!.Meter.Used),
-                (machine.FuelUsed, machine.Values!.Meter.Used)
+                (interpreted.FuelUsed, interpreted.Values.Meter.Used),
+                (machine.FuelUsed, machine.Values.Meter.Used)
             )
         );
         if (!result.Ended && random.Next(4) > 0)
@@ -91,7 +94,7 @@ public sealed class FrameFuzzTests
         machines[restored] = Restore(snapshot, machines[restored].Image);
     }
 
-    private static Machine? Upgrade(Machine machine, VerifiedImage version, int number) =>
+    private static PythonMachine? Upgrade(PythonMachine machine, VerifiedImage version, int number) =>
         (
             Upgrader.Run(new UpgradeRequest(machine, version, new IdleHost()) { OldVersionNumber = number })
             as UpgradeResult.Upgraded
@@ -100,11 +103,11 @@ public sealed class FrameFuzzTests
     /// <summary>
     /// Each engine has its own image, because compiled functions are shared by all machines that run one.
     /// </summary>
-    private static Machine[] Copy(Machine machine, Random random)
+    private static PythonMachine[] Copy(PythonMachine machine, Random random)
     {
         byte[] snapshot = Snapshot.Take(machine),
             image = machine.Image.ToBytes();
-        Machine[] copies =
+        PythonMachine[] copies =
         [
             .. Enumerable
                 .Range(0, 3)
@@ -120,11 +123,11 @@ public sealed class FrameFuzzTests
         return copies;
     }
 
-    private static Machine Restore(byte[] snapshot, VerifiedImage image)
+    private static PythonMachine Restore(byte[] snapshot, VerifiedImage image)
     {
         RestoreResult restored = Snapshot.Restore(snapshot, image, Limits);
         Assert.True(restored.Succeeded, restored.ToText());
-        return restored.Machine;
+        return (PythonMachine)restored.Machine;
     }
 
     private static VerifiedImage Compile(int seed, int version) =>

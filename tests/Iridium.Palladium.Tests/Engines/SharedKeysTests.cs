@@ -38,11 +38,11 @@ public sealed class SharedKeysTests
             import json
             tags = json.loads(json.dumps(["category"] * 4000))
             """;
-        var machine = new Machine(PythonScript.Compile(Source).Verified);
+        var machine = new PythonMachine(PythonScript.Compile(Source).Verified);
         Interpreter.Instance.Run(machine, 10_000_000, []);
 
         // The list takes 65,616 bytes, and a string for each item would take 192,000 more.
-        Assert.InRange(MemoryCounter.Measure(machine.Values!), 65_616, 100_000);
+        Assert.InRange(MemoryCounter.Measure(machine.Values), 65_616, 100_000);
     }
 
     [Fact]
@@ -67,17 +67,17 @@ public sealed class SharedKeysTests
     [Fact]
     public void A_snapshot_has_shared_keys_once_and_restores_them_shared()
     {
-        var machine = new Machine(
+        var machine = new PythonMachine(
             PythonScript.Compile(Records + "rows = [json.loads(line) for _ in range(1000)]").Verified
         );
         Interpreter.Instance.Run(machine, 10_000_000, []);
-        MemoryCounter.Count(machine.Values!);
+        MemoryCounter.Count(machine.Values);
 
         byte[] snapshot = Snapshot.Take(machine);
-        Machine restored = Snapshot.Restore(snapshot, machine.Image, machine.Limits).Machine!;
+        PythonMachine restored = (PythonMachine)Snapshot.Restore(snapshot, machine.Image, machine.Limits).Machine!;
 
         Assert.InRange(snapshot.Length, 12_000, 30_000);
-        Assert.InRange(MemoryCounter.Measure(restored.Values!), 288_000, 330_000);
+        Assert.InRange(MemoryCounter.Measure(restored.Values), 288_000, 330_000);
         Assert.Equal(snapshot, Snapshot.Take(restored));
     }
 }

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Iridium.Palladium.Library;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
 using Iridium.Vm.Values;
@@ -30,7 +29,10 @@ public sealed class StaleReferenceTests
             """
         );
         var limits = Vm.Isa.Limits.Default with { HeapBytes = 200_000 };
-        var machine = new Machine(Verifier.Verify(script.Image!, limits, StandardLibrary.Instance).Image!, limits);
+        var machine = new PythonMachine(
+            Verifier.Verify(script.Image!, limits, StandardLibrary.Instance).Image!,
+            limits
+        );
         Interpreter.Instance.Run(machine, 100, []);
         WeakReference item = Watch(machine);
         Assert.True(item.IsAlive);
@@ -83,13 +85,16 @@ public sealed class StaleReferenceTests
             """
         );
         var limits = Vm.Isa.Limits.Default with { HeapBytes = 2_000_000 };
-        var machine = new Machine(Verifier.Verify(script.Image!, limits, StandardLibrary.Instance).Image!, limits);
+        var machine = new PythonMachine(
+            Verifier.Verify(script.Image!, limits, StandardLibrary.Instance).Image!,
+            limits
+        );
         List<VmEffect> effects = [];
         Assert.Equal(Stop.OutOfFuel, Interpreter.Instance.Run(machine, 500_000, effects).Stop);
         Assert.Equal("None\n", Assert.IsType<VmEffect.Print>(Assert.Single(effects)).Text);
-        Assert.True(machine.Values!.FindVariable("Point").Ref is ClassObject { Shortcut: null, LibraryCache: null });
+        Assert.True(machine.Values.FindVariable("Point").Ref is ClassObject { Shortcut: null, LibraryCache: null });
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static WeakReference Watch(Machine machine) => new(machine.Values!.FindVariable("item").Ref);
+    private static WeakReference Watch(PythonMachine machine) => new(machine.Values.FindVariable("item").Ref);
 }

@@ -1,4 +1,3 @@
-using Iridium.Palladium.Library;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Values;
 using static Iridium.Palladium.Tests.Hostile.Scripts;
@@ -13,7 +12,7 @@ public sealed class FrameSafetyTests
     [Fact]
     public void An_exception_in_a_fast_path_reaches_no_handler()
     {
-        Machine machine = Start(
+        PythonMachine machine = Start(
             """
             import time
             class A: x = 1
@@ -28,7 +27,7 @@ public sealed class FrameSafetyTests
         for (int round = 0; round < 3; round++)
             RunToRequest();
         // This stands for any bug: the cache of `A.x` now refers to an entry that does not exist.
-        ((ClassObject)machine.Values!.FindVariable("A").Ref!).Attributes!.Clear();
+        ((ClassObject)machine.Values.FindVariable("A").Ref!).Attributes!.Clear();
 
         Assert.Contains(
             "fast path",
@@ -49,7 +48,7 @@ public sealed class FrameSafetyTests
         IEnumerable<string> uses = StandardLibrary
             .Instance.Members[Classes.Object]
             .Keys.SelectMany(name => (string[])[$"lambda x: x.{name}", $"lambda x: x.{name}(x, x, x, x)"]);
-        Machine machine = Start(
+        PythonMachine machine = Start(
             $$"""
             for use in [{{string.Join(", ", uses)}}]:
                 for value in ['', b'', 1, 2**70, 0.5, True, None, (), [], {}, set(), range(1), object(), int, len, use, ValueError()] * 2:

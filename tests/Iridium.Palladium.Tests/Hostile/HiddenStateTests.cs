@@ -1,6 +1,6 @@
-using Iridium.Palladium.Library;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Hostile;
 
@@ -80,12 +80,15 @@ public sealed class HiddenStateTests
             .Image!;
         (string Output, long Fuel) straight = Run(image, machine => machine);
         Assert.Equal(expected, straight.Output);
-        Assert.Equal(straight, Run(image, machine => Snapshot.Restore(Snapshot.Take(machine), image).Machine!));
+        Assert.Equal(
+            straight,
+            Run(image, machine => (PythonMachine)Snapshot.Restore(Snapshot.Take(machine), image).Machine!)
+        );
     }
 
-    private static (string Output, long Fuel) Run(VerifiedImage image, Func<Machine, Machine> betweenSlices)
+    private static (string Output, long Fuel) Run(VerifiedImage image, Func<PythonMachine, PythonMachine> betweenSlices)
     {
-        var machine = new Machine(image);
+        var machine = new PythonMachine(image);
         List<VmEffect> effects = [];
         while (!Interpreter.Instance.Run(machine, 1, effects).Ended)
             machine = betweenSlices(machine);

@@ -73,7 +73,7 @@ public sealed class InstructionWorkTests
     {
         string source = $"{Long}\n{before}\ntry: {work}\nexcept (TypeError, AttributeError): pass";
         Run(source);
-        Machine machine = Start(source);
+        PythonMachine machine = Start(source);
         long allocated = GC.GetAllocatedBytesForCurrentThread();
         Assert.Equal(Stop.Halted, Interpreter.Instance.Run(machine, 10_000_000, []).Stop);
         // The string itself takes 2 MB.
@@ -130,10 +130,10 @@ public sealed class InstructionWorkTests
         string body = string.Concat(
             Enumerable.Repeat($"    x{string.Concat(Enumerable.Repeat(".a", PerLine))}\n", Lines)
         );
-        Machine machine = Run(
+        PythonMachine machine = Run(
             $"def f(x):\n{body}objects = [type('A', (), {{}})() for i in range(8)]\nfor x in objects: x.a = x; f(x)"
         );
-        int successors = machine.Values!.Caches.SelectMany(page => page).Sum(cache => cache.Successors);
+        int successors = machine.Values.Caches.SelectMany(page => page).Sum(cache => cache.Successors);
         Assert.InRange(successors, Lines * PerLine, InlineCache.MaxSuccessors);
     }
 }

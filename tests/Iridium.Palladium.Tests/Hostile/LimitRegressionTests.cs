@@ -109,7 +109,7 @@ public sealed class LimitRegressionTests
     public void The_names_of_library_types_are_restored_as_the_same_objects()
     {
         string name = Classes.Of(ErrorKind.TypeError).Name;
-        LibraryStrings strings = LibraryStrings.Of(Palladium.Library.StandardLibrary.Instance);
+        LibraryStrings strings = LibraryStrings.Of(StandardLibrary.Instance);
         string literal = "No such file or directory";
         Assert.True(strings.Contains(name));
         Assert.False(strings.Contains(new string(name)));

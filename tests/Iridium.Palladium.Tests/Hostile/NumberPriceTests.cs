@@ -1,6 +1,6 @@
-using Iridium.Palladium.Library;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Hostile;
 
@@ -64,10 +64,10 @@ public sealed class NumberPriceTests
     )]
     public void Extreme_arguments_have_defined_results(string source) => PythonScript.Compile(source).Start();
 
-    private static Machine Run(string before, string work)
+    private static PythonMachine Run(string before, string work)
     {
         string source = $"{before}\ntry: {work}\nexcept (MemoryError, TypeError, ValueError): pass";
-        var machine = new Machine(
+        var machine = new PythonMachine(
             Verifier.Verify(PythonScript.Compile(source).Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!
         );
         Assert.Equal(Stop.Halted, Interpreter.Instance.Run(machine, 10_000_000, []).Stop);

@@ -65,7 +65,7 @@ public sealed class ObjectModelTests
     [InlineData("A = type('A', (), {}); A.__module__ = s", "A(*1)")]
     public void A_message_does_not_copy_a_long_name(string before, string work)
     {
-        Machine machine = Start(
+        PythonMachine machine = Start(
             $"{Long}\n{before}\nfor i in range(30):\n    try: {work}\n    except (TypeError, AttributeError): pass"
         );
         long allocated = GC.GetAllocatedBytesForCurrentThread();
@@ -83,15 +83,15 @@ public sealed class ObjectModelTests
         string define =
             $"def f({string.Join(", ", Enumerable.Range(0, 200).Select(number => $"a{number}"))}): pass\n"
             + $"code = f.__code__";
-        (Machine before, Machine after) = (Run(define), Run($"{define}\ncode.co_varnames"));
+        (PythonMachine before, PythonMachine after) = (Run(define), Run($"{define}\ncode.co_varnames"));
         Assert.InRange(after.FuelUsed - before.FuelUsed, 200, long.MaxValue);
-        Assert.InRange(after.Values!.Meter.Used - before.Values!.Meter.Used, 200 * 16, long.MaxValue);
+        Assert.InRange(after.Values.Meter.Used - before.Values.Meter.Used, 200 * 16, long.MaxValue);
     }
 
     [Fact]
     public void The_name_of_a_slot_is_counted_while_an_instance_keeps_it()
     {
-        Machine machine = Run(
+        PythonMachine machine = Run(
             """
             class A: pass
             kept = A()
@@ -104,7 +104,9 @@ public sealed class ObjectModelTests
         );
         // The keys of a dict are counted, and the names in a shape are not.
         Assert.True(
-            ((InstanceObject)machine.Values!.GlobalsOf(machine.Values.MainModule).Get("kept").Ref!).Shape.IsOpen
+            ((InstanceObject)machine.Values.Modules.GlobalsOf(machine.Values.Modules.Main).Get("kept").Ref!)
+                .Shape
+                .IsOpen
         );
     }
 
@@ -112,7 +114,7 @@ public sealed class ObjectModelTests
     [Fact]
     public void A_snapshot_reads_a_long_string_of_the_image_once()
     {
-        Machine machine = Run($"pair = ('{new string('a', 500_000)}', 1)\nkept = [pair[0]] * 400000");
+        PythonMachine machine = Run($"pair = ('{new string('a', 500_000)}', 1)\nkept = [pair[0]] * 400000");
         Assert.InRange(Snapshot.Take(machine).Length, 500_000, 3 << 20);
     }
 

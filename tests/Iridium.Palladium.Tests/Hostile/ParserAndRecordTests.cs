@@ -1,4 +1,3 @@
-using Iridium.Palladium.Library;
 using Iridium.Palladium.Library.Modules.Regex;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
@@ -70,7 +69,7 @@ public sealed class ParserAndRecordTests
     [Fact]
     public void Missing_arguments_are_listed_without_copying_long_names()
     {
-        var machine = new Machine(
+        var machine = new PythonMachine(
             Compile(Maker + "\ntry: Maker('f', ('a' * 10**5,) * 30, {})(tuple)\nexcept TypeError: pass")
         );
         long before = GC.GetAllocatedBytesForCurrentThread();
@@ -93,21 +92,21 @@ public sealed class ParserAndRecordTests
         VerifiedImage image = Compile(source);
         Assert.Equal(
             Charges(machine => machine),
-            Charges(machine => Snapshot.Restore(Snapshot.Take(machine), image).Machine!)
+            Charges(machine => (PythonMachine)Snapshot.Restore(Snapshot.Take(machine), image).Machine!)
         );
 
-        (long Fuel, long Bytes) Charges(Func<Machine, Machine> betweenSlices)
+        (long Fuel, long Bytes) Charges(Func<PythonMachine, PythonMachine> betweenSlices)
         {
-            var machine = new Machine(image);
+            var machine = new PythonMachine(image);
             while (!Interpreter.Instance.Run(machine, 50, []).Ended)
                 machine = betweenSlices(machine);
-            return (machine.FuelUsed, machine.Values!.Meter.Used);
+            return (machine.FuelUsed, machine.Values.Meter.Used);
         }
     }
 
-    private static Machine Run(string source)
+    private static PythonMachine Run(string source)
     {
-        var machine = new Machine(Compile(source));
+        var machine = new PythonMachine(Compile(source));
         Assert.Equal(Stop.Halted, Interpreter.Instance.Run(machine, 10_000_000, []).Stop);
         return machine;
     }

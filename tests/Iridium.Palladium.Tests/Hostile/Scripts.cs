@@ -1,6 +1,6 @@
-using Iridium.Palladium.Library;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Hostile;
 
@@ -10,14 +10,14 @@ internal static class Scripts
     public static long FuelOf(string source) => Run(source).FuelUsed;
 
     /// <summary>Runs a script, and asserts that it completes.</summary>
-    public static Machine Run(string source)
+    public static PythonMachine Run(string source)
     {
-        Machine machine = Start(source);
+        PythonMachine machine = Start(source);
         Assert.Equal(Stop.Halted, Interpreter.Instance.Run(machine, 10_000_000, []).Stop);
         return machine;
     }
 
-    public static Machine Start(string source) =>
+    public static PythonMachine Start(string source) =>
         new(
             Verifier.Verify(PythonScript.Compile(source).Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!
         );

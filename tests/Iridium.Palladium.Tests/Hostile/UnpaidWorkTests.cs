@@ -91,7 +91,7 @@ public sealed class UnpaidWorkTests
     )]
     public void The_host_does_not_repeat_uncharged_work(string source)
     {
-        Machine machine = Start(source);
+        PythonMachine machine = Start(source);
         long before = GC.GetAllocatedBytesForCurrentThread();
         Assert.Equal(Stop.Halted, Interpreter.Instance.Run(machine, 20_000_000, []).Stop);
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 40 << 20);
@@ -101,8 +101,8 @@ public sealed class UnpaidWorkTests
     public void Code_without_a_jump_stops_when_its_fuel_is_used_up_in_both_engines()
     {
         string source = Trees + string.Concat(Enumerable.Repeat("\nt == u", 20));
-        (Machine interpreted, Machine compiled) = (Start(source), Start(source));
-        compiled.Values!.Function.Compile();
+        (PythonMachine interpreted, PythonMachine compiled) = (Start(source), Start(source));
+        compiled.Values.Function.Compile();
         RunResult result = Interpreter.Instance.Run(interpreted, 1000, []);
         Assert.Equal(Stop.OutOfFuel, result.Stop);
         Assert.Equal(result, Interpreter.Instance.Run(compiled, 1000, []));
@@ -120,8 +120,8 @@ public sealed class UnpaidWorkTests
                 "NAMES",
                 names
             );
-        Machine compiled = Start(source);
-        foreach (FunctionBody body in compiled.Values!.Program.Functions.Where(body => body.Code.Module == 0))
+        PythonMachine compiled = Start(source);
+        foreach (FunctionBody body in compiled.Values.Program.Functions.Where(body => body.Code.Module == 0))
             body.Compile();
         Interpreter.Instance.Run(compiled, 10_000_000, []);
         Assert.Equal(FuelOf(source), compiled.FuelUsed);

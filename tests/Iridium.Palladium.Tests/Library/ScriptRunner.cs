@@ -1,7 +1,7 @@
 using System.Text;
-using Iridium.Palladium.Library;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Library;
 
@@ -23,7 +23,7 @@ internal static class ScriptRunner
             Vm.Isa.Limits.Default,
             StandardLibrary.Instance
         );
-        var machine = new Machine(
+        var machine = new PythonMachine(
             verification.Image ?? throw new InvalidOperationException(verification.Error?.Message)
         );
         var output = new StringBuilder();
@@ -38,7 +38,9 @@ internal static class ScriptRunner
                 machine.Reply(ReplyTo(machine.PendingRequest!.Value, slice));
             if (result.Stop is Stop.OutOfFuel or Stop.Waiting)
                 continue;
-            return machine.Values!.Uncaught is { } error ? $"{output}uncaught {error.Class.Name}\n" : output.ToString();
+            return machine.Values.Exceptions.Uncaught is { } error
+                ? $"{output}uncaught {error.Class.Name}\n"
+                : output.ToString();
         }
         return $"{output}It does not end.";
     }
@@ -51,7 +53,7 @@ internal static class ScriptRunner
             HostRequestKind.Clock => new HostReply.Milliseconds(1_700_000_000_000),
             HostRequestKind.Random => new HostReply.Number(slice * 31_415_927),
             // A sleep, which completes at once.
-            HostRequestKind.Function => new HostReply.Result(Vm.Values.Value.None),
+            HostRequestKind.Function => new FunctionReply.Result(Vm.Values.Value.None),
             _ => new HostReply.End(),
         };
 }

@@ -4,6 +4,7 @@ using Iridium.Palladium.Debugging;
 using Iridium.Palladium.Tests.Upgrades;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Modules;
 
@@ -170,7 +171,7 @@ public sealed class FileSystemTests
     [Fact]
     public void A_mounted_file_is_not_part_of_the_state()
     {
-        var machine = new Machine(Compile("file = open('rates/a.csv', 'rb')", new string('x', 1 << 20)).Verified);
+        var machine = new PythonMachine(Compile("file = open('rates/a.csv', 'rb')", new string('x', 1 << 20)).Verified);
         Interpreter.Instance.Run(machine, 1_000_000, []);
 
         Assert.Equal(Stop.Halted, machine.State.Stop);
@@ -181,7 +182,7 @@ public sealed class FileSystemTests
     public void The_variable_view_shows_written_files()
     {
         var program = new UpgradedProgram("open('a.txt', 'w').write('x' * 1999 + 'éy')");
-        var tree = new VariableTree(program.Machine.Values!, 0);
+        var tree = new VariableTree(program.Machine.Values, 0);
 
         Assert.Equal("(files)", Assert.Single(tree.List("", 0, 10)!.Value.Nodes).Name);
         VariableNode file = Assert.Single(tree.List("__files__['app']", 0, 10)!.Value.Nodes);

@@ -1,6 +1,6 @@
-using Iridium.Palladium.Library;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Modules;
 
@@ -11,7 +11,7 @@ public sealed class RegexLimitTests
     public void An_endless_search_pauses_at_the_end_of_its_slice()
     {
         PythonScript script = PythonScript.Compile("import re\nre.fullmatch(r'(\\w+\\s?)+', 'w' * 60 + '!')\n");
-        var machine = new Machine(
+        var machine = new PythonMachine(
             Verifier.Verify(script.Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!
         );
         for (int slice = 1; slice <= 20; slice++)
@@ -31,7 +31,7 @@ public sealed class RegexLimitTests
         long FuelOf(int length)
         {
             PythonScript script = PythonScript.Compile($"import re\nre.search({pattern}, 'a' * {length})");
-            var machine = new Machine(
+            var machine = new PythonMachine(
                 Verifier.Verify(script.Image!, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!
             );
             Assert.Equal(Stop.Halted, Interpreter.Instance.Run(machine, fuel: 10_000_000, []).Stop);

@@ -1,5 +1,4 @@
 using System.Text;
-using Iridium.Palladium.Library;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
 using Iridium.Vm.Values;
@@ -28,7 +27,7 @@ public sealed class MigrationTests(OtherProcess other) : IClassFixture<OtherProc
         PythonScript script = PythonScript.Compile(File.ReadAllText(file), Path.GetFileName(file));
         Assert.Empty(script.Errors);
         byte[] image = script.Image!;
-        var machine = new Machine(Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
+        var machine = new PythonMachine(Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
         var output = new StringBuilder();
         for (byte[] snapshot = Snapshot.Take(machine); !machine.State.Ended; )
         {
@@ -37,19 +36,19 @@ public sealed class MigrationTests(OtherProcess other) : IClassFixture<OtherProc
             Assert.Equal(printed, printedThere);
             if (
                 !snapshot.AsSpan().SequenceEqual(there)
-                && StateOf(machine) != StateOf(Snapshot.Restore(there, machine.Image).Machine!)
+                && StateOf(machine) != StateOf((PythonMachine)Snapshot.Restore(there, machine.Image).Machine!)
             )
-                Assert.Fail($"The states differ at fuel {machine.FuelUsed}, in {machine.Values!.Function.Code.Name}.");
+                Assert.Fail($"The states differ at fuel {machine.FuelUsed}, in {machine.Values.Function.Code.Name}.");
             output.Append(printedThere);
         }
         Assert.Equal(OutputOf(file), output.ToString());
     }
 
     /// <summary>Strings are compared by identity, because memory is counted that way.</summary>
-    private static string StateOf(Machine machine)
+    private static string StateOf(PythonMachine machine)
     {
         var to = new ByteWriter();
-        SnapshotWriter.Write(machine.Values!, to);
+        SnapshotWriter.Write(machine.Values, to);
         return $"{machine.FuelUsed} {Encoding.Latin1.GetString(to.Written)}";
     }
 

@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using Iridium.Palladium.Library;
 using Iridium.Palladium.Tests.Library;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Snapshots;
 
@@ -66,7 +66,7 @@ public sealed class OtherProcess : IDisposable
 
     /// <summary>Runs one instruction, and replies if it makes a host request.</summary>
     /// <returns>Its output, and the snapshot after it.</returns>
-    public static (string Printed, byte[] Snapshot) Step(Machine machine)
+    public static (string Printed, byte[] Snapshot) Step(PythonMachine machine)
     {
         List<VmEffect> effects = [];
         if (machine.PendingRequest is { } request)
@@ -128,7 +128,9 @@ public sealed class OtherProcess : IDisposable
             if (Read(from) is { Length: > 0 } next)
                 image = Verifier.Verify(next, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image;
             RestoreResult restored = Snapshot.Restore(Read(from), image!);
-            (string printed, byte[] snapshot) = restored.Succeeded ? Step(restored.Machine) : (restored.ToText(), []);
+            (string printed, byte[] snapshot) = restored.Succeeded
+                ? Step((PythonMachine)restored.Machine)
+                : (restored.ToText(), []);
             to.Write(printed);
             Write(to, snapshot);
         }

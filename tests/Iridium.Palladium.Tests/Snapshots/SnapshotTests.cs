@@ -1,6 +1,5 @@
 using System.Reflection;
 using System.Text;
-using Iridium.Palladium.Library;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
 using Iridium.Vm.Values;
@@ -20,13 +19,13 @@ public sealed class SnapshotTests
     public void A_restored_machine_is_the_same_to_the_byte(string name)
     {
         VerifiedImage image = Compile(name);
-        var machine = new Machine(image);
+        var machine = new PythonMachine(image);
         while (!machine.State.Ended)
         {
             if (Interpreter.Instance.Run(machine, 50, []).Stop == Stop.Waiting)
                 machine.Reply(Library.ScriptRunner.ReplyTo(machine.PendingRequest!.Value, slice: 1));
             byte[] snapshot = Snapshot.Take(machine);
-            Assert.Equal(snapshot, Snapshot.Take(Snapshot.Restore(snapshot, image).Machine!));
+            Assert.Equal(snapshot, Snapshot.Take((PythonMachine)Snapshot.Restore(snapshot, image).Machine!));
         }
     }
 
@@ -35,7 +34,7 @@ public sealed class SnapshotTests
     public void A_snapshot_can_name_every_type_of_the_library()
     {
         LibraryNames names = LibraryNames.Of(StandardLibrary.Instance);
-        Assembly[] assemblies = [typeof(Machine).Assembly, typeof(StandardLibrary).Assembly];
+        Assembly[] assemblies = [typeof(PythonMachine).Assembly, typeof(StandardLibrary).Assembly];
         const BindingFlags Static = BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic;
         foreach (
             PropertyInfo property in assemblies
@@ -53,7 +52,7 @@ public sealed class SnapshotTests
     [Fact]
     public void A_program_that_holds_an_error_of_decimal_can_be_stored()
     {
-        Machine machine = Run("import decimal\ndecimal.Decimal('x')");
+        PythonMachine machine = Run("import decimal\ndecimal.Decimal('x')");
         Assert.Contains("InvalidOperation", PythonTraceback.Of(machine));
         Assert.True(Snapshot.Restore(Snapshot.Take(machine), machine.Image).Succeeded);
     }
@@ -75,17 +74,20 @@ public sealed class SnapshotTests
     public void A_program_that_exceeds_the_work_limit_while_its_memory_is_recounted_can_be_restored()
     {
         var limits = new Vm.Isa.Limits { HeapBytes = 200_000, InstructionFuel = 5000 };
-        var machine = new Machine(PythonScript.Compile("kept = None\nwhile True: kept = [kept]").Verified, limits);
+        var machine = new PythonMachine(
+            PythonScript.Compile("kept = None\nwhile True: kept = [kept]").Verified,
+            limits
+        );
         Interpreter.Instance.Run(machine, 1_000_000, []);
-        Assert.Equal(Fault.WorkLimit, machine.Values!.Fault);
+        Assert.Equal(Fault.WorkLimit, machine.Values.Fault);
         Assert.Equal(SnapshotError.None, Snapshot.Restore(Snapshot.Take(machine), machine.Image, limits).Error);
     }
 
     [Fact]
     public void A_snapshot_in_which_the_attributes_of_an_object_are_not_a_dict_is_rejected()
     {
-        Machine machine = Run("class A: pass\nitem = A()\nitem.__dict__");
-        ((InstanceObject)machine.Values!.FindVariable("item").Ref!).SlotAt(0) = 1L;
+        PythonMachine machine = Run("class A: pass\nitem = A()\nitem.__dict__");
+        ((InstanceObject)machine.Values.FindVariable("item").Ref!).SlotAt(0) = 1L;
         Assert.Equal(SnapshotError.State, Snapshot.Restore(Snapshot.Take(machine), machine.Image).Error);
     }
 
@@ -93,8 +95,8 @@ public sealed class SnapshotTests
     [Fact]
     public void A_snapshot_in_which_a_list_has_the_shape_of_an_instance_is_rejected()
     {
-        Machine machine = Run("class A: pass\nitem = A()\nitem.x = 1\nitems = []");
-        machine.Values!.FindVariable("items").Object!.Shape = machine.Values.FindVariable("item").Object!.Shape;
+        PythonMachine machine = Run("class A: pass\nitem = A()\nitem.x = 1\nitems = []");
+        machine.Values.FindVariable("items").Object!.Shape = machine.Values.FindVariable("item").Object!.Shape;
         Assert.Equal(SnapshotError.State, Snapshot.Restore(Snapshot.Take(machine), machine.Image).Error);
     }
 
@@ -105,7 +107,7 @@ public sealed class SnapshotTests
     {
         int rounds = int.TryParse(Environment.GetEnvironmentVariable("IRIDIUM_FUZZ"), out int asked) ? asked : 2000;
         VerifiedImage image = Compile(name);
-        var machine = new Machine(image);
+        var machine = new PythonMachine(image);
         Interpreter.Instance.Run(machine, 500, []);
         byte[] snapshot = Snapshot.Take(machine);
         var random = new Random(1);
@@ -124,10 +126,10 @@ public sealed class SnapshotTests
         }
     }
 
-    private static Machine Run(string source)
+    private static PythonMachine Run(string source)
     {
         byte[] image = PythonScript.Compile(source).Image!;
-        var machine = new Machine(Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
+        var machine = new PythonMachine(Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
         while (!machine.State.Ended)
             Interpreter.Instance.Run(machine, 1000, []);
         return machine;

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using Iridium.Palladium.Debugging;
-using Iridium.Palladium.Library;
+using Iridium.Vm.Image;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Sweep;

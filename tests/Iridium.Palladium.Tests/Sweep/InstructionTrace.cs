@@ -31,9 +31,9 @@ internal sealed unsafe class InstructionTrace(Predicate<FunctionBody> isCounted)
     public IEnumerable<string> Interpreted =>
         _bodies.Where(body => body.Compiled is null).Select(body => body.Code.QualifiedName);
 
-    public void Step(Machine machine, List<VmEffect> effects)
+    public void Step(PythonMachine machine, List<VmEffect> effects)
     {
-        ValueMachine values = machine.Values!;
+        ValueMachine values = machine.Values;
         FastPath path = values is { HasPending: false, Stopped: Stop.OutOfFuel, Function.Code.Module: 0 }
             ? Record(values, values.Next)
             : FastPath.None;
@@ -71,7 +71,7 @@ internal sealed unsafe class InstructionTrace(Predicate<FunctionBody> isCounted)
             return FastPath.None;
         Value callee = values.Register(op->A);
         if (callee.Ref is ClassObject { IsBuiltIn: true } type)
-            callee = values.FindMember(type, "__new__");
+            callee = values.Members.FindMember(type, "__new__");
         return (callee.Ref as NativeFunction)?.FastPath ?? FastPath.None;
     }
 

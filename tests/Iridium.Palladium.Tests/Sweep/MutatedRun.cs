@@ -49,7 +49,7 @@ internal sealed class MutatedRun
 
     private readonly MutableProgram _program;
     private readonly Mutation _mutation;
-    private readonly Machine _machine;
+    private readonly PythonMachine _machine;
     private readonly List<VmEffect> _effects = [];
     private readonly HashSet<int> _reached = [];
     private readonly Queue<Value> _recent = [];
@@ -59,7 +59,7 @@ internal sealed class MutatedRun
 
     public MutatedRun(MutableProgram program, Mutation mutation, params ReadOnlySpan<NativeFunction> natives)
     {
-        (_program, _mutation, _machine) = (program, mutation, new Machine(program.Image, Limits));
+        (_program, _mutation, _machine) = (program, mutation, new PythonMachine(program.Image, Limits));
         Values.SetVariable("vary_entry", mutation.Entry);
         NativeFunction[] own =
         [
@@ -78,7 +78,7 @@ internal sealed class MutatedRun
     /// <summary>A description of each value that was put in.</summary>
     public List<string> Notes { get; } = [];
 
-    private ValueMachine Values => _machine.Values!;
+    private ValueMachine Values => _machine.Values;
 
     /// <param name="nanosecondsPerFuel">The time that a unit of fuel may take.</param>
     /// <param name="suspects">The steps to measure with more care.</param>
@@ -170,7 +170,7 @@ internal sealed class MutatedRun
         {
             Values.Meter.TakeDebt();
             if (item is BytesObject bytes)
-                ContentCache.Hash(Values.Meter, bytes, bytes.Bytes, Values.Meter.Seed);
+                ContentCache.Hash(Values.Meter, bytes, bytes.Bytes, Values.Meter.Heap.Seed);
             if (item is BigIntegerObject number)
                 _ = (
                     ContentCache.LowPart(Values.Meter, number, 1),
@@ -178,7 +178,7 @@ internal sealed class MutatedRun
                 );
             if (item is not string text)
                 continue;
-            ContentCache.Hash(Values.Meter, text, MemoryMarshal.AsBytes(text.AsSpan()), Values.Meter.Seed);
+            ContentCache.Hash(Values.Meter, text, MemoryMarshal.AsBytes(text.AsSpan()), Values.Meter.Heap.Seed);
             ContentCache.IsAscii(Values.Meter, text);
             Values.Meter.CodePoints.IsSimple(text);
         }

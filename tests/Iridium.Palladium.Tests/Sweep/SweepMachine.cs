@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Reflection;
 using Iridium.Palladium.Exchange;
-using Iridium.Palladium.Library;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
 using Iridium.Vm.Values;
@@ -29,7 +28,7 @@ internal sealed class SweepMachine
 {
     private static readonly Lazy<VerifiedImage> Samples = new(() => Load(PythonScript.Compile(Read("samples.py"))));
 
-    private readonly Machine _machine;
+    private readonly PythonMachine _machine;
     private readonly List<VmEffect> _effects = [];
     private Value[]? _noGlobals;
 
@@ -41,7 +40,7 @@ internal sealed class SweepMachine
     {
         Fuel = fuel;
         var limits = new Vm.Isa.Limits { HeapBytes = 64 << 20, OutputBytes = long.MaxValue / 2 };
-        _machine = new Machine(script is null ? Samples.Value : Load(script), limits);
+        _machine = new PythonMachine(script is null ? Samples.Value : Load(script), limits);
         Values.SetVariable("hidden", new NativeFunction("hidden", "name", static (ref call) => Hidden(call.String(0))));
         Values.SetVariable("pending", new NativeFunction("pending", "function, *arguments", Pending));
         Values.SetVariable("construct", new NativeFunction("construct", "name, *arguments", Construct));
@@ -52,7 +51,7 @@ internal sealed class SweepMachine
     /// <summary>The fuel after which a measured call is aborted.</summary>
     public long Fuel { get; }
 
-    public ValueMachine Values => _machine.Values!;
+    public ValueMachine Values => _machine.Values;
 
     /// <summary>Returns the text of one of the sweep's files.</summary>
     public static string Read(string file) =>
@@ -191,7 +190,7 @@ internal sealed class SweepMachine
         Values.Meter.MaxWork = instructionFuel;
         _machine.Abandon();
         Values.LimitRecursion(1000);
-        Values.Meter.ArithmeticContext = null;
+        Values.Meter.Heap.ArithmeticContext = null;
         Values.NativeFault = null;
     }
 

@@ -1,6 +1,6 @@
-using Iridium.Palladium.Library;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Tracebacks;
 
@@ -120,7 +120,7 @@ public sealed class TracebackTests
         byte[] image = PythonScript
             .Compile("total = 5\nmark = object()\ndef ask(who):\n    input()\nask('Ada')", "shop.py")
             .Image!;
-        var machine = new Machine(Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
+        var machine = new PythonMachine(Verifier.Verify(image, Vm.Isa.Limits.Default, StandardLibrary.Instance).Image!);
         Interpreter.Instance.Run(machine, 10_000, []);
         byte[] before = Snapshot.Take(machine);
 

@@ -139,7 +139,7 @@ public sealed class HostileUpgradeTests
         var program = new UpgradedProgram(Source, isScript: true);
         program.Upgrade($"{Source}\nV = 2");
         Assert.Equal("done\n", program.Enter("done"));
-        Assert.Equal("ZeroDivisionError", program.Machine.Values!.Uncaught?.Class.Name);
+        Assert.Equal("ZeroDivisionError", program.Machine.Values.Exceptions.Uncaught?.Class.Name);
     }
 
     [Fact]

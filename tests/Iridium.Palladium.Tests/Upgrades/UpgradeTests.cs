@@ -1,6 +1,7 @@
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Upgrades;
 using Iridium.Vm.Execution;
+using Iridium.Vm.Values;
 using Xunit.Abstractions;
 
 namespace Iridium.Palladium.Tests.Upgrades;
@@ -63,14 +64,14 @@ public class UpgradeTests(ITestOutputHelper output)
                 yield 1
             if __name__ == "__main__": next(running)
             """;
-        var machine = new Machine(UpgradedProgram.Compile(Source));
+        var machine = new PythonMachine(UpgradedProgram.Compile(Source));
         Assert.Equal(Stop.Waiting, Interpreter.Instance.Run(machine, 100_000, []).Stop);
 
         UpgradeResult result = Upgrader.Run(
             new UpgradeRequest(machine, UpgradedProgram.Compile($"{Source}\nV = 2"), new UpgradedProgram(""))
         );
 
-        Vm.Values.ValueMachine values = Assert.IsType<UpgradeResult.Upgraded>(result).Machine.Values!;
+        Vm.Values.ValueMachine values = Assert.IsType<UpgradeResult.Upgraded>(result).Machine.Values;
         Assert.Contains(values.Frames, frame => frame.Generator is { IsRunning: true, IsCompleted: false });
     }
 

@@ -2,6 +2,7 @@ using System.Text;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Upgrades;
 using Iridium.Vm.Execution;
+using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Upgrades;
 
@@ -17,13 +18,13 @@ internal sealed class UpgradedProgram : IUpgradeHost
     public UpgradedProgram(string source, bool isScript = false, Vm.Image.ProgramFiles? files = null)
     {
         Files = files;
-        Machine = new Machine(Compile(source, Files), new Vm.Isa.Limits { HeapBytes = 8 << 20 });
+        Machine = new PythonMachine(Compile(source, Files), new Vm.Isa.Limits { HeapBytes = 8 << 20 });
         if (!isScript)
-            Machine.Values!.SetVariable("__name__", "app");
+            Machine.Values.SetVariable("__name__", "app");
         Run();
     }
 
-    public Machine Machine { get; private set; }
+    public PythonMachine Machine { get; private set; }
 
     /// <summary>The files of the next version.</summary>
     public Vm.Image.ProgramFiles? Files { get; set; }
@@ -36,7 +37,7 @@ internal sealed class UpgradedProgram : IUpgradeHost
     /// <summary>Returns the <c>repr</c> of a function's result, or the traceback.</summary>
     public string Call(string function)
     {
-        Machine.Begin(Machine.Values!.FindVariable(function), []);
+        Machine.Begin(Machine.Values.FindVariable(function), []);
         Run();
         if (Machine.State.Stop != Stop.Halted)
             return PythonTraceback.Of(Machine)!;
@@ -57,11 +58,9 @@ internal sealed class UpgradedProgram : IUpgradeHost
     {
         UpgradeResult result = Try(source, prune);
         Assert.True(result is UpgradeResult.Upgraded, result.ToString());
-        (Machine upgraded, UpgradeReport report, _) = (UpgradeResult.Upgraded)result;
-        var image = Vm
-            .Image.Verifier.Verify(upgraded.Image.ToBytes(), null, Palladium.Library.StandardLibrary.Instance)
-            .Image!;
-        Machine = Snapshot.Restore(Snapshot.Take(upgraded), image, upgraded.Limits).Machine!;
+        (PythonMachine upgraded, UpgradeReport report, _) = (UpgradeResult.Upgraded)result;
+        var image = Vm.Image.Verifier.Verify(upgraded.Image.ToBytes(), null, StandardLibrary.Instance).Image!;
+        Machine = (PythonMachine)Snapshot.Restore(Snapshot.Take(upgraded), image, upgraded.Limits).Machine!;
         _version++;
         return report;
     }

@@ -10,10 +10,11 @@ public sealed class DebuggerTests
 {
     private const string Source = ".data\n.code\nload $0 #3\nagain: dec $0\ngt $0 $1\ndjmpe @again\ndiv $0 $1 $2\nhlt";
     private readonly AssemblyResult _assembled = Assembler.Assemble(Source, "demo.iasm");
-    private readonly Machine _machine;
+    private readonly AssemblyMachine _machine;
     private readonly Debugger _debugger = new(traceLength: 4);
 
-    public DebuggerTests() => _machine = new Machine(Verifier.Verify(_assembled.Image!).Image!) { Id = Guid.Empty };
+    public DebuggerTests() =>
+        _machine = new AssemblyMachine(Verifier.Verify(_assembled.Image!).Image!) { Id = Guid.Empty };
 
     private RunResult Run(long fuel = 1000) => _debugger.Run(_machine, fuel, []);
 
@@ -124,7 +125,7 @@ public sealed class DebuggerTests
         // A program that overflows only after half a million instructions would take minutes with a trace.
         if (program.Limits == Limits.Default && name.StartsWith("fault/") && name.Contains("overflow"))
             return;
-        var machine = new Machine(program.Assemble(), program.Limits);
+        var machine = new AssemblyMachine(program.Assemble(), program.Limits);
         program.Check(machine, GoldenProgram.Run(_debugger, machine, 7, program.Replies));
     }
 }

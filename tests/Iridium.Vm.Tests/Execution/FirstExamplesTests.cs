@@ -25,7 +25,7 @@ public sealed class FirstExamplesTests
         Assert.True(assembled.Succeeded, assembled.ErrorText());
         VerificationResult verification = Verifier.Verify(assembled.Image);
         Assert.True(verification.Accepted, verification.Error?.Message);
-        var machine = new Machine(verification.Image);
+        var machine = new AssemblyMachine(verification.Image);
         RunResult result = Interpreter.Instance.Run(machine, 1000, []);
         Assert.True(result.Ended);
         Assert.Equal(stopCode, result.Code);

@@ -152,7 +152,7 @@ public sealed class InteractiveProgramTests
     {
         Type("a: load $1 #100 aloc $1 push $1 eq $1 $1 cloop #5");
         _program.Reset();
-        Machine machine = _program.Machine;
+        AssemblyMachine machine = _program.Machine;
         Assert.Equal(
             (0, 0, 64, false, 0u),
             (machine.Registers[1], machine.Stack.Length, machine.HeapBytes, machine.EqualFlag, machine.LoopCounter)
@@ -193,7 +193,7 @@ public sealed class InteractiveProgramTests
             (0, 4, 2),
             (before.Code.Length, _program.Machine.Image.Code.Length, _program.Machine.Image.ReadOnlyData.Length)
         );
-        var machine = new Machine(_program.Machine.Image);
+        var machine = new AssemblyMachine(_program.Machine.Image);
         Type("load $0 #2");
         Interpreter.Instance.Run(machine, 100, []);
         Assert.Equal(1, machine.Registers[0]);

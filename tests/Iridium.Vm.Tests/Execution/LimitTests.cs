@@ -22,7 +22,7 @@ public sealed class LimitTests
     public void A_slice_ends_within_its_fuel_and_one_pass_over_the_body(IEngine engine)
     {
         VerifiedImage image = Image("again: inc $0\ninc $1\ninc $2\neq $3 $3\ndjmpe @again");
-        var machine = new Machine(image);
+        var machine = new AssemblyMachine(image);
         for (long fuel = 1; fuel < 200; fuel++)
             Assert.InRange(engine.Run(machine, fuel, []).FuelUsed, fuel, fuel + 5);
     }
@@ -35,7 +35,7 @@ public sealed class LimitTests
             "again: load $0 @again\npush $0\npush $1\ncall @next\n"
                 + "next: pop $5\npop $5\nenter #0\nload $6 @again\njmp $6"
         );
-        var machine = new Machine(image);
+        var machine = new AssemblyMachine(image);
         for (int slice = 0; slice < 50; slice++)
         {
             RunResult result = engine.Run(machine, 100, []);
@@ -49,7 +49,7 @@ public sealed class LimitTests
     [MemberData(nameof(Engines))]
     public void A_slice_ends_when_it_has_printed_enough(IEngine engine)
     {
-        var machine = new Machine(
+        var machine = new AssemblyMachine(
             Image("again: prts @t\neq $0 $0\ndjmpe @again"),
             Limits.Default with
             {
@@ -95,10 +95,10 @@ public sealed class LimitTests
     public void A_machine_that_waits_costs_at_most_a_kilobyte()
     {
         VerifiedImage image = Image("load $0 #5\npush $0\nload $1 #16\nreadln $2 $1\nhlt");
-        Interpreter.Instance.Run(new Machine(image), 1000, []);
+        Interpreter.Instance.Run(new AssemblyMachine(image), 1000, []);
         var effects = new List<VmEffect>();
         long before = GC.GetAllocatedBytesForCurrentThread();
-        var machine = new Machine(image);
+        var machine = new AssemblyMachine(image);
         Interpreter.Instance.Run(machine, 1000, effects);
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 1, 1024);
         Assert.Equal(Stop.Waiting, machine.State.Stop);
@@ -108,7 +108,9 @@ public sealed class LimitTests
     [MemberData(nameof(Engines))]
     public void A_slice_allocates_nothing(IEngine engine)
     {
-        var machine = new Machine(Image("again: push $0\nsetm $1 $0\npop $0\naddf64 $0 $1 $2\neq $3 $3\ndjmpe @again"));
+        var machine = new AssemblyMachine(
+            Image("again: push $0\nsetm $1 $0\npop $0\naddf64 $0 $1 $2\neq $3 $3\ndjmpe @again")
+        );
         var effects = new List<VmEffect>();
         for (int warm = 0; warm < 100; warm++)
             engine.Run(machine, 1000, effects);

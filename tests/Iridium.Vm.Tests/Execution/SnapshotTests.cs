@@ -23,7 +23,7 @@ public sealed class SnapshotTests
     {
         GoldenProgram program = GoldenProgram.All.Single(candidate => candidate.Name == name);
         VerifiedImage image = program.Assemble();
-        var machine = new Machine(image, program.Limits) { Id = new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11) };
+        var machine = new AssemblyMachine(image, program.Limits) { Id = new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11) };
         var effects = new List<VmEffect>();
         var replies = new Queue<HostReply>(program.Replies);
         for (int step = 0; step < MaxSteps && !machine.State.Ended; step++)
@@ -52,7 +52,7 @@ public sealed class SnapshotTests
         VerifiedImage image = program.Assemble();
         JitEngine.CompileAll(image, speculates: false);
         IEngine[] engines = [new JitEngine(), new Debugger(), Interpreter.Instance];
-        var machine = new Machine(image, program.Limits);
+        var machine = new AssemblyMachine(image, program.Limits);
         var effects = new List<VmEffect>();
         var replies = new Queue<HostReply>(program.Replies);
         for (int slice = 0; slice < MaxSteps && !machine.State.Ended; slice++)
@@ -67,7 +67,7 @@ public sealed class SnapshotTests
         program.Check(machine, effects);
     }
 
-    private static Machine Through(Machine machine, VerifiedImage image, Limits limits)
+    private static AssemblyMachine Through(AssemblyMachine machine, VerifiedImage image, Limits limits)
     {
         byte[] snapshot = Snapshot.Take(machine);
         RestoreResult restored = Snapshot.Restore(snapshot, image, limits);
@@ -76,14 +76,14 @@ public sealed class SnapshotTests
         Assert.Equal(machine.Id, restored.Machine.Id);
         Assert.Equal(machine.State with { FuelUsed = 0 }, restored.Machine.State);
         Assert.Equal(machine.PendingRequest, restored.Machine.PendingRequest);
-        return restored.Machine;
+        return (AssemblyMachine)restored.Machine;
     }
 
     private static readonly VerifiedImage Image = VerifiedImage.FromCode([0, 0, 0, 7, 44, 0, 0, 0, 43, 0, 0, 0]);
 
     private static byte[] TakeSnapshot()
     {
-        var machine = new Machine(Image);
+        var machine = new AssemblyMachine(Image);
         Interpreter.Instance.Run(machine, 100, []);
         return Snapshot.Take(machine);
     }
@@ -131,7 +131,7 @@ public sealed class SnapshotTests
     [Fact]
     public void A_snapshot_is_as_small_as_what_was_used()
     {
-        var machine = new Machine(Image);
+        var machine = new AssemblyMachine(Image);
         Assert.Equal(244, Snapshot.Take(machine).Length);
     }
 }

@@ -1,4 +1,3 @@
-using Iridium.Vm.Assembly;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
 using Iridium.Vm.Isa;
@@ -102,7 +101,7 @@ public sealed class VerifierTests
             byte[] image = round % 3 == 0 ? Noise(random) : Mutate(random, seeds[random.Next(seeds.Length)]);
             if (Verifier.Verify(image) is not { Accepted: true, Image: var verified })
                 continue;
-            var machine = new Machine(verified, Limits.Tiny);
+            var machine = new AssemblyMachine(verified, Limits.Tiny);
             for (int slice = 0; slice < 4 && !machine.State.Ended; slice++)
             {
                 RunResult result = Interpreter.Instance.Run(machine, 200, effects);

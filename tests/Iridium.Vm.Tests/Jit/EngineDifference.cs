@@ -1,4 +1,3 @@
-using Iridium.Vm.Assembly;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
 using Iridium.Vm.Isa;
@@ -16,8 +15,8 @@ internal static class EngineDifference
     public static string? Of(VerifiedImage image, Limits limits, Random random, int slices = 60)
     {
         JitEngine.CompileAll(image, speculates: random.Next(4) > 0);
-        var expected = new Machine(image, limits);
-        var actual = new Machine(image, limits);
+        var expected = new AssemblyMachine(image, limits);
+        var actual = new AssemblyMachine(image, limits);
         var expectedEffects = new List<VmEffect>();
         var actualEffects = new List<VmEffect>();
         if (random.Next(4) == 0)
@@ -56,7 +55,7 @@ internal static class EngineDifference
         return null;
     }
 
-    private static string? Difference(Machine expected, Machine actual)
+    private static string? Difference(AssemblyMachine expected, AssemblyMachine actual)
     {
         if (Snapshot.Take(expected).AsSpan().SequenceEqual(Snapshot.Take(actual)))
             return null;

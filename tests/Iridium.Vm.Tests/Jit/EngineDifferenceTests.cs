@@ -67,7 +67,7 @@ public sealed class EngineDifferenceTests
         GoldenProgram program = GoldenProgram.All.Single(candidate => candidate.Name == name);
         VerifiedImage image = program.Assemble();
         JitEngine.CompileAll(image);
-        var machine = new Machine(image, program.Limits);
+        var machine = new AssemblyMachine(image, program.Limits);
         program.Check(machine, GoldenProgram.Run(new JitEngine(), machine, 1000, program.Replies));
     }
 }

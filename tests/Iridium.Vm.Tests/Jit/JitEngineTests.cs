@@ -19,15 +19,15 @@ public sealed class JitEngineTests
         VerifiedImage image = Image(Loop);
         var later = new Queue<Action>();
         var engine = new JitEngine(later.Enqueue, hotFuel: 5_000);
-        var machine = new Machine(image);
+        var machine = new AssemblyMachine(image);
         engine.Run(machine, 4_000, []);
         Assert.Empty(later);
         engine.Run(machine, 4_000, []);
         engine.Run(machine, 4_000, []);
         Assert.Single(later);
-        Assert.False(image.Program.Compiled.HasCode);
+        Assert.False(CompiledProgram.Of(DecodedProgram.Of(image)).HasCode);
         later.Dequeue()();
-        Assert.True(image.Program.Compiled.HasCode);
+        Assert.True(CompiledProgram.Of(DecodedProgram.Of(image)).HasCode);
         Assert.Equal(Stop.Halted, engine.Run(machine, 1_000_000, []).Stop);
         Assert.Equal((10_000, 30_002L), (machine.Registers[0], machine.FuelUsed));
     }
@@ -38,7 +38,7 @@ public sealed class JitEngineTests
         VerifiedImage image = Image(Loop);
         var later = new Queue<Action>();
         var engine = new JitEngine(later.Enqueue, hotFuel: 1) { Compiles = false };
-        var machine = new Machine(image);
+        var machine = new AssemblyMachine(image);
         while (!machine.State.Ended)
             engine.Run(machine, 1_000, []);
         Assert.Empty(later);
@@ -51,7 +51,7 @@ public sealed class JitEngineTests
     {
         VerifiedImage image = Image(Loop);
         JitEngine.CompileAll(image);
-        var machine = new Machine(image);
+        var machine = new AssemblyMachine(image);
         IEngine[] engines = [new JitEngine(), Interpreter.Instance, new Debugger()];
         for (int slice = 0; !machine.State.Ended; slice++)
             engines[slice % 3].Run(machine, 100 + slice, []);
@@ -71,14 +71,14 @@ public sealed class JitEngineTests
                     )
             ) + "hlt";
         VerifiedImage image = Image(code);
-        int[] bounds = RegionPartitioner.Partition(image.Program);
+        int[] bounds = RegionPartitioner.Partition(DecodedProgram.Of(image));
         Assert.True(bounds.Length > 8);
-        Assert.Equal((0, image.Program.Length), (bounds[0], bounds[^1]));
+        Assert.Equal((0, DecodedProgram.Of(image).Length), (bounds[0], bounds[^1]));
         for (int region = 1; region < bounds.Length; region++)
             Assert.InRange(bounds[region] - bounds[region - 1], 1, 400);
         Assert.All(bounds[1..^1], bound => Assert.True(bound % 10 is 0 or 1));
         JitEngine.CompileAll(image);
-        var machine = new Machine(image);
+        var machine = new AssemblyMachine(image);
         Assert.Equal(Stop.Halted, new JitEngine().Run(machine, 1_000_000, []).Stop);
         Assert.Equal(900, machine.Registers[0]);
     }
@@ -91,8 +91,8 @@ public sealed class JitEngineTests
             $"load $2 #50\nagain: add $5 $6 $7\n{nops}load $5 #70000\n"
                 + "add $5 $0 $0\ninc $1\nlt $1 $2\ndjmpe @again\nhlt"
         );
-        Assert.Equal([0, 400, 406], RegionPartitioner.Partition(image.Program));
-        Assert.Equal(Opcode.Lui, (Opcode)image.Program.Words[400].Code);
+        Assert.Equal([0, 400, 406], RegionPartitioner.Partition(DecodedProgram.Of(image)));
+        Assert.Equal(Opcode.Lui, (Opcode)DecodedProgram.Of(image).Words[400].Code);
         for (int seed = 0; seed < 8; seed++)
             Assert.Null(EngineDifference.Of(image, Limits.Default, new Random(seed)));
     }
@@ -113,7 +113,7 @@ public sealed class JitEngineTests
                     gate.SignalAndWait();
                     for (int round = 0; round < 20; round++)
                     {
-                        var machine = new Machine(image);
+                        var machine = new AssemblyMachine(image);
                         while (!machine.State.Ended)
                             engine.Run(machine, 700, []);
                         results[worker] += machine.Registers[0];
@@ -134,7 +134,7 @@ public sealed class JitEngineTests
         VerifiedImage image = Image("again: inc $0\nneq $0 $1\ndjmpe @again\nhlt");
         var later = new Queue<Action>();
         var engine = new JitEngine(later.Enqueue, hotFuel: 1);
-        var machine = new Machine(image);
+        var machine = new AssemblyMachine(image);
         machine.SetRegister(1, 1_000_000);
         engine.Run(machine, 10, []);
         later.Dequeue()();

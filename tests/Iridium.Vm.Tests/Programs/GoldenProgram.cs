@@ -62,7 +62,7 @@ public sealed partial class GoldenProgram
     }
 
     /// <summary>Runs to the end in slices of that fuel, and replies to host requests.</summary>
-    public static List<VmEffect> Run(IEngine engine, Machine machine, long fuel, IEnumerable<HostReply> replies)
+    public static List<VmEffect> Run(IEngine engine, AssemblyMachine machine, long fuel, IEnumerable<HostReply> replies)
     {
         var effects = new List<VmEffect>();
         using IEnumerator<HostReply> next = replies.GetEnumerator();
@@ -83,7 +83,7 @@ public sealed partial class GoldenProgram
         string.Concat(effects.OfType<VmEffect.Print>().Select(print => print.Text));
 
     /// <summary>Checks every expectation against how the program ended.</summary>
-    public void Check(Machine machine, List<VmEffect> effects)
+    public void Check(AssemblyMachine machine, List<VmEffect> effects)
     {
         Assert.NotEmpty(Expectations);
         foreach (string expectation in Expectations)
@@ -95,7 +95,7 @@ public sealed partial class GoldenProgram
             );
     }
 
-    private static bool Holds(string expectation, Machine machine, List<VmEffect> effects)
+    private static bool Holds(string expectation, AssemblyMachine machine, List<VmEffect> effects)
     {
         RunResult state = machine.State;
         string[] words = expectation.Split(' ', StringSplitOptions.RemoveEmptyEntries);

@@ -17,7 +17,7 @@ public sealed class GoldenProgramTests
     public void A_golden_program_meets_its_expectations(string name)
     {
         GoldenProgram program = Find(name);
-        var machine = new Machine(program.Assemble(), program.Limits);
+        var machine = new AssemblyMachine(program.Assemble(), program.Limits);
         program.Check(machine, GoldenProgram.Run(Interpreter.Instance, machine, 100_000, program.Replies));
     }
 
@@ -27,7 +27,7 @@ public sealed class GoldenProgramTests
     public void A_golden_program_behaves_the_same_in_the_smallest_slices(string name)
     {
         GoldenProgram program = Find(name);
-        var machine = new Machine(program.Assemble(), program.Limits);
+        var machine = new AssemblyMachine(program.Assemble(), program.Limits);
         program.Check(machine, GoldenProgram.Run(Interpreter.Instance, machine, 1, program.Replies));
     }
 

@@ -35,15 +35,15 @@ public sealed class MutationTests
     [Fact]
     public void A_mutated_snapshot_with_a_valid_checksum_is_rejected_or_runs()
     {
-        Machine[] machines =
+        AssemblyMachine[] machines =
         [
-            .. GoldenProgram.All.Select(program => new Machine(program.Assemble(), Vm.Isa.Limits.Tiny)),
+            .. GoldenProgram.All.Select(program => new AssemblyMachine(program.Assemble(), Vm.Isa.Limits.Tiny)),
         ];
-        foreach (Machine machine in machines)
+        foreach (AssemblyMachine machine in machines)
             Interpreter.Instance.Run(machine, 8, []);
         for (int round = 0; round < Rounds; round++)
         {
-            Machine machine = Any(machines);
+            AssemblyMachine machine = Any(machines);
             byte[] changed = VerifierTests.Mutate(_random, Snapshot.Take(machine));
             BitConverter.TryWriteBytes(changed.AsSpan(^4..), Snapshot.Checksum(changed.AsSpan(..^4)));
             RestoreResult restored = Snapshot.Restore(changed, machine.Image, machine.Limits);

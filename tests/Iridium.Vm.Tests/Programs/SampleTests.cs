@@ -15,14 +15,14 @@ public sealed class SampleTests
     public void A_sample_has_its_expected_output(string name)
     {
         GoldenProgram program = Find(name);
-        var machine = new Machine(program.Assemble(), program.Limits);
+        var machine = new AssemblyMachine(program.Assemble(), program.Limits);
         program.Check(machine, GoldenProgram.Run(Interpreter.Instance, machine, 20_000, program.Replies));
     }
 
     [Fact]
     public void The_endless_sample_yields_its_thread_after_each_slice()
     {
-        var machine = new Machine(Find("endless.iasm").Assemble());
+        var machine = new AssemblyMachine(Find("endless.iasm").Assemble());
         for (int slice = 1; slice <= 100; slice++)
         {
             RunResult result = Interpreter.Instance.Run(machine, 1000, []);

@@ -2,7 +2,6 @@ using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
 using Iridium.Vm.Isa;
 using Iridium.Vm.Values;
-using Machine = Iridium.Vm.Execution.Machine;
 
 namespace Iridium.Vm.Tests.Values;
 
@@ -41,8 +40,8 @@ public sealed class ValueInterpreterTests
         main.Emit(Opcode.Return, 0);
         main.Finish(Function("<module>", registers: 2));
 
-        Machine machine = Run(image, out _);
-        Assert.Equal((Stop.Halted, 6765), (machine.State.Stop, machine.Values!.Result.Bits));
+        PythonMachine machine = Run(image, out _);
+        Assert.Equal((Stop.Halted, 6765), (machine.State.Stop, machine.Values.Result.Bits));
     }
 
     [Fact]
@@ -97,8 +96,8 @@ public sealed class ValueInterpreterTests
         main.Guard(first, last, handler, 1);
         main.Finish(Function("<module>", registers: 3));
 
-        Machine machine = Run(image, out _);
-        Assert.Equal("True", machine.Values!.Result.ToString());
+        PythonMachine machine = Run(image, out _);
+        Assert.Equal("True", machine.Values.Result.ToString());
     }
 
     [Fact]
@@ -112,10 +111,13 @@ public sealed class ValueInterpreterTests
         main.Emit(Opcode.Return, 0);
         main.Finish(Function("<module>", registers: 1));
 
-        Machine machine = Run(image, out _);
+        PythonMachine machine = Run(image, out _);
         Assert.Equal((Stop.Raised, 1), (machine.State.Stop, machine.State.Code));
-        Assert.Equal("AttributeError: ''int' object has no attribute 'missing''", machine.Values!.Uncaught!.ToString());
-        Assert.Equal([new TracebackEntry(0, 1)], machine.Values.Uncaught.Traceback);
+        Assert.Equal(
+            "AttributeError: ''int' object has no attribute 'missing''",
+            machine.Values.Exceptions.Uncaught!.ToString()
+        );
+        Assert.Equal([new TracebackEntry(0, 1)], machine.Values.Exceptions.Uncaught.Traceback);
     }
 
     private static FunctionCode Function(string name, int registers, params string[] parameters) =>
@@ -129,11 +131,11 @@ public sealed class ValueInterpreterTests
             Positional = parameters.Length,
         };
 
-    private static Machine Run(ImageBuilder image, out string output)
+    private static PythonMachine Run(ImageBuilder image, out string output)
     {
         VerificationResult verified = Verifier.Verify(image.ToBytes(), library: TinyLibrary.Instance);
         Assert.True(verified.Accepted, verified.Error?.Message);
-        var machine = new Machine(verified.Image);
+        var machine = new PythonMachine(verified.Image);
         var effects = new List<VmEffect>();
         while (!Interpreter.Instance.Run(machine, 10, effects).Ended)
             Assert.InRange(machine.FuelUsed, 0, 1_000_000);

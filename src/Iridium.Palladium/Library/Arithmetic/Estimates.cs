@@ -101,10 +101,8 @@ internal static class Estimates
         );
         restLow += correction.Low;
         int index = (int)steps + rightAngles * (Steps / 2);
-        (DoubleDouble sine, DoubleDouble cosine) = (
-            Sines.OfSteps[index & (2 * Steps - 1)],
-            Sines.OfSteps[index + Steps / 2 & (2 * Steps - 1)]
-        );
+        DoubleDouble sine = Sines.OfSteps[index & (2 * Steps - 1)];
+        DoubleDouble cosine = Sines.OfSteps[index + Steps / 2 & (2 * Steps - 1)];
         double square = rest * rest;
         double sineTail = restLow - rest * square * (1.0 / 6 - square * (1.0 / 120 - square * (1.0 / 5040)));
         double cosineTail =
@@ -144,10 +142,13 @@ internal static class Estimates
             step < Steps ? OfHalfTurn(step) : -OfHalfTurn(step - Steps)
         );
 
-        private static DoubleDouble OfHalfTurn(int step) =>
-            (step = Math.Min(step, Steps - step)) <= Steps / 4
+        private static DoubleDouble OfHalfTurn(int step)
+        {
+            step = Math.Min(step, Steps - step);
+            return step <= Steps / 4
                 ? Trigonometry.Sine(Trigonometry.Pi * ((double)step / Steps))
                 : Trigonometry.Cosine(Trigonometry.Pi * (0.5 - (double)step / Steps));
+        }
     }
 
     [Bounded("It builds static tables.")]

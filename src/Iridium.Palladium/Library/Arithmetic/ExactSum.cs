@@ -50,7 +50,8 @@ internal sealed class ExactSum
         while (index > 0 && low == 0)
         {
             DoubleDouble sum = DoubleDouble.Sum(high, _parts[--index]);
-            (high, low) = (sum.High, sum.Low);
+            high = sum.High;
+            low = sum.Low;
         }
         // If the remainder is exactly half an ulp, the next partial sum breaks the tie.
         if (index > 0 && (low < 0 && _parts[index - 1] < 0 || low > 0 && _parts[index - 1] > 0))

@@ -46,7 +46,8 @@ internal static class Trigonometry
         if (number == 0 || !double.IsFinite(number))
             return number == 0 ? number : double.NaN;
         int turn = Reduce(number, out DoubleDouble rest);
-        (DoubleDouble sine, DoubleDouble cosine) = (Sine(rest), Cosine(rest));
+        DoubleDouble sine = Sine(rest);
+        DoubleDouble cosine = Cosine(rest);
         return (turn & 1) == 0 ? (sine / cosine).High : -(cosine / sine).High;
     }
 
@@ -91,7 +92,8 @@ internal static class Trigonometry
         if (TryEstimateAngle(y, x, guess, out double estimate))
             return estimate;
         int turn = Reduce(guess, out DoubleDouble rest);
-        (DoubleDouble sine, DoubleDouble cosine) = (Sine(rest), Cosine(rest));
+        DoubleDouble sine = Sine(rest);
+        DoubleDouble cosine = Cosine(rest);
         for (; turn > 0; turn--)
             (sine, cosine) = (cosine, -sine);
         return (guess + (y * cosine - x * sine) / (x * cosine + y * sine)).High;

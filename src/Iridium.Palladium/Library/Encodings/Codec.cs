@@ -123,7 +123,10 @@ internal sealed class WideCodec(string name, int size, bool isBigEndian, bool ha
         if (char.IsLowSurrogate(first))
             error = "illegal encoding";
         else if (bytes.Length < 4)
-            (error, length) = ("unexpected end of data", bytes.Length);
+        {
+            error = "unexpected end of data";
+            length = bytes.Length;
+        }
         else if (!char.IsLowSurrogate(Unit(bytes[2..])))
             error = "illegal UTF-16 surrogate";
         if (error is not null)

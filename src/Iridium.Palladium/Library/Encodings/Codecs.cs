@@ -44,10 +44,12 @@ internal static class Codecs
         if (Known.TryGetValue(name, out Codec? codec))
             return codec;
         string normalized = Normalized(name);
-        if (Known.TryGetValue(normalized, out Codec? same))
-            codec = same;
-        else if ((codec = Make(normalized) ?? All.Value.GetValueOrDefault(normalized)?.Value) is not null)
-            Known[normalized] = codec;
+        if (!Known.TryGetValue(normalized, out codec))
+        {
+            codec = Make(normalized) ?? All.Value.GetValueOrDefault(normalized)?.Value;
+            if (codec is not null)
+                Known[normalized] = codec;
+        }
         if (codec is not null && _spellings < MaxCached && Known.TryAdd(name, codec))
             Interlocked.Increment(ref _spellings);
         return codec;

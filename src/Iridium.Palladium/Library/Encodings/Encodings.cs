@@ -86,7 +86,11 @@ internal static class Encodings
         {
             int code = codec.Decode(bytes[offset..], out int length, out string? error);
             if (error is not null && errors == "surrogatepass" && codec.DecodeSurrogate(bytes[offset..]) is { } passed)
-                (code, length, error) = (passed.Code, passed.Length, null);
+            {
+                code = passed.Code;
+                length = passed.Length;
+                error = null;
+            }
             if (error is not null)
             {
                 if (!TryAppendError(ref buffer, bytes.Slice(offset, length), errors))
@@ -111,7 +115,7 @@ internal static class Encodings
     {
         call.Work(Math.Min(name.Length, Codecs.MaxNameLength) / 16);
         Codec? codec = Codecs.Find(name);
-        if (codec is not null || call.Machine.HasModule(Codecs.PythonModule) && !Codecs.IsMissing(name))
+        if (codec is not null || call.Machine.Modules.Has(Codecs.PythonModule) && !Codecs.IsMissing(name))
             return codec;
         string note = Codecs.IsMissing(name) || Codecs.IsInPython(name) ? UnsupportedApis.Note : "";
         throw new ProgramError(ErrorKind.LookupError, $"unknown encoding: {name}{note}");

@@ -101,7 +101,8 @@ internal struct CompoundText
             default:
                 return MoveNext(ref buffer, _parts!, out value);
         }
-        if (_index++ > 0)
+        _index++;
+        if (_index > 1)
             buffer.Append(", ");
         return true;
     }

@@ -12,7 +12,7 @@ internal static class EnumText
     {
         if (value.Ref is not InstanceObject member)
             return false;
-        Value method = machine.FindMember(value, "__str__");
+        Value method = machine.Members.FindMember(value, "__str__");
         if (machine.IsLibraryFunction(method, "ReprEnum.__str__"))
             return ScalarOf(member) is { IsBound: true } scalar
                 && Representation.TryAppendText(ref buffer, machine, scalar);
@@ -29,7 +29,7 @@ internal static class EnumText
     {
         if (value.Ref is not InstanceObject member)
             return false;
-        Value method = machine.FindMember(value, "__format__");
+        Value method = machine.Members.FindMember(value, "__format__");
         bool showsValue = machine.IsLibraryFunction(method, "ReprEnum.__format__");
         if (!showsValue && !machine.IsLibraryFunction(method, "Enum.__format__"))
             return false;

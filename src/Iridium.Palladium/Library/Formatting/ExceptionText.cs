@@ -61,7 +61,8 @@ internal static class ExceptionText
         if (Plain(buffer.Meter, Field(exception, "msg", 0)) is not { } message)
             return false;
         buffer.Append(message);
-        (string? file, Value line) = (exception.Detail("filename").String, exception.Detail("lineno"));
+        string? file = exception.Detail("filename").String;
+        Value line = exception.Detail("lineno");
         if (file is null && !line.IsInteger)
             return true;
         buffer.Append(" (");

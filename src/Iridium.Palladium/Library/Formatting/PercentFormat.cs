@@ -6,6 +6,8 @@ namespace Iridium.Palladium.Library.Formatting;
 /// <summary><c>"%s has %5.2f" % (name, price)</c>, for strings and bytes.</summary>
 internal ref struct PercentFormat
 {
+    private const string NotEnoughArguments = "not enough arguments for format string";
+
     private readonly ValueMachine _machine;
     private readonly string _text;
     private readonly bool _isBytes;
@@ -15,6 +17,7 @@ internal ref struct PercentFormat
     private readonly bool _isMapping;
     private int _index;
     private int _taken;
+    private bool _hasFailed;
 
     private PercentFormat(ValueMachine machine, string text, Value values, bool isBytes)
     {
@@ -25,29 +28,43 @@ internal ref struct PercentFormat
         _isMapping =
             values.Object is not (null or TupleObject)
             && !(isBytes && values.Ref is BytesObject or ByteArrayObject)
-            && machine.FindMember(values, "__getitem__").IsBound;
+            && machine.Members.FindMember(values, "__getitem__").IsBound;
     }
 
     public static Value Format(ref NativeCall call) =>
-        Write(call.Machine, call.String(0), call[1], isBytes: false).Finish(ref call, "fill_percent");
+        TryWrite(call.Machine, call.String(0), call[1], isBytes: false, out PendingText result)
+            ? result.Finish(ref call, "fill_percent")
+            : default;
 
     /// <param name="machine">Looks up the methods of types.</param>
     /// <param name="text">The left operand. Bytes are passed as Latin-1 characters.</param>
     /// <param name="values">The right operand.</param>
     /// <param name="isBytes">Whether the result is bytes.</param>
-    public static PendingText Write(ValueMachine machine, string text, Value values, bool isBytes)
+    /// <param name="result">The text, if there is no error.</param>
+    /// <returns>False after raising an error in the machine.</returns>
+    public static bool TryWrite(ValueMachine machine, string text, Value values, bool isBytes, out PendingText result)
     {
         var format = new PercentFormat(machine, text, values, isBytes);
-        var result = new PendingText(machine.Meter);
+        result = new PendingText(machine.Meter);
         format.WriteAll(ref result);
-        return result;
+        if (format._hasFailed)
+            result.Buffer.Release();
+        return !format._hasFailed;
+    }
+
+    /// <summary>Raises an error without a .NET exception, which would take longer than most formats.</summary>
+    /// <returns>An unbound value.</returns>
+    private Value Fail(ErrorKind kind, ErrorText message)
+    {
+        _hasFailed = true;
+        return _machine.Raise(kind, message);
     }
 
     private void WriteAll(ref PendingText result)
     {
         // One field may be as long as the whole text, and end in an error.
         _machine.Meter.WorkInBulk(_text.Length / 16);
-        while (_index < _text.Length)
+        while (_index < _text.Length && !_hasFailed)
         {
             int percent = _text.IndexOf('%', _index);
             if (percent < 0)
@@ -66,8 +83,9 @@ internal ref struct PercentFormat
                 WriteField(ref result);
         }
         bool isLeft = _values.Ref is TupleObject tuple ? _taken < tuple.Count : _taken == 0 && !_isMapping;
-        if (isLeft)
-            throw ProgramErrors.Type(
+        if (isLeft && !_hasFailed)
+            Fail(
+                ErrorKind.TypeError,
                 $"not all arguments converted during {(_isBytes ? "bytes" : "string")} formatting"
             );
     }
@@ -80,6 +98,8 @@ internal ref struct PercentFormat
         Value key = default;
         if (Current() == '(')
             value = TakeNamed(out key);
+        if (_hasFailed)
+            return;
         var specification = new FormatSpecification { Align = '>' };
         bool hasZeros = false;
         bool isLeft = false;
@@ -113,37 +133,28 @@ internal ref struct PercentFormat
         if (Current() is 'h' or 'l' or 'L')
             _index++;
         if (_index >= _text.Length)
-            throw ProgramErrors.Value("incomplete format");
+        {
+            Fail(ErrorKind.ValueError, "incomplete format");
+            return;
+        }
         char type = _text[_index++];
         if (!value.IsBound)
             value = Take();
-        if (
-            type
-                is not (
-                    's'
-                    or 'r'
-                    or 'a'
-                    or 'c'
-                    or 'd'
-                    or 'i'
-                    or 'u'
-                    or 'o'
-                    or 'x'
-                    or 'X'
-                    or 'e'
-                    or 'E'
-                    or 'f'
-                    or 'F'
-                    or 'g'
-                    or 'G'
-                )
-            && !(type == 'b' && _isBytes)
-        )
+        if (!value.IsBound)
+        {
+            Fail(ErrorKind.TypeError, NotEnoughArguments);
+            return;
+        }
+        bool isNumber = type is 'd' or 'i' or 'u' or 'o' or 'x' or 'X' or 'e' or 'E' or 'f' or 'F' or 'g' or 'G';
+        bool isText = type is 's' or 'r' or 'a' or 'c' || type == 'b' && _isBytes;
+        if (!isNumber && !isText)
         {
             char shown = type is >= ' ' and < '\x7F' ? type : '?';
-            throw ProgramErrors.Value(
+            Fail(
+                ErrorKind.ValueError,
                 $"unsupported format character '{shown}' (0x{(int)type:x}) at index {_index - 1}"
             );
+            return;
         }
         specification = specification with
         {
@@ -151,19 +162,18 @@ internal ref struct PercentFormat
             Precision = precision,
             Align = isLeft ? '<' : '>',
         };
-        bool isNumber = type is not ('s' or 'r' or 'a' or 'b' or 'c');
         if (isNumber && hasZeros && !isLeft)
             specification = specification with { Fill = '0', Align = '=' };
-        if (
-            !key.IsBound
-            && (
-                isNumber
-                    ? TryWriteNumber(ref result.Buffer, value, type, specification)
-                    : TryWriteText(ref result.Buffer, value, type, specification)
-            )
-        )
-            return;
-        (Value source, Value letter) = (Describe(specification, isNumber ? type : 's'), CodePoints.Of(type));
+        if (!key.IsBound)
+        {
+            bool isWritten = isNumber
+                ? TryWriteNumber(ref result.Buffer, value, type, specification)
+                : TryWriteText(ref result.Buffer, value, type, specification);
+            if (isWritten || _hasFailed)
+                return;
+        }
+        Value source = Describe(specification, isNumber ? type : 's');
+        Value letter = CodePoints.Of(type);
         _machine.Meter.TakeWithoutFuel(ValueMachine.StringBytes(source.String!.Length));
         result.AddPlaceholder(
             key.IsBound ? new TupleObject([source, letter, value, key]) : new TupleObject([source, letter, value])
@@ -181,12 +191,12 @@ internal ref struct PercentFormat
     {
         left = default;
         if (!_isMapping)
-            throw ProgramErrors.Type("format requires a mapping");
+            return Fail(ErrorKind.TypeError, "format requires a mapping");
         int start = ++_index;
         for (int open = 1; open > 0; _index++)
         {
             if (_index >= _text.Length)
-                throw ProgramErrors.Value("incomplete format key");
+                return Fail(ErrorKind.ValueError, "incomplete format key");
             if (_text[_index] == '(')
                 open++;
             else if (_text[_index] == ')')
@@ -199,23 +209,25 @@ internal ref struct PercentFormat
             _values.Ref is DictObject { Class.IsBuiltIn: true } dict
             && dict.TryFind(_machine.Meter, key, out int index)
         )
-            return index >= 0
-                ? dict.ItemAt(index)
-                : throw new ProgramError(new ExceptionObject(Classes.Of(ErrorKind.KeyError), key));
+        {
+            _hasFailed = index < 0;
+            return _hasFailed
+                ? _machine.Raise(new ExceptionObject(Classes.Of(ErrorKind.KeyError), key))
+                : dict.ItemAt(index);
+        }
         // User code can keep the key.
         _machine.Meter.Take(ValueMachine.StringBytes(name.Length));
         left = key;
         return _values;
     }
 
+    /// <returns>The next value, or an unbound one if all have been used.</returns>
     private Value Take()
     {
         int index = _taken++;
         if (_values.Ref is TupleObject tuple && index < tuple.Count)
             return tuple[index];
-        return _values.Ref is not TupleObject && index == 0
-            ? _values
-            : throw ProgramErrors.Type("not enough arguments for format string");
+        return _values.Ref is not TupleObject && index == 0 ? _values : default;
     }
 
     /// <summary>Digits, or a <c>*</c> for the next value; null if there is neither.</summary>
@@ -226,6 +238,8 @@ internal ref struct PercentFormat
         {
             _index++;
             Value value = Take();
+            if (!value.IsBound)
+                throw ProgramErrors.Type(NotEnoughArguments);
             if (value.Ref is BigIntegerObject)
                 throw ProgramErrors.Overflow("Python int too large to convert to C ssize_t");
             if (!value.IsIntegral)
@@ -236,8 +250,11 @@ internal ref struct PercentFormat
         int start = _index;
         long number = 0;
         for (; char.IsAsciiDigit(Current()); _index++)
-            if ((number = 10 * number + Current() - '0') > int.MaxValue)
+        {
+            number = 10 * number + Current() - '0';
+            if (number > int.MaxValue)
                 throw ProgramErrors.Value($"{what} too big");
+        }
         return _index == start ? null : (int)number;
     }
 
@@ -314,22 +331,19 @@ internal ref struct PercentFormat
         return plain.Bits < 0x10000 ? ((char)plain.Bits).ToString() : char.ConvertFromUtf32((int)plain.Bits);
     }
 
-    /// <returns>False if a method of the value must first convert it to a number.</returns>
-    private readonly bool TryWriteNumber(
-        ref TextBuffer buffer,
-        Value value,
-        char type,
-        in FormatSpecification specification
-    )
+    /// <returns>False after an error, or if a method of the value must first convert it to a number.</returns>
+    private bool TryWriteNumber(ref TextBuffer buffer, Value value, char type, in FormatSpecification specification)
     {
         Value plain = PlainData.Unwrap(value);
         bool isInteger = plain.IsIntegral || plain.Ref is BigIntegerObject;
         if (type is 'e' or 'E' or 'f' or 'F' or 'g' or 'G')
         {
             if (!isInteger && !plain.IsFloat)
-                return _machine.FindMember(value, "__float__").IsBound
-                    ? false
-                    : throw ProgramErrors.Type($"must be real number, not {Classes.Of(value).FullName}");
+            {
+                if (!_machine.Members.FindMember(value, "__float__").IsBound)
+                    Fail(ErrorKind.TypeError, $"must be real number, not {Classes.Of(value).FullName}");
+                return false;
+            }
             double number = plain.IsFloat ? plain.Float : PlainData.ToFloat(PlainData.Integer(plain));
             NumberText.Append(ref buffer, number, specification with { Type = type });
             return true;
@@ -337,15 +351,16 @@ internal ref struct PercentFormat
         bool isHexadecimal = type is 'o' or 'x' or 'X';
         if (!isInteger && (isHexadecimal || !plain.IsFloat))
         {
-            if (_machine.FindMember(value, "__index__").IsBound)
+            if (_machine.Members.FindMember(value, "__index__").IsBound)
                 return false;
-            if (!isHexadecimal && _machine.FindMember(value, "__int__").IsBound)
+            if (!isHexadecimal && _machine.Members.FindMember(value, "__int__").IsBound)
                 return false;
-            throw ProgramErrors.Type(
-                isHexadecimal
-                    ? $"%{type} format: an integer is required, not {Classes.Of(value).FullName}"
-                    : $"%{type} format: a real number is required, not {Classes.Of(value).FullName}"
+            string wanted = isHexadecimal ? "an integer" : "a real number";
+            Fail(
+                ErrorKind.TypeError,
+                $"%{CodePoints.Of(type)} format: {wanted} is required, not {Classes.Of(value).FullName}"
             );
+            return false;
         }
         if (plain.IsIntegral && !isHexadecimal && specification.Precision < 0)
         {

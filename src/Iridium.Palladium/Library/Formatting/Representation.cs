@@ -96,7 +96,8 @@ internal static class Representation
                 case MappingProxy proxy:
                     return TryAppend(ref buffer, machine, proxy.Dict);
                 case LibraryObject
-                    when machine.FindMember(value, "__str__").Ref is NativeFunction { Owner: not "object" } native:
+                    when machine.Members.FindMember(value, "__str__").Ref
+                        is NativeFunction { Owner: not "object" } native:
                     return TryAppendResult(ref buffer, machine, native, value);
                 default:
                     return TryAppend(ref buffer, machine, value);
@@ -107,7 +108,7 @@ internal static class Representation
     /// <summary>Whether the value's formatting method is user-defined.</summary>
     public static bool HasUserFormatting(ValueMachine machine, Value value, string method = "__repr__") =>
         value.Object is { Class.IsBuiltIn: false }
-        && (machine.FindMember(value, method).Ref as NativeFunction)?.Name != method;
+        && (machine.Members.FindMember(value, method).Ref as NativeFunction)?.Name != method;
 
     private static bool TryAppendSimple(ref TextBuffer buffer, ValueMachine machine, Value value)
     {
@@ -151,7 +152,7 @@ internal static class Representation
                 return TryAppendSimple(ref buffer, machine, instance.Payload);
             case LibraryObject
             or TupleObject
-                when machine.FindMember(item, "__repr__").Ref is NativeFunction { Owner: not "object" } native:
+                when machine.Members.FindMember(item, "__repr__").Ref is NativeFunction { Owner: not "object" } native:
                 return TryAppendResult(ref buffer, machine, native, item);
         }
         buffer.Meter.Work(4);
@@ -234,7 +235,7 @@ internal static class Representation
             }
         );
 
-        string Address(Value value) => $" at 0x{machine.IdentityOf(value):x}";
+        string Address(Value value) => $" at 0x{machine.Introspection.IdentityOf(value):x}";
     }
 
     /// <summary>Whether a type's name is shown with its module, which all but the built-ins are.</summary>

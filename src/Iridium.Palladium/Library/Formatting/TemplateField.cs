@@ -46,7 +46,8 @@ internal readonly record struct TemplateField(Range Literal, string? Name, char 
             if (index == text.Length)
                 throw ProgramErrors.Value("end of string while looking for conversion specifier");
             conversion = text[index++];
-            if (index < text.Length && text[index++] is var next && next != ':')
+            char next = index < text.Length ? text[index++] : ':';
+            if (next != ':')
                 return next == '}'
                     ? new TemplateField(literal, name, conversion, "")
                     : throw ProgramErrors.Value("expected ':' after conversion specifier");
@@ -85,8 +86,12 @@ internal readonly record struct TemplateField(Range Literal, string? Name, char 
         {
             if (text[index] == '{')
                 open++;
-            else if (text[index] == '}' && --open == 0)
-                return text[start..index++];
+            else if (text[index] == '}')
+            {
+                open--;
+                if (open == 0)
+                    return text[start..index++];
+            }
         }
         throw ProgramErrors.Value("unmatched '{' in format spec");
     }

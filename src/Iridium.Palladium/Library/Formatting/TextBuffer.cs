@@ -111,7 +111,10 @@ internal struct TextBuffer(Meter meter)
     public void Release()
     {
         if (_units.Length == First)
-            (_spare, _secondSpare) = (_units, _spare);
+        {
+            _secondSpare = _spare;
+            _spare = _units;
+        }
         _units = [];
         Truncate(0);
     }
@@ -121,7 +124,9 @@ internal struct TextBuffer(Meter meter)
     {
         if (fields.CountsOnly)
             return;
-        (string? text, int capacity, long unused) = (Written.ToString(), _units?.Length ?? 0, 0);
+        string? text = Written.ToString();
+        int capacity = _units?.Length ?? 0;
+        long unused = 0;
         fields.Visit(ref text);
         fields.Visit(ref capacity);
         fields.Visit(ref unused);
@@ -148,7 +153,8 @@ internal struct TextBuffer(Meter meter)
     private static char[] TakeSpare()
     {
         char[] units = _spare ?? new char[First];
-        (_spare, _secondSpare) = (_secondSpare, null);
+        _spare = _secondSpare;
+        _secondSpare = null;
         return units;
     }
 

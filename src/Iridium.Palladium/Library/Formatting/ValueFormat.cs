@@ -20,7 +20,7 @@ internal static class ValueFormat
             return EnumText.TryAppend(ref buffer, machine, value, specification);
         if (
             value.Object is LibraryObject
-            && machine.FindMember(value, "__format__").Ref is NativeFunction { Owner: not "object" } native
+            && machine.Members.FindMember(value, "__format__").Ref is NativeFunction { Owner: not "object" } native
         )
             return TryAppendResult(ref buffer, machine, native, value, specification);
         if (specification.Length == 0)

@@ -73,7 +73,7 @@ internal static class IterationFunctions
             case GrowingString growing:
                 return growing.Length(call.Meter);
         }
-        Value method = call.Machine.FindMember(value, "__len__");
+        Value method = call.Machine.Members.FindMember(value, "__len__");
         if (!method.IsBound)
             return call.Raise(ErrorKind.TypeError, $"object of type '{Classes.Of(value).FullName}' has no len()");
         return method.Ref is NativeFunction ? call.Call(method, value) : call.Defer("length_by_method", method, value);
@@ -122,7 +122,8 @@ internal static class IterationFunctions
         int best = 0;
         for (int index = 1; index < keys.Length; index++)
         {
-            (Value key, Value bestKey) = (keys[index], keys[best]);
+            Value key = keys[index];
+            Value bestKey = keys[best];
             bool isBetter;
             if (key.IsInteger && bestKey.IsInteger)
                 isBetter = isMax ? key.Bits > bestKey.Bits : key.Bits < bestKey.Bits;
@@ -172,12 +173,7 @@ internal static class IterationFunctions
             return SortByKeys(ref call, items, keys, isReversed);
         return call.Machine.Outcome != NativeOutcome.Nothing
             ? default
-            : call.Defer(
-                call.Machine.HasPrelude("sorted_by_calls") ? "sorted_by_calls" : "sorted_by_key",
-                items,
-                key,
-                isReversed
-            );
+            : call.Defer("sorted_by_calls", items, key, isReversed);
     }
 
     /// <summary>Completes a call with the items sorted by their keys. It may reorder the list itself.</summary>
@@ -208,10 +204,12 @@ internal static class IterationFunctions
         if (call[0].Ref is RangeObject { Count: > 0 } range && call[1].IsInteger)
             return Value.Of(call[1].Bits + range.Count * ((BigInteger)range[0] + range[range.Count - 1]) / 2);
         var total = new RunningTotal(call[1]);
-        if (
+        bool isPlainCollection =
             call[0].Ref is ListObject or TupleObject or DictViewObject
             && call[0].Object!.Class != DictViewObject.Pairs
-            && call[0].Object!.Class.IsBuiltIn
+            && call[0].Object!.Class.IsBuiltIn;
+        if (
+            isPlainCollection
             && Iterables.TryGet(ref call, call[0], out ReadOnlySpan<Value> items)
             && total.TryAddAll(call.Meter, items)
         )

@@ -28,7 +28,7 @@ internal static class NumberFunctions
             return Math.Abs(value.Bits);
         if (value.IsFloat)
             return Math.Abs(value.Float);
-        return call.Machine.FindMember(value, "__abs__") is { IsBound: true } method
+        return call.Machine.Members.FindMember(value, "__abs__") is { IsBound: true } method
             ? call.Call(method, value)
             : call.Raise(ErrorKind.TypeError, $"bad operand type for abs(): '{Classes.Of(value).FullName}'");
     }
@@ -43,7 +43,7 @@ internal static class NumberFunctions
             if (call[1].IsInteger && FloatMembers.TryRoundFast(value.Float, call[1].Bits, out double rounded))
                 return rounded;
         }
-        if (call.Machine.FindMember(value, "__round__") is not { IsBound: true } method)
+        if (call.Machine.Members.FindMember(value, "__round__") is not { IsBound: true } method)
             return call.Raise(
                 ErrorKind.TypeError,
                 $"type {Classes.Of(value).FullName} doesn't define __round__ method"
@@ -64,7 +64,7 @@ internal static class NumberFunctions
             return call.Defer("power", call[0], call[1]);
         bool arePlain =
             IntegerMembers.IsInteger(call[0]) && IntegerMembers.IsInteger(call[1]) && IntegerMembers.IsInteger(call[2]);
-        if (!arePlain || call.Machine.FindUserMember(Classes.Of(call[0]), "__pow__").IsBound)
+        if (!arePlain || call.Machine.Members.FindUserMember(Classes.Of(call[0]), "__pow__").IsBound)
             return call[0].Ref is InstanceObject
                 ? call.Defer("power_modulo", call[0], call[1], call[2])
                 : call.Raise(ErrorKind.TypeError, "pow() 3rd argument not allowed unless all arguments are integers");
@@ -81,7 +81,7 @@ internal static class NumberFunctions
     private static Value ToBase(ref NativeCall call, string prefix, int bits)
     {
         if (!IntegerMembers.IsInteger(call[0]))
-            return call.Machine.FindMember(call[0], "__index__").IsBound
+            return call.Machine.Members.FindMember(call[0], "__index__").IsBound
                 ? call.Defer("write_index", call.Function!, call[0])
                 : call.Raise(
                     ErrorKind.TypeError,

@@ -49,14 +49,13 @@ internal static class OutputFunctions
     private static NativeFunction? NativeFormatter(ref NativeCall call, Value value, string method) =>
         value.Ref is LibraryObject item
         && !CompoundText.IsCompound(item)
-        && call.Machine.FindMember(value, method).Ref is NativeFunction { Owner: not "object" } native
+        && call.Machine.Members.FindMember(value, method).Ref is NativeFunction { Owner: not "object" } native
             ? native
             : null;
 
     /// <summary>A plain function needs no binding, which takes longer than most of these methods.</summary>
     private static Value CallFormatter(ref NativeCall call, Value value, string method, string prelude) =>
-        call.Machine.FindMember(value, method) is { Ref: FunctionObject } function
-        && call.Machine.HasPrelude("text_by_function")
+        call.Machine.Members.FindMember(value, method) is { Ref: FunctionObject } function
             ? call.Defer("text_by_function", function, value, method)
             : call.Defer(prelude, value);
 
@@ -183,9 +182,8 @@ internal static class OutputFunctions
             call[4] is { IsBoolean: true, Bits: 0 }
             && file.Ref is InstanceObject stream
             && stream.GetAttribute("_translates") is { IsBoolean: true, Bits: 0 }
-            && !stream.GetAttribute("write").IsBound
-            && call.Machine.HasPrelude("print_line_to");
-        Value write = mayJoin ? call.Machine.FindMember(file, "write") : default;
+            && !stream.GetAttribute("write").IsBound;
+        Value write = mayJoin ? call.Machine.Members.FindMember(file, "write") : default;
         return call.Machine.IsLibraryFunction(write, "StringIO.write") ? write : default;
     }
 
@@ -205,10 +203,10 @@ internal static class OutputFunctions
     /// </summary>
     private static Value RedirectedOutput(ValueMachine machine)
     {
-        if (machine.ModuleOf("sys") is not { } sys)
+        if (machine.Modules.Find("sys") is not { } sys)
             return default;
-        Value now = machine.FindInModule(sys, "stdout");
-        return ReferenceEquals(now.Ref, machine.FindInModule(sys, "__stdout__").Ref) ? default : now;
+        Value now = machine.Modules.GetVariable(sys, "stdout");
+        return ReferenceEquals(now.Ref, machine.Modules.GetVariable(sys, "__stdout__").Ref) ? default : now;
     }
 
     private static Value Input(ref NativeCall call)
@@ -219,7 +217,7 @@ internal static class OutputFunctions
         Value text = Text(ref call, prompt);
         if (!text.IsBound)
             return default;
-        if (RedirectedOutput(call.Machine).IsBound && call.Machine.HasPrelude("prompt_and_read"))
+        if (RedirectedOutput(call.Machine).IsBound)
             return call.Defer("prompt_and_read", text);
         call.Meter.Scan<char>(text.String!.Length);
         if (text.String!.Length > 0)
@@ -236,7 +234,7 @@ internal static class OutputFunctions
         if (call[0].Object is not { } container || !CompoundText.IsCompound(container))
             return call.Raise(ErrorKind.TypeError, "expected a container");
         var parts = new ListObject(call.Meter);
-        if (call.Machine.IsInProgress("repr_by_parts", container))
+        if (call.Machine.Introspection.IsInProgress("repr_by_parts", container))
         {
             parts.Add(call.Meter, CompoundText.RecursiveRepr(container));
             return parts;

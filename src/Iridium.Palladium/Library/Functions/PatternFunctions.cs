@@ -75,16 +75,14 @@ internal static class PatternFunctions
         ReadOnlySpan<Value> positional = [];
         if (count > 0)
         {
-            if (
-                count == 1
-                && keywords.IsEmpty
-                && type.IsBuiltIn
-                && type == actual
-                && IsPlain(call[0])
-                && !call[0].IsNone
-            )
+            bool hasOnePattern = count == 1 && keywords.IsEmpty;
+            bool isExactBuiltIn = type.IsBuiltIn && type == actual;
+            if (hasOnePattern && isExactBuiltIn && IsPlain(call[0]) && !call[0].IsNone)
                 return Parts(call.Meter, [call[0]]);
-            if (call.Machine.FindMember(type, "__match_args__").Ref is not TupleObject order || order.Count < count)
+            if (
+                call.Machine.Members.FindMember(type, "__match_args__").Ref is not TupleObject order
+                || order.Count < count
+            )
                 return MatchClassInPrelude(ref call);
             positional = order.Items[..(int)count];
         }
@@ -98,11 +96,10 @@ internal static class PatternFunctions
         for (int place = total - 1; place >= 0; place--)
         {
             call.Work(2);
-            if (
-                parts[place].String is not { Length: < 64 } name
-                || FieldValues.IndexOf(parts[..place], name) >= 0
-                || !(parts[place] = PlainAttributes.Find(call.Machine, call[0], name)).IsBound
-            )
+            if (parts[place].String is not { Length: < 64 } name || FieldValues.IndexOf(parts[..place], name) >= 0)
+                return MatchClassInPrelude(ref call);
+            parts[place] = PlainAttributes.Find(call.Machine, call[0], name);
+            if (!parts[place].IsBound)
                 return MatchClassInPrelude(ref call);
         }
         return Parts(call.Meter, parts[..total]);

@@ -16,7 +16,7 @@ internal static class HostCallModule
                 {
                     "imported",
                     "name, /",
-                    static (ref call) => call.Machine.ModuleOf(call.Name(0)) is { } module ? module : Value.None
+                    static (ref call) => call.Machine.Modules.Find(call.Name(0)) is { } module ? module : Value.None
                 },
                 {
                     "ask",
@@ -40,7 +40,7 @@ internal static class HostCallModule
         ProgramCode program = call.Machine.Program;
         call.Work(call.Machine.Depth);
         return call
-            .Machine.CallsOf(default)
+            .Machine.Introspection.CallsOf(default)
             .Select(frame => program.Functions[frame.Function].Code)
             .FirstOrDefault(code => !program.Modules[code.Module].IsLibrary && !code.Name.StartsWith('<'))
             is { IsCoroutine: true };

@@ -1,10 +1,6 @@
 # The parts of the interpreter that call user code. Iridium.Vm calls them by name.
 
 
-def after_first_release():
-    pass                                       # never called: see ValueMachine.IsFirstReleaseImage
-
-
 # Calling classes
 
 def construct(cls, /, *args, **kwargs):

@@ -25,7 +25,7 @@ internal static class Comparisons
     /// <summary>Adds a <c>__hash__</c> that hashes an immutable type's contents, ignoring subclass overrides.</summary>
     public static void AddHash(MemberTable table) =>
         table.Add("__hash__", "self, /", static (ref call) =>
-            PlainData.TryHash(call.Meter, PlainData.Unwrap(call[0]), call.Meter.Seed, out long hash)
+            PlainData.TryHash(call.Meter, PlainData.Unwrap(call[0]), call.Meter.Heap.Seed, out long hash)
                 ? hash
                 : call.Defer("hash_items", call[0])
         );

@@ -45,7 +45,7 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
                             or "__type_params__"
                             or not ['_', '_', ..]
                         ? call.Call(StandardLibrary.Instance.BuiltIns["getattr"], Self(ref call)._origin, call[1])
-                        : call.Machine.RaiseNoAttribute(call[0], call.String(1))
+                        : call.Machine.Attributes.RaiseNoAttribute(call[0], call.String(1))
             },
             { "__unpacked__", static (ref call) => Self(ref call).Class == Starred },
             {

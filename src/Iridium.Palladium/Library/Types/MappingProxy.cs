@@ -34,7 +34,7 @@ internal sealed class MappingProxy(DictObject dict) : LibraryObject(Type), IComp
             _ => call.Raise(
                 ErrorKind.TypeError,
                 "mappingproxy() argument must be a "
-                    + $"{(call.Machine.FindMember(call[1], "keys").IsBound ? "dict here" : "mapping")}, not "
+                    + $"{(call.Machine.Members.FindMember(call[1], "keys").IsBound ? "dict here" : "mapping")}, not "
                     + $"{Classes.Of(call[1]).Name}"
             ),
         };
@@ -64,7 +64,7 @@ internal sealed class MappingProxy(DictObject dict) : LibraryObject(Type), IComp
             table.Add(name, parameters, (ref call) =>
             {
                 DictObject dict = call.Object<MappingProxy>(0).Dict;
-                Value method = call.Machine.FindMember(dict, name);
+                Value method = call.Machine.Members.FindMember(dict, name);
                 Value[] arguments = call.Meter.ScratchCopy<Value>(call.Arguments);
                 arguments[0] = dict;
                 // The dict of a class must never reach the program, whose changes to it would bypass the caches of

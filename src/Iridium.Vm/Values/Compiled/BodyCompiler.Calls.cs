@@ -265,11 +265,9 @@ internal sealed unsafe partial class BodyCompiler
     private void WriteSpecialMethod(int index, Op* op, Seen seen) => WriteCase(seen, Seen.Instance, otherwise =>
         {
             bool isSearch = op->Plain is Opcode.In or Opcode.Notin;
-            (int self, int other, int spare) = (
-                isSearch ? op->C : op->B,
-                isSearch ? op->B : op->C,
-                _body.Registers * Op.Bytes
-            );
+            int self = isSearch ? op->C : op->B;
+            int other = isSearch ? op->B : op->C;
+            int spare = _body.Registers * Op.Bytes;
             Load(Argument.Machine);
             Load(op);
             LoadRef(self);

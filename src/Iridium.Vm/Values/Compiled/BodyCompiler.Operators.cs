@@ -240,7 +240,8 @@ internal sealed unsafe partial class BodyCompiler
 
     private void WriteBranch(int index, Op* op, Seen seen)
     {
-        (Label jump, Label next) = (NewLabel(), Entry(index + 1));
+        Label jump = NewLabel();
+        Label next = Entry(index + 1);
         WriteTruth(op->A, seen, op->Plain == Opcode.Jumpt ? jump : next, op->Plain == Opcode.Jumpt ? next : jump);
         WriteOtherwise(index, seen.HasFlag(Seen.Instance) ? Seen.Other : seen);
         Mark(jump);

@@ -48,26 +48,30 @@ internal sealed unsafe partial class BodyCompiler
 
     private BodyCompiler(FunctionBody body, Feedback[] feedback, ILGenerator il)
     {
-        (_body, _feedback, _il) = (body, feedback, il);
+        _body = body;
+        _feedback = feedback;
+        _il = il;
         _isTarget = FindTargets(body);
         _entries = new Label?[body.Code.Length + 1];
-        (_dispatch, _fallback, _continue, _suspend, _return, _noResult) = (
-            NewLabel(),
-            NewLabel(),
-            NewLabel(),
-            NewLabel(),
-            NewLabel(),
-            NewLabel()
-        );
+        _dispatch = NewLabel();
+        _fallback = NewLabel();
+        _continue = NewLabel();
+        _suspend = NewLabel();
+        _return = NewLabel();
+        _noResult = NewLabel();
         (_localCount, Type locals) = Locals.For(body);
-        (_locals, _at, _depth, _number) = (il.DeclareLocal(locals), Declare<int>(), Declare<int>(), Declare<int>());
-        (_object, _other, _value, _place) = (
-            Declare<object>(),
-            Declare<object>(),
-            Declare<Value>(),
-            il.DeclareLocal(typeof(Value).MakeByRefType())
-        );
-        (_x, _y, _left, _right) = (Declare<long>(), Declare<long>(), Declare<double>(), Declare<double>());
+        _locals = il.DeclareLocal(locals);
+        _at = Declare<int>();
+        _depth = Declare<int>();
+        _number = Declare<int>();
+        _object = Declare<object>();
+        _other = Declare<object>();
+        _value = Declare<Value>();
+        _place = il.DeclareLocal(typeof(Value).MakeByRefType());
+        _x = Declare<long>();
+        _y = Declare<long>();
+        _left = Declare<double>();
+        _right = Declare<double>();
 
         LocalBuilder Declare<T>() => il.DeclareLocal(typeof(T));
     }
@@ -117,7 +121,9 @@ internal sealed unsafe partial class BodyCompiler
 
     private void Write()
     {
-        (Label adopt, Label decline, Label exit) = (NewLabel(), NewLabel(), NewLabel());
+        Label adopt = NewLabel();
+        Label decline = NewLabel();
+        Label exit = NewLabel();
         Load(Argument.Machine);
         Emit(OpCodes.Brfalse, exit);
         JumpUnlessDirect(adopt);

@@ -84,7 +84,9 @@ internal sealed unsafe class CompiledBody
     public CompiledBody(FunctionBody body, Tiering tiering, Feedback[] feedback, bool mayBeDiscarded)
     {
         _start = body.Start;
-        (_tiering, _assumed, _misses) = (tiering, feedback, mayBeDiscarded ? 0 : MaxMisses);
+        _tiering = tiering;
+        _assumed = feedback;
+        _misses = mayBeDiscarded ? 0 : MaxMisses;
         Code = BodyCompiler.Compile(body, feedback, this);
     }
 

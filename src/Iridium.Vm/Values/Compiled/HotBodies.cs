@@ -1,11 +1,11 @@
+using Iridium.Vm.Execution;
+
 namespace Iridium.Vm.Values;
 
 /// <summary>
 /// Finds hot functions by sampling the running program, has their operands recorded, and schedules their compilation.
 /// </summary>
-/// <param name="compileLater">Runs a compilation later, on any thread.</param>
-/// <param name="hotFuel">The fuel that a short function must use before it is compiled.</param>
-internal sealed unsafe class HotBodies(Action<Action> compileLater, int hotFuel)
+internal static unsafe class HotBodies
 {
     /// <summary>Callers are credited too, because a loop can spend all its time in other functions.</summary>
     private const int Callers = 3;
@@ -21,35 +21,36 @@ internal sealed unsafe class HotBodies(Action<Action> compileLater, int hotFuel)
 
     /// <param name="machine">The paused machine to sample.</param>
     /// <param name="fuel">The fuel used since the previous sample.</param>
-    public void Sample(ValueMachine machine, long fuel)
+    public static void Sample(ValueMachine machine, TieringPolicy policy, long fuel)
     {
         Op* at = machine.Next;
         for (int depth = machine.Depth; depth > 0 && depth > machine.Depth - Callers; at = machine.Frames[depth--].Call)
-            Warm(machine, at, fuel);
+            Warm(machine, policy, at, fuel);
         // Slices can always end at the same point in a loop, and never in a short function that it calls.
         if (machine.Missed is not null)
-            Warm(machine, machine.Missed, fuel);
+            Warm(machine, policy, machine.Missed, fuel);
         machine.Missed = null;
     }
 
-    private void Warm(ValueMachine machine, Op* at, long fuel)
+    private static void Warm(ValueMachine machine, TieringPolicy policy, Op* at, long fuel)
     {
         FunctionBody body = machine.Program.FunctionAt(at);
         if (body.Tiering is not { } tiering)
         {
             // A function that is sampled only once is not worth the memory for its feedback.
-            if ((body.Heat += fuel) > Math.Min(Interval, hotFuel / 8))
+            body.Heat += fuel;
+            if (body.Heat > Math.Min(Interval, policy.HotFuel / 8))
                 body.StartTiering();
             return;
         }
         if (!tiering.IsObserving)
             return;
-        long threshold = (long)hotFuel * Math.Max(1, tiering.Observed / InstructionsPerThreshold);
+        long threshold = (long)policy.HotFuel * Math.Max(1, tiering.Observed / InstructionsPerThreshold);
         body.Heat += fuel;
         // The first executions are often atypical, as when a total starts as an integer.
         if (body.Heat >= threshold / 2 && body.Heat - fuel < threshold / 2)
             tiering.Observe();
         if (body.Heat >= threshold && tiering.TryBeginCompiling())
-            compileLater(tiering.Compile);
+            policy.CompileLater(tiering.Compile);
     }
 }

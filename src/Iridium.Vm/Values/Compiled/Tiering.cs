@@ -63,8 +63,13 @@ internal sealed unsafe class Tiering
         if (feedback.Seen == 0)
             Observed++;
         feedback.Record(machine, op);
-        if (op->Code == Special.Observed && feedback.Remaining-- <= 1)
-            op->Code = _codes[index];
+        if (op->Code == Special.Observed)
+        {
+            bool isLast = feedback.Remaining <= 1;
+            feedback.Remaining--;
+            if (isLast)
+                op->Code = _codes[index];
+        }
         return feedback.Seen;
     }
 

@@ -36,7 +36,7 @@ internal sealed class ClassFactory(ValueMachine machine)
             parents[index] =
                 bases[index].Ref as ClassObject
                 ?? throw Invalid(
-                    machine.FindMember(bases[index], "__mro_entries__").IsBound
+                    machine.Members.FindMember(bases[index], "__mro_entries__").IsBound
                         ? "type() doesn't support MRO entry resolution; use types.new_class()"
                         : "bases must be types"
                 );
@@ -93,7 +93,7 @@ internal sealed class ClassFactory(ValueMachine machine)
             members.RemoveAt(meter, members.Find("__qualname__"));
         }
         // A class statement sets the module itself. For type("Name", (), {}), use the caller's module.
-        made.Module = members.Get("__module__").String ?? machine.CallerModule;
+        made.Module = members.Get("__module__").String ?? machine.Introspection.CallerModule;
         if (!members.Contains("__module__"))
             members.Set(meter, "__module__", made.Module);
         if (body.Get("__classcell__").Ref is CellObject cell)
@@ -126,7 +126,7 @@ internal sealed class ClassFactory(ValueMachine machine)
             if (
                 members.IsAt(index)
                 && members.ItemAt(index).Ref is LibraryObject or HeapObject { Class.IsBuiltIn: false }
-                && machine.FindMember(members.ItemAt(index), "__set_name__").IsBound
+                && machine.Members.FindMember(members.ItemAt(index), "__set_name__").IsBound
             )
                 return true;
         }
@@ -144,7 +144,8 @@ internal sealed class ClassFactory(ValueMachine machine)
             or ("re", "Pattern" or "Match") => true,
             ("builtins", "object") or ("datetime", "tzinfo") => false,
             // A subclass would create plain instances, on which the native methods cannot work.
-            _ => machine.FindMember(type, "__new__").Ref == machine.FindMember(Classes.Object, "__new__").Ref,
+            _ => machine.Members.FindMember(type, "__new__").Ref
+                == machine.Members.FindMember(Classes.Object, "__new__").Ref,
         };
 
     /// <summary>An object can have only one built-in layout, and slots from only one inheritance chain.</summary>
@@ -152,7 +153,8 @@ internal sealed class ClassFactory(ValueMachine machine)
     private static void CheckLayout(ClassObject[] parents)
     {
         // A program can hide a slot for a while, so the layouts are compared by themselves.
-        (ClassObject layout, ClassObject slots) = (Classes.Object, Classes.Object);
+        ClassObject layout = Classes.Object;
+        ClassObject slots = Classes.Object;
         for (int index = 0; index < parents.Length; index++)
         {
             if (Array.IndexOf(parents, parents[index], index + 1) >= 0)

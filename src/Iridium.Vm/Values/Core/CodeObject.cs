@@ -39,7 +39,7 @@ internal sealed class CodeObject : LibraryObject
                 "self, /",
                 static (ref call) =>
                     call.Meter.Interpolate(
-                        $"<code object {Of(ref call).Name} at 0x{call.Machine.IdentityOf(call[0]):x}, "
+                        $"<code object {Of(ref call).Name} at 0x{call.Machine.Introspection.IdentityOf(call[0]):x}, "
                             + $"file \"{call.Machine.Program.SourceOf(Of(ref call)).File}\", line "
                             + $"{FirstLine(ref call).Bits}>"
                     )
@@ -61,8 +61,7 @@ internal sealed class CodeObject : LibraryObject
     public override void VisitFields(IFieldVisitor fields)
     {
         ((ObjectVisitor)fields).Visit(ref _body);
-        if (fields.SnapshotFormat is 0 or >= 8)
-            fields.Visit(ref _name);
+        fields.Visit(ref _name);
     }
 
     public override bool TryHash(Meter meter, int seed, out long hash)

@@ -17,21 +17,21 @@ internal static class CoreFunctions
             {
                 "setattr",
                 "object, name, value, /",
-                static (ref call) => call.Machine.SetAttribute(call[0], NameAt(ref call), call[2])
+                static (ref call) => call.Machine.Attributes.SetAttribute(call[0], NameAt(ref call), call[2])
             },
             {
                 "delattr",
                 "object, name, /",
-                static (ref call) => call.Machine.DeleteAttribute(call[0], NameAt(ref call))
+                static (ref call) => call.Machine.Attributes.DeleteAttribute(call[0], NameAt(ref call))
             },
             { "hasattr", "object, name, /", HasAttribute },
             { "isinstance", "object, class_or_tuple, /", static (ref call) => IsInstance(ref call, call[1]) },
             { "issubclass", "cls, class_or_tuple, /", IsSubclass },
-            { "callable", "object, /", static (ref call) => call.Machine.IsCallable(call[0]) },
+            { "callable", "object, /", static (ref call) => call.Machine.Introspection.IsCallable(call[0]) },
             { "iter", "object, sentinel=, /", Iterate },
             { "next", "iterator, default=, /", Next },
             { "hash", "object, /", Hash },
-            { "id", "object, /", static (ref call) => call.Machine.IdentityOf(call[0]) },
+            { "id", "object, /", static (ref call) => call.Machine.Introspection.IdentityOf(call[0]) },
             { "vars", "object=, /", Variables },
             { "dir", "object=, /", Names },
             { "exit", "code=None", Exit },
@@ -58,8 +58,8 @@ internal static class CoreFunctions
     {
         string name = NameAt(ref call);
         if (!call.Has(2))
-            return call.Machine.GetAttribute(call[0], name);
-        Value found = call.Machine.FindAttribute(call[0], name);
+            return call.Machine.Attributes.GetAttribute(call[0], name);
+        Value found = call.Machine.Attributes.FindAttribute(call[0], name);
         // An AttributeError raised by user code also counts as missing.
         if (call.Machine.Outcome == NativeOutcome.Deferred)
             return call.Machine.TryDeferred("attribute_or", call[2]);
@@ -68,7 +68,7 @@ internal static class CoreFunctions
 
     private static Value HasAttribute(ref NativeCall call)
     {
-        Value found = call.Machine.FindAttribute(call[0], NameAt(ref call));
+        Value found = call.Machine.Attributes.FindAttribute(call[0], NameAt(ref call));
         if (call.Machine.Outcome == NativeOutcome.Deferred)
             return call.Machine.TryDeferred("attribute_exists");
         return found.IsBound ? true
@@ -99,16 +99,19 @@ internal static class CoreFunctions
             // A user's __getattribute__ must not observe lookups that CPython performs in C.
             return
                 Classes.Of(call[0]).OverridesClass
-                && call.Machine.HasPrelude("is_or_feigns")
-                && (call.Machine.IsInUserCode || call.Machine.FindUserMember(Classes.Of(call[0]), "__class__").IsBound)
+                && call.Machine.Prelude.Has("is_or_feigns")
+                && (
+                    call.Machine.IsInUserCode
+                    || call.Machine.Members.FindUserMember(Classes.Of(call[0]), "__class__").IsBound
+                )
                 ? call.Defer("is_or_feigns", call[0], type)
-                : call.Machine.TypeOf(call[0]).IsSubclassOf(type);
+                : call.Machine.Introspection.TypeOf(call[0]).IsSubclassOf(type);
         if (
             wanted.Ref is ClassObject special
             && InstanceChecks.TryDecide(call.Machine, call[0], special) is { } isInstance
         )
             return isInstance;
-        return call.Machine.FindMember(wanted, "__instancecheck__") is { IsBound: true } check
+        return call.Machine.Members.FindMember(wanted, "__instancecheck__") is { IsBound: true } check
             ? call.Defer("truth_of_call", check, wanted, call[0])
             : call.Raise(ErrorKind.TypeError, "isinstance() arg 2 must be a type, a tuple of types, or a union");
     }
@@ -122,14 +125,14 @@ internal static class CoreFunctions
             return call.Defer("is_subclass_of_any", call[0], call[1]);
         if (call[1].Ref is ClassObject { Class: var meta } wanted && meta == Classes.Type)
             return type!.IsSubclassOf(wanted);
-        return call.Machine.FindMember(call[1], "__subclasscheck__") is { IsBound: true } check
+        return call.Machine.Members.FindMember(call[1], "__subclasscheck__") is { IsBound: true } check
             ? call.Defer("truth_of_call", check, call[1], call[0])
             : call.Raise(ErrorKind.TypeError, "issubclass() arg 2 must be a class, a tuple of classes, or a union");
     }
 
     private static Value Iterate(ref NativeCall call)
     {
-        if (call.Has(1) && !call.Machine.IsCallable(call[0]))
+        if (call.Has(1) && !call.Machine.Introspection.IsCallable(call[0]))
             return call.Raise(ErrorKind.TypeError, "iter(v, w): v must be callable");
         if (call.Has(1))
             return call.Defer("iterate_calls", call[0], call[1]);
@@ -170,23 +173,23 @@ internal static class CoreFunctions
 
     private static Value Hash(ref NativeCall call)
     {
-        if (PlainData.TryHash(call.Meter, call[0], call.Meter.Seed, out long hash))
+        if (PlainData.TryHash(call.Meter, call[0], call.Meter.Heap.Seed, out long hash))
             return hash;
         if (call[0].Object is { Class.Hashing: Hashing.Unhashable } item)
             return call.Raise(ErrorKind.TypeError, PlainData.DescribeUnhashable(item));
         if (call[0].Object is not { Class.Hashing: Hashing.UserDefined or Hashing.ByName })
             return call.Defer("hash_items", call[0]);
-        return call.Defer("hash_by_program", call.Machine.FindMember(call[0], "__hash__"), call[0]);
+        return call.Defer("hash_by_program", call.Machine.Members.FindMember(call[0], "__hash__"), call[0]);
     }
 
     private static Value Globals(ref NativeCall call) =>
-        AsMapping(ref call, call.Machine.NamespaceOf(call.Machine.Depth));
+        AsMapping(ref call, call.Machine.Introspection.NamespaceOf(call.Machine.Depth));
 
     private static Value AsMapping(ref NativeCall call, Value space) =>
-        space.Ref is ModuleObject ? call.Machine.GetAttribute(space, "__dict__") : space;
+        space.Ref is ModuleObject ? call.Machine.Attributes.GetAttribute(space, "__dict__") : space;
 
     private static Value Locals(ref NativeCall call) =>
-        call.Machine.TopLevelNamespaceOf(call.Machine.Depth) is { IsBound: true } space
+        call.Machine.Introspection.TopLevelNamespaceOf(call.Machine.Depth) is { IsBound: true } space
             ? AsMapping(ref call, space)
             : CallerVariables(call.Machine);
 
@@ -199,13 +202,13 @@ internal static class CoreFunctions
         && machine.Program.Modules[code.Module].IsLibrary
         && (code.Kind & FunctionKind.ClassBody) == 0
             ? new DictObject(machine.Meter)
-            : machine.LocalsOf(machine.Depth);
+            : machine.Introspection.LocalsOf(machine.Depth);
 
     private static Value Variables(ref NativeCall call)
     {
         if (!call.Has(0))
             return Locals(ref call);
-        Value found = call.Machine.FindAttribute(call[0], "__dict__");
+        Value found = call.Machine.Attributes.FindAttribute(call[0], "__dict__");
         return found.IsBound || call.Machine.Outcome != NativeOutcome.Nothing
             ? found
             : call.Raise(ErrorKind.TypeError, "vars() argument must have __dict__ attribute");
@@ -215,9 +218,9 @@ internal static class CoreFunctions
     {
         if (!call.Has(0))
             return call.Defer("sorted_keys", CallerVariables(call.Machine));
-        Value own = call.Machine.FindMember(call[0], "__dir__");
+        Value own = call.Machine.Members.FindMember(call[0], "__dir__");
         return own.Ref is FunctionObject or BoundMethod
             ? call.Defer("names_by_method", own, call[0])
-            : call.Machine.ListNames(call[0]);
+            : call.Machine.Introspection.ListNames(call[0]);
     }
 }

@@ -170,9 +170,9 @@ internal static class ExceptionMembers
             string name = named.KeyAt(index).String!;
             if (
                 name is not ("name" or "obj" or "path")
-                || call.Machine.FindMember(type, name).Ref is not PropertyObject
+                || call.Machine.Members.FindMember(type, name).Ref is not PropertyObject
             )
-                throw call.Machine.FindMember(type, "name").Ref is PropertyObject
+                throw call.Machine.Members.FindMember(type, "name").Ref is PropertyObject
                     ? new ProgramError(
                         ErrorKind.TypeError,
                         $"{type.Name}() got an unexpected keyword argument '{name}'"
@@ -261,7 +261,7 @@ internal static class ExceptionMembers
     {
         if (call[1].String is null)
             return call.Raise(ErrorKind.TypeError, $"note must be a str, not '{Classes.Of(call[1]).FullName}'");
-        DictObject attributes = call.Machine.AttributesOf(Self(ref call));
+        DictObject attributes = call.Machine.Attributes.AttributesOf(Self(ref call));
         if (attributes.Get("__notes__").Ref is not (null or ListObject))
             return call.Raise(ErrorKind.TypeError, "Cannot add note: __notes__ is not a list");
         if (attributes.Get("__notes__").Ref is not ListObject notes)

@@ -77,7 +77,7 @@ internal static class FunctionMembers
                 "self, /",
                 static (ref call) =>
                     call.Meter.Interpolate(
-                        $"<function {Self(ref call).QualifiedName} at 0x{call.Machine.IdentityOf(call[0]):x}>"
+                        $"<function {Self(ref call).QualifiedName} at 0x{call.Machine.Introspection.IdentityOf(call[0]):x}>"
                     )
             },
         };
@@ -103,7 +103,7 @@ internal static class FunctionMembers
                 "__new__",
                 "cls, function, instance, /",
                 static (ref call) =>
-                    call.Machine.IsCallable(call[1])
+                    call.Machine.Introspection.IsCallable(call[1])
                         ? new BoundMethod(call[1], call[2])
                         : call.Raise(ErrorKind.TypeError, "first argument must be callable")
             },
@@ -115,7 +115,8 @@ internal static class FunctionMembers
             {
                 "__getattr__",
                 "self, name, /",
-                static (ref call) => call.Machine.GetAttribute(call.Object<BoundMethod>(0).Function, call.Name(1))
+                static (ref call) =>
+                    call.Machine.Attributes.GetAttribute(call.Object<BoundMethod>(0).Function, call.Name(1))
             },
             { "__repr__", "self, /", RepresentMethod },
         };
@@ -145,14 +146,14 @@ internal static class FunctionMembers
                 static (ref call) =>
                     call.Object<NativeFunction>(0) is { IsMethod: true } method
                         ? method.Receiver ?? Classes.Object
-                        : call.Machine.RaiseNoAttribute(call[0], "__objclass__")
+                        : call.Machine.Attributes.RaiseNoAttribute(call[0], "__objclass__")
             },
             {
                 "__get__",
                 static (ref call) =>
                     call.Object<NativeFunction>(0).IsMethod
                         ? call.Defer("method_getter", call[0])
-                        : call.Machine.RaiseNoAttribute(call[0], "__get__")
+                        : call.Machine.Attributes.RaiseNoAttribute(call[0], "__get__")
             },
             { "__doc__", static (ref call) => Value.None },
             { "__repr__", "self, /", static (ref call) => call.NewString(call[0].ToString()) },
@@ -184,8 +185,8 @@ internal static class FunctionMembers
                             or "__module__"
                             or "__annotations__"
                             or "__isabstractmethod__"
-                        ? call.Machine.GetAttribute(call.Object<MethodWrapper>(0).Function, call.String(1))
-                        : call.Machine.RaiseNoAttribute(call[0], call.String(1))
+                        ? call.Machine.Attributes.GetAttribute(call.Object<MethodWrapper>(0).Function, call.String(1))
+                        : call.Machine.Attributes.RaiseNoAttribute(call[0], call.String(1))
             },
         };
 
@@ -208,7 +209,7 @@ internal static class FunctionMembers
         if (function.Details?.Get("__module__") is { IsBound: true } set)
             return set;
         return function.Code.FindsGlobalsByName
-            ? call.Machine.ModuleNameIn(function.Cells[0].Content)
+            ? call.Machine.Introspection.ModuleNameIn(function.Cells[0].Content)
             : function.Body.Program.Modules[function.Code.Module].Name;
     }
 
@@ -229,7 +230,7 @@ internal static class FunctionMembers
         if (call.Machine.Program.Modules[function.Code.Module].IsLibrary)
             return new DictObject(call.Meter);
         Value space = NamespaceOf(call.Machine, function);
-        return space.Ref is ModuleObject ? call.Machine.GetAttribute(space, "__dict__") : space;
+        return space.Ref is ModuleObject ? call.Machine.Attributes.GetAttribute(space, "__dict__") : space;
     }
 
     private static Value Documentation(ref NativeCall call)
@@ -298,7 +299,7 @@ internal static class FunctionMembers
     private static Value GetWrapped(ref NativeCall call)
     {
         ClassObject type = call[2].Ref as ClassObject ?? Classes.Of(call[1]);
-        return call.Machine.BindBuiltIn(call[0], call[1].IsNone ? default : call[1], type);
+        return call.Machine.Attributes.BindBuiltIn(call[0], call[1].IsNone ? default : call[1], type);
     }
 
     private static Value RepresentMethod(ref NativeCall call)
@@ -307,7 +308,7 @@ internal static class FunctionMembers
         if (method.Function.Ref is NativeFunction native)
             return call.NewString(
                 $"<built-in method {native.Name} of {Classes.Of(method.Self).FullName} object at "
-                    + $"0x{call.Machine.IdentityOf(method.Self):x}>"
+                    + $"0x{call.Machine.Introspection.IdentityOf(method.Self):x}>"
             );
         string name = method.Function.Ref is FunctionObject function ? function.QualifiedName : "?";
         return call.Defer("represent_method", name, method.Self);
@@ -379,5 +380,5 @@ internal static class FunctionMembers
         function.Code.FindsGlobalsByName ? [.. function.Cells.Skip(1)] : function.Cells;
 
     private static Value NamespaceOf(ValueMachine machine, FunctionObject function) =>
-        function.Code.FindsGlobalsByName ? function.Cells[0].Content : machine.ModuleAt(function.Code.Module);
+        function.Code.FindsGlobalsByName ? function.Cells[0].Content : machine.Modules.At(function.Code.Module);
 }

@@ -138,7 +138,7 @@ internal static class GeneratorMembers
         var generator = call.Object<GeneratorObject>(0);
         return call.NewString(
             $"<{generator.Noun} object {generator.Body.Code.QualifiedName} at "
-                + $"0x{call.Machine.IdentityOf(generator):x}>"
+                + $"0x{call.Machine.Introspection.IdentityOf(generator):x}>"
         );
     }
 }

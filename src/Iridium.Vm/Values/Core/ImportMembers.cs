@@ -14,23 +14,24 @@ internal static class ImportMembers
         };
 
     public static Value CanImport(ref NativeCall call) =>
-        call.Machine.HasModule(call.Name(0)) && (call.Truth(1) || !call.Machine.IsInternal(call.Name(0)));
+        call.Machine.Modules.Has(call.Name(0)) && (call.Truth(1) || !call.Machine.Modules.IsInternal(call.Name(0)));
 
-    public static Value IsPackage(ref NativeCall call) => call.Machine.KindOf(call.Name(0)).HasFlag(ModuleKind.Package);
+    public static Value IsPackage(ref NativeCall call) =>
+        call.Machine.Modules.KindOf(call.Name(0)).HasFlag(ModuleKind.Package);
 
     /// <summary>Returns the top-level code of a module, or None if there is nothing to run.</summary>
     public static Value Begin(ref NativeCall call) =>
-        call.Machine.LoadModule(call.Name(0)) is > 1 and var number
+        call.Machine.Loader.LoadModule(call.Name(0)) is > 1 and var number
         && call.Machine.Program.HasTopLevelCode(number)
-        && (call.Truth(1) || call.Machine.Modules[number] is null)
-            ? call.Machine.BeginImport(number)
+        && (call.Truth(1) || call.Machine.Modules.All[number] is null)
+            ? call.Machine.Modules.BeginImport(number)
             : Value.None;
 
     /// <summary>Removes a module whose top-level code has failed, so that the import can be retried.</summary>
     public static Value Cancel(ref NativeCall call)
     {
         if (NumberOf(ref call) is { } number)
-            call.Machine.Modules[number] = null;
+            call.Machine.Modules.All[number] = null;
         return Value.None;
     }
 

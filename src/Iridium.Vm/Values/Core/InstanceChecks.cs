@@ -9,23 +9,24 @@ internal static class InstanceChecks
     /// <returns>Null if the metaclass has to be asked.</returns>
     public static bool? TryDecide(ValueMachine machine, Value value, ClassObject wanted)
     {
-        ClassObject actual = machine.TypeOf(value);
+        ClassObject actual = machine.Introspection.TypeOf(value);
         if (actual.OverridesClass)
             return null;
-        Value check = wanted.Class == Classes.Type ? default : machine.FindMember(wanted.Class, "__instancecheck__");
+        Value check =
+            wanted.Class == Classes.Type ? default : machine.Members.FindMember(wanted.Class, "__instancecheck__");
         if (check.Ref is null or NativeFunction { Owner: "type" })
             return actual.IsSubclassOf(wanted);
         if (
             !machine.IsLibraryFunction(check, "ABCMeta.__instancecheck__")
             || !machine.IsLibraryFunction(
-                machine.FindMember(wanted.Class, "__subclasscheck__"),
+                machine.Members.FindMember(wanted.Class, "__subclasscheck__"),
                 "ABCMeta.__subclasscheck__"
             )
         )
             return null;
         // The class keeps its earlier results.
         return
-            machine.FindMember(wanted, "_abc_impl").Ref is TupleObject { Items: [_, { Ref: DictObject known }] }
+            machine.Members.FindMember(wanted, "_abc_impl").Ref is TupleObject { Items: [_, { Ref: DictObject known }] }
             && known.TryFind(machine.Meter, actual, out int index)
             && index >= 0
             && known.ItemAt(index) is { IsBoolean: true } result

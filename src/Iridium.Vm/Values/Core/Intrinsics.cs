@@ -18,7 +18,7 @@ internal static class Intrinsics
                 "items, hash, /",
                 static (ref call) =>
                 {
-                    (call[0].Ref as SetObject)?.CacheHash(call.Meter.Seed, call.Integer(1));
+                    (call[0].Ref as SetObject)?.CacheHash(call.Meter.Heap.Seed, call.Integer(1));
                     return call[1];
                 }
             },
@@ -49,20 +49,20 @@ internal static class Intrinsics
                 "",
                 static (ref call) =>
                 {
-                    call.Machine.FinishStrings();
+                    call.Machine.Modules.FinishStrings();
                     return Value.None;
                 }
             },
             { "_needs_no_initializer", "instance, /", NeedsNoInitializer },
             { "_dict_of", "view, /", static (ref call) => call.Object<DictViewObject>(0).Dict },
             { "_with_type", "generator, type, /", WithType },
-            { "_module", "name, /", static (ref call) => call.Machine.ModuleOf(call.Name(0)) ?? Value.None },
+            { "_module", "name, /", static (ref call) => call.Machine.Modules.Find(call.Name(0)) ?? Value.None },
             {
                 "_special",
                 "value, name, /",
                 static (ref call) =>
-                    call.Machine.Bind(
-                        call.Machine.FindMember(Classes.Of(call[0]), call.String(1)),
+                    call.Machine.Attributes.Bind(
+                        call.Machine.Members.FindMember(Classes.Of(call[0]), call.String(1)),
                         call[0],
                         Classes.Of(call[0])
                     )
@@ -77,12 +77,16 @@ internal static class Intrinsics
                     return Value.None;
                 }
             },
-            { "_exception", "", static (ref call) => call.Machine.Handled is { } exception ? exception : Value.None },
+            {
+                "_exception",
+                "",
+                static (ref call) => call.Machine.Exceptions.Handled is { } exception ? exception : Value.None
+            },
             {
                 "_reraise",
                 "",
                 static (ref call) =>
-                    call.Machine.Handled is { } exception
+                    call.Machine.Exceptions.Handled is { } exception
                         ? call.Raise(exception)
                         : call.Raise(ErrorKind.RuntimeError, "No active exception to reraise")
             },
@@ -118,10 +122,11 @@ internal static class Intrinsics
         HashTable table = Table(ref call);
         long hash = HashOf(call.Meter, call[2]);
         // As in CPython, the search starts again if the previous comparison has removed its key.
+        int previous = table.IsAt((int)call.Integer(3)) ? (int)call.Integer(3) : -1;
         for (
-            int index = table.IsAt((int)call.Integer(3)) ? (int)call.Integer(3) : -1;
-            (index = table.FindHash(call.Meter, hash, index)) >= 0;
-
+            int index = table.FindHash(call.Meter, hash, previous);
+            index >= 0;
+            index = table.FindHash(call.Meter, hash, index)
         )
         {
             call.Work(1);
@@ -140,22 +145,22 @@ internal static class Intrinsics
     /// </summary>
     private static Value FindHasher(ref NativeCall call) =>
         call[0].Ref is InstanceObject { Class: { Hashing: Hashing.UserDefined, GeneratedMethods.Hash: null } }
-        && call.Machine.FindMember(call[0], "__hash__") is { Ref: FunctionObject } method
+        && call.Machine.Members.FindMember(call[0], "__hash__") is { Ref: FunctionObject } method
             ? method
             : call.Machine.BuiltIn("hash");
 
     /// <summary>Whether an instance's class overrides <c>__new__</c> but not <c>__init__</c>.</summary>
     private static Value NeedsNoInitializer(ref NativeCall call) =>
         call[0].Ref is InstanceObject { Payload.IsBound: false }
-        && call.Machine.FindMember(call[0], "__init__").Ref is NativeFunction { Owner: "object" }
-        && call.Machine.FindMember(call[0], "__new__").Ref is not NativeFunction;
+        && call.Machine.Members.FindMember(call[0], "__init__").Ref is NativeFunction { Owner: "object" }
+        && call.Machine.Members.FindMember(call[0], "__new__").Ref is not NativeFunction;
 
     /// <summary>Converts the result of <c>__hash__</c> to a hash.</summary>
     private static long HashOf(Meter meter, Value value) =>
         PlainData.Unwrap(value) switch
         {
             { IsIntegral: true } small => small.Bits == -1 ? -2 : small.Bits,
-            { Ref: BigIntegerObject } big when PlainData.TryHash(meter, big, meter.Seed, out long hash) => hash,
+            { Ref: BigIntegerObject } big when PlainData.TryHash(meter, big, meter.Heap.Seed, out long hash) => hash,
             _ => throw new ProgramError(ErrorKind.TypeError, "__hash__ method should return an integer"),
         };
 
@@ -174,7 +179,10 @@ internal static class Intrinsics
     /// </summary>
     private static Value WithType(ref NativeCall call)
     {
-        if (call[1].Ref is ClassObject { IsBuiltIn: true } type && call.Machine.FindMember(type, "__next__").IsBound)
+        if (
+            call[1].Ref is ClassObject { IsBuiltIn: true } type
+            && call.Machine.Members.FindMember(type, "__next__").IsBound
+        )
             call.Object<GeneratorObject>(0).Shape = type.EmptyShape;
         return call[0];
     }

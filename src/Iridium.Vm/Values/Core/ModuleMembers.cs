@@ -47,7 +47,7 @@ internal static class ModuleMembers
                 ErrorKind.ValueError,
                 $"the name of a module has at most {MaxNameLength} characters"
             );
-        DictObject attributes = call.Machine.AttributesOf(module);
+        DictObject attributes = call.Machine.Attributes.AttributesOf(module);
         attributes.Set(call.Meter, "__name__", module.Name);
         attributes.Set(call.Meter, "__doc__", call[2]);
         foreach (string unset in (ReadOnlySpan<string>)["__package__", "__loader__", "__spec__"])

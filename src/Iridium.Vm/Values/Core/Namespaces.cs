@@ -12,15 +12,19 @@ internal static class Namespaces
             { "_get_name", "name, is_local, /", Get },
             { "_set_name", "name, is_local, value, /", static (ref call) => Set(ref call, call[2]) },
             { "_delete_name", "name, is_local, /", static (ref call) => Set(ref call, default) },
-            { "_caller_globals", "", static (ref call) => call.Machine.NamespaceOf(call.Machine.UserDepth) },
-            { "_caller_locals", "", static (ref call) => LocalsOf(call.Machine, call.Machine.UserDepth) },
+            {
+                "_caller_globals",
+                "",
+                static (ref call) => call.Machine.Introspection.NamespaceOf(call.Machine.Introspection.UserDepth)
+            },
+            { "_caller_locals", "", static (ref call) => LocalsOf(call.Machine, call.Machine.Introspection.UserDepth) },
             { "_top_level_function", "code, /", CodeObject.ToFunction },
             {
                 "_release_code",
                 "",
                 static (ref call) =>
                 {
-                    call.Machine.ReleaseUnusedCode();
+                    call.Machine.Loader.ReleaseUnusedCode();
                     return Value.None;
                 }
             },
@@ -35,7 +39,9 @@ internal static class Namespaces
 
     /// <summary>Returns the local namespace of a frame. For a function it is a copy of its variables.</summary>
     public static Value LocalsOf(ValueMachine machine, int depth) =>
-        machine.TopLevelNamespaceOf(depth) is { IsBound: true } space ? space : machine.LocalsOf(depth);
+        machine.Introspection.TopLevelNamespaceOf(depth) is { IsBound: true } space
+            ? space
+            : machine.Introspection.LocalsOf(depth);
 
     /// <summary>Looks a name up in a global namespace and then in its built-ins, without running user code.</summary>
     public static Value FindGlobal(ValueMachine machine, Value globals, string name)
@@ -43,13 +49,13 @@ internal static class Namespaces
         if (Find(machine, globals, name) is { IsBound: true } found)
             return found;
         Value builtIns = Unwrap(globals).Ref is DictObject names ? names.Get("__builtins__") : default;
-        return Find(machine, builtIns.IsBound ? builtIns : machine.ModuleOf("builtins")!, name);
+        return Find(machine, builtIns.IsBound ? builtIns : machine.Modules.Find("builtins")!, name);
     }
 
     private static Value Find(ValueMachine machine, Value space, string name) =>
         Unwrap(space).Ref switch
         {
-            ModuleObject module => machine.FindInModule(module, name),
+            ModuleObject module => machine.Modules.GetVariable(module, name),
             DictObject names => names.Get(name),
             _ => default,
         };
@@ -60,8 +66,8 @@ internal static class Namespaces
     private static Value NamespaceIn(ref NativeCall call) =>
         Unwrap(
             call.Truth(1)
-                ? call.Machine.TopLevelNamespaceOf(call.Machine.Depth)
-                : call.Machine.NamespaceOf(call.Machine.Depth)
+                ? call.Machine.Introspection.TopLevelNamespaceOf(call.Machine.Depth)
+                : call.Machine.Introspection.NamespaceOf(call.Machine.Depth)
         );
 
     private static Value Get(ref NativeCall call)
@@ -71,7 +77,7 @@ internal static class Namespaces
         Value space = NamespaceIn(ref call);
         if (IsPlain(space) && Find(machine, space, name) is { IsBound: true } own)
             return own;
-        Value outer = FindGlobal(machine, machine.NamespaceOf(machine.Depth), name);
+        Value outer = FindGlobal(machine, machine.Introspection.NamespaceOf(machine.Depth), name);
         if (!IsPlain(space))
             return outer.IsBound
                 ? call.Defer("name_in_class", space, name, outer)
@@ -85,7 +91,7 @@ internal static class Namespaces
         string name = call.Name(0);
         Value space = NamespaceIn(ref call);
         if (space.Ref is ModuleObject module && (value.IsBound || Find(call.Machine, space, name).IsBound))
-            call.Machine.SetInModule(module, name, value);
+            call.Machine.Modules.SetVariable(module, name, value);
         else if (!value.IsBound)
             return call.Defer("delete_name", space, name);
         else if (IsPlain(space))

@@ -21,7 +21,7 @@ internal static class ObjectMembers
             { "__repr__", "self, /", Represent },
             { "__str__", "self, /", ToText },
             { "__format__", "self, format_spec, /", Format },
-            { "__dir__", "self, /", static (ref call) => call.Machine.ListNames(call[0]) },
+            { "__dir__", "self, /", static (ref call) => call.Machine.Introspection.ListNames(call[0]) },
             {
                 "__init_subclass__",
                 new MethodWrapper(new NativeFunction("__init_subclass__", "cls, **kwargs", Subclass), true)
@@ -53,7 +53,10 @@ internal static class ObjectMembers
             return SingletonObject.Ellipsis;
         if (type == Classes.NotImplemented)
             return SingletonObject.NotImplemented;
-        if (type.Layout != Classes.Object && call.Machine.FindMember(type.Layout, "__new__").Ref != call.Function)
+        if (
+            type.Layout != Classes.Object
+            && call.Machine.Members.FindMember(type.Layout, "__new__").Ref != call.Function
+        )
             return call.Raise(
                 ErrorKind.TypeError,
                 $"object.__new__({type.Name}) is not safe, use {type.Name}.__new__()"
@@ -62,12 +65,12 @@ internal static class ObjectMembers
             return call.Raise(ErrorKind.TypeError, $"cannot create '{type.FullName}' instances");
         if (!type.IsConcrete && call.Machine.FindAbstract(type) is { } missing)
             return call.Raise(ErrorKind.TypeError, missing);
-        if (hasArguments && call.Machine.FindOverride(type, "__new__").IsBound)
+        if (hasArguments && call.Machine.Members.FindOverride(type, "__new__").IsBound)
             return call.Raise(
                 ErrorKind.TypeError,
                 "object.__new__() takes exactly one argument (the type to instantiate)"
             );
-        if (hasArguments && call.Machine.FindMember(type, "__init__").Ref is NativeFunction)
+        if (hasArguments && call.Machine.Members.FindMember(type, "__init__").Ref is NativeFunction)
             return call.Raise(ErrorKind.TypeError, $"{type.Name}() takes no arguments");
         call.Meter.Take(InstanceObject.BytesFor(type));
         return new InstanceObject(type);
@@ -80,8 +83,9 @@ internal static class ObjectMembers
         return
             hasArguments
             && (
-                call.Machine.FindMember(type, "__new__").Ref is NativeFunction { Owner: "object" }
-                || call[0].Ref is InstanceObject or TupleObject && call.Machine.FindOverride(type, "__init__").IsBound
+                call.Machine.Members.FindMember(type, "__new__").Ref is NativeFunction { Owner: "object" }
+                || call[0].Ref is InstanceObject or TupleObject
+                    && call.Machine.Members.FindOverride(type, "__init__").IsBound
             )
             ? call.Raise(
                 ErrorKind.TypeError,
@@ -94,23 +98,23 @@ internal static class ObjectMembers
     {
         string name = CoreFunctions.NameAt(ref call);
         Value found = call[0].Ref is ClassObject type
-            ? call.Machine.FindInClass(type, name)
-            : call.Machine.FindInObject(call[0], Classes.Of(call[0]), name);
+            ? call.Machine.Attributes.FindInClass(type, name)
+            : call.Machine.Attributes.FindInObject(call[0], Classes.Of(call[0]), name);
         return found.IsBound || call.Machine.Outcome != NativeOutcome.Nothing
             ? found
-            : call.Machine.RaiseNoAttribute(call[0], name);
+            : call.Machine.Attributes.RaiseNoAttribute(call[0], name);
     }
 
     private static Value SetAttribute(ref NativeCall call) =>
-        call.Machine.SetInObject(call[0], CoreFunctions.NameAt(ref call), call[2]);
+        call.Machine.Attributes.SetInObject(call[0], CoreFunctions.NameAt(ref call), call[2]);
 
     private static Value DeleteAttribute(ref NativeCall call) =>
-        call.Machine.SetInObject(call[0], CoreFunctions.NameAt(ref call), default);
+        call.Machine.Attributes.SetInObject(call[0], CoreFunctions.NameAt(ref call), default);
 
     private static Value AreEqual(ref NativeCall call)
     {
         PlainData.ChargeForComparison(call.Meter, call[0], call[1]);
-        if (ValueMachine.AreSame(call[0], call[1]))
+        if (PlainData.AreSame(call[0], call[1]))
             return true;
         // Library objects of one type, and numbers, can be definitely unequal.
         return
@@ -119,7 +123,7 @@ internal static class ObjectMembers
             && (
                 equal
                 || item.GetType() == call[1].Ref?.GetType()
-                || PlainData.IsNumber(call[1]) && call.Machine.FindMember(item, "__float__").IsBound
+                || PlainData.IsNumber(call[1]) && call.Machine.Members.FindMember(item, "__float__").IsBound
             )
             ? equal
             : SingletonObject.NotImplemented;
@@ -127,8 +131,8 @@ internal static class ObjectMembers
 
     /// <summary>A plain function needs no binding, which takes longer than most of these methods.</summary>
     private static Value NegateOwnEquality(ref NativeCall call) =>
-        call.Machine.FindMember(Classes.Of(call[0]), "__eq__") is { Ref: FunctionObject } function
-        && call.Machine.HasPrelude("unequal_by_function")
+        call.Machine.Members.FindMember(Classes.Of(call[0]), "__eq__") is { Ref: FunctionObject } function
+        && call.Machine.Prelude.Has("unequal_by_function")
             ? call.Defer("unequal_by_function", function, call[0], call[1])
             : call.Defer("unequal_by_method", call[0], call[1]);
 
@@ -149,10 +153,10 @@ internal static class ObjectMembers
             call[0].Object is { Class.Hashing: not (Hashing.UserDefined or Hashing.ByName) } item
             && item is not InstanceObject
         )
-            return PlainData.TryHash(call.Meter, call[0], call.Meter.Seed, out long hash)
+            return PlainData.TryHash(call.Meter, call[0], call.Meter.Heap.Seed, out long hash)
                 ? hash
                 : call.Raise(ErrorKind.TypeError, PlainData.DescribeUnhashable(item));
-        if (call[0].Ref is LibraryObject own && own.TryHash(call.Meter, call.Meter.Seed, out long content))
+        if (call[0].Ref is LibraryObject own && own.TryHash(call.Meter, call.Meter.Heap.Seed, out long content))
             return content;
         return call[0].Ref is HeapObject one ? PlainData.HashIdentity(call.Meter, one) : 0;
     }
@@ -161,12 +165,14 @@ internal static class ObjectMembers
     {
         ClassObject type = Classes.Of(call[0]);
         string module = type.Module is "builtins" or "" ? "" : $"{type.Module}.";
-        return call.NewString($"<{module}{type.QualifiedName} object at 0x{call.Machine.IdentityOf(call[0]):x}>");
+        return call.NewString(
+            $"<{module}{type.QualifiedName} object at 0x{call.Machine.Introspection.IdentityOf(call[0]):x}>"
+        );
     }
 
     /// <summary>The default <c>str</c> is <c>repr</c>.</summary>
     private static Value ToText(ref NativeCall call) =>
-        call.Call(call.Machine.FindMember(call[0], "__repr__"), call[0]);
+        call.Call(call.Machine.Members.FindMember(call[0], "__repr__"), call[0]);
 
     private static Value Format(ref NativeCall call) =>
         call.String(1).Length == 0

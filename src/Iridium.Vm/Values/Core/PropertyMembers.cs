@@ -12,7 +12,10 @@ internal static class PropertyMembers
                 static (ref call) => new PropertyObject(call[1], call[2], call[3], call[4], call.Object<ClassObject>(0))
             },
             { "__init__", "self, fget=None, fset=None, fdel=None, doc=None", Initialize },
-            { "__name__", static (ref call) => call.Machine.GetAttribute(Self(ref call).Getter, "__name__") },
+            {
+                "__name__",
+                static (ref call) => call.Machine.Attributes.GetAttribute(Self(ref call).Getter, "__name__")
+            },
             { "fget", static (ref call) => Self(ref call).Getter },
             { "fset", static (ref call) => Self(ref call).Setter },
             { "fdel", static (ref call) => Self(ref call).Deleter },
@@ -43,7 +46,9 @@ internal static class PropertyMembers
                 "__get__",
                 "self, instance, owner=None, /",
                 static (ref call) =>
-                    call[1].IsNone ? call[0] : call.Machine.BindBuiltIn(call[0], call[1], Classes.Of(call[1]))
+                    call[1].IsNone
+                        ? call[0]
+                        : call.Machine.Attributes.BindBuiltIn(call[0], call[1], Classes.Of(call[1]))
             },
             {
                 "__set__",
@@ -74,7 +79,7 @@ internal static class PropertyMembers
         PropertyObject property = Self(ref call);
         return !property.Documentation.IsNone || property.Getter.IsNone
             ? property.Documentation
-            : call.Machine.GetAttribute(property.Getter, "__doc__");
+            : call.Machine.Attributes.GetAttribute(property.Getter, "__doc__");
     }
 
     private static Value SetDocumentation(ref NativeCall call)

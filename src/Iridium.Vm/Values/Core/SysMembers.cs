@@ -22,17 +22,21 @@ internal static class SysMembers
                 "index, /",
                 static (ref call) => call.RequestFromHost(HostRequestKind.Argument, (int)call.Integer(0))
             },
-            { "exception", "", static (ref call) => call.Machine.Handled is { } exception ? exception : Value.None },
+            {
+                "exception",
+                "",
+                static (ref call) => call.Machine.Exceptions.Handled is { } exception ? exception : Value.None
+            },
             {
                 "trace",
                 "exception, /",
-                static (ref call) => Lines(ref call, call.Machine.TraceOf(ChargeForTraceback(ref call)))
+                static (ref call) => Lines(ref call, call.Machine.Introspection.TraceOf(ChargeForTraceback(ref call)))
             },
             { "stack", "", Stack },
             {
                 "module",
                 "name, /",
-                static (ref call) => call.Machine.ModuleOf(call.Name(0)) is { } module ? module : Value.None
+                static (ref call) => call.Machine.Modules.Find(call.Name(0)) is { } module ? module : Value.None
             },
             { "modules", "", Modules },
             { "can_import", "name, even_internal=False, /", ImportMembers.CanImport },
@@ -45,7 +49,7 @@ internal static class SysMembers
             {
                 "is_library",
                 "name, /",
-                static (ref call) => call.Machine.KindOf(call.Name(0)).HasFlag(ModuleKind.Library)
+                static (ref call) => call.Machine.Modules.KindOf(call.Name(0)).HasFlag(ModuleKind.Library)
             },
             { "begin_import", "name, again, /", ImportMembers.Begin },
             { "cancel_import", "name, /", ImportMembers.Cancel },
@@ -61,7 +65,7 @@ internal static class SysMembers
             },
             { "suggestion", "name, owner, /", Suggest },
             { "arithmetic_context", "replacement=, /", ArithmeticContext },
-            { "caller", "", static (ref call) => call.Machine.CallerModule },
+            { "caller", "", static (ref call) => call.Machine.Introspection.CallerModule },
             { "recursion_limit", "", static (ref call) => (long)call.Machine.RecursionLimit },
             { "set_recursion_limit", "limit, /", SetRecursionLimit },
         };
@@ -71,9 +75,9 @@ internal static class SysMembers
     /// </summary>
     private static Value ArithmeticContext(ref NativeCall call)
     {
-        HeapObject? current = call.Meter.ArithmeticContext;
+        HeapObject? current = call.Meter.Heap.ArithmeticContext;
         if (call.Has(0))
-            call.Meter.ArithmeticContext = call[0].Ref as LibraryObject;
+            call.Meter.Heap.ArithmeticContext = call[0].Ref as LibraryObject;
         return current ?? Value.None;
     }
 
@@ -83,7 +87,7 @@ internal static class SysMembers
     /// </summary>
     private static Value Special(ref NativeCall call)
     {
-        Value member = call.Machine.FindMember(call[0], call.Name(1));
+        Value member = call.Machine.Members.FindMember(call[0], call.Name(1));
         if (member.Ref is not BoundMethod { Function.Ref: FunctionObject function } method)
             return member.IsBound ? member : Value.None;
         return new BoundMethod(call.Meter.TakeObject(new FunctionObject(function.Body, function.Cells)), method.Self);
@@ -94,7 +98,7 @@ internal static class SysMembers
     {
         call.Meter.Loop(call.Machine.Program.Modules.Length);
         var modules = new DictObject(call.Meter);
-        foreach (ModuleObject module in call.Machine.ImportedModules)
+        foreach (ModuleObject module in call.Machine.Modules.Imported)
             modules.Set(call.Meter, module.Name, module);
         return modules;
     }
@@ -102,7 +106,7 @@ internal static class SysMembers
     private static Value Stack(ref NativeCall call)
     {
         call.Work(call.Machine.Depth);
-        return Lines(ref call, call.Machine.TraceCalls());
+        return Lines(ref call, call.Machine.Introspection.TraceCalls());
     }
 
     private static Value Write(ref NativeCall call, bool isError)
@@ -118,10 +122,8 @@ internal static class SysMembers
         const int MaxLoggerLength = 200,
             MaxMessageLength = 8192;
         (string logger, string message) = (call.String(1), call.String(2));
-        (logger, message) = (
-            logger[..Math.Min(logger.Length, MaxLoggerLength)],
-            message[..Math.Min(message.Length, MaxMessageLength)]
-        );
+        logger = logger[..Math.Min(logger.Length, MaxLoggerLength)];
+        message = message[..Math.Min(message.Length, MaxMessageLength)];
         call.Work(16 + logger.Length + message.Length);
         call.Machine.Log(new VmEffect.Log((int)Math.Clamp(call.Integer(0), 0, 100), logger, message));
         return Value.None;
@@ -166,7 +168,7 @@ internal static class SysMembers
 
     private static Value Variables(ref NativeCall call)
     {
-        DictObject variables = call.Machine.GlobalsOf(call.Object<ModuleObject>(0));
+        DictObject variables = call.Machine.Modules.GlobalsOf(call.Object<ModuleObject>(0));
         call.Work(variables.Count);
         return variables;
     }
@@ -177,7 +179,7 @@ internal static class SysMembers
         if (call[0].Ref is not (TracebackObject or GeneratorObject))
             call.Meter.Loop(call.Machine.Depth);
         var calls = new ListObject(call.Meter);
-        foreach ((int function, int instruction) in call.Machine.CallsOf(call[0]))
+        foreach ((int function, int instruction) in call.Machine.Introspection.CallsOf(call[0]))
         {
             call.Work(4);
             FunctionBody body = call.Machine.Program.Functions[function];
@@ -207,7 +209,7 @@ internal static class SysMembers
             if (machine.Program.SourceOf(machine.FrameAt(depth).Body.Code).IsLibrary)
                 continue;
             if (left == 0)
-                return isLocal ? Namespaces.LocalsOf(machine, depth) : machine.NamespaceOf(depth);
+                return isLocal ? Namespaces.LocalsOf(machine, depth) : machine.Introspection.NamespaceOf(depth);
             left--;
         }
         return Value.None;
@@ -215,7 +217,7 @@ internal static class SysMembers
 
     private static Value Suggest(ref NativeCall call)
     {
-        ListObject names = call.Machine.ListNames(call[1]);
+        ListObject names = call.Machine.Introspection.ListNames(call[1]);
         call.Work(Suggestion.WorkFor(call.String(0), names.Count));
         return Suggestion.For(call.String(0), names.Array.Take(names.Count).Select(name => name.String!)) is { } near
             ? near

@@ -17,22 +17,23 @@ internal static class TypeMembers
                     Self(ref call) is { IsBuiltIn: true, Module: "types" } type && Classes.ByName.ContainsKey(type.Name)
                         ? "builtins"
                         : Own(ref call, "__module__", Self(ref call).Module),
-                static (ref call) => call.Machine.SetOwn(Self(ref call), "__module__", call[1])
+                static (ref call) => call.Machine.Attributes.SetOwn(Self(ref call), "__module__", call[1])
             },
             {
                 "__doc__",
-                static (ref call) => call.Machine.Bind(Own(ref call, "__doc__", Value.None), default, Self(ref call)),
-                static (ref call) => call.Machine.SetOwn(Self(ref call), "__doc__", call[1])
+                static (ref call) =>
+                    call.Machine.Attributes.Bind(Own(ref call, "__doc__", Value.None), default, Self(ref call)),
+                static (ref call) => call.Machine.Attributes.SetOwn(Self(ref call), "__doc__", call[1])
             },
             {
                 "__annotations__",
                 Annotations,
-                static (ref call) => call.Machine.SetOwn(Self(ref call), "__annotations__", call[1])
+                static (ref call) => call.Machine.Attributes.SetOwn(Self(ref call), "__annotations__", call[1])
             },
             {
                 "__type_params__",
                 static (ref call) => Own(ref call, "__type_params__", TupleObject.Empty),
-                static (ref call) => call.Machine.SetOwn(Self(ref call), "__type_params__", call[1])
+                static (ref call) => call.Machine.Attributes.SetOwn(Self(ref call), "__type_params__", call[1])
             },
             { "__bases__", static (ref call) => Tuple(call.Meter, Self(ref call).Bases) },
             {
@@ -81,7 +82,7 @@ internal static class TypeMembers
                     ? call.Raise(ErrorKind.TypeError, "type.__new__() takes exactly 3 arguments (1 given)")
                 : call.Object<DictObject>(4).Count > 0
                     ? call.Raise(ErrorKind.TypeError, "type() takes no keyword arguments")
-                : call.Machine.TypeOf(call[1]);
+                : call.Machine.Introspection.TypeOf(call[1]);
         if (!call.Has(3))
             return call.Raise(ErrorKind.TypeError, "type() takes 1 or 3 arguments");
         if (PlainData.Unwrap(call[1]).String is null)
@@ -122,7 +123,7 @@ internal static class TypeMembers
         ReadOnlySpan<Value> arguments = call.Object<TupleObject>(1).Items;
         call.Meter.Scan<Value>(arguments.Length);
         return call.Machine.CallWith(
-            call.Machine.PreludeFunction("construct"),
+            call.Machine.Prelude.Get("construct"),
             call.Object<DictObject>(2),
             [call[0], .. arguments]
         );
@@ -154,7 +155,7 @@ internal static class TypeMembers
         if (members.Get("__annotations__") is { IsBound: true } known)
             return known;
         var none = new DictObject(call.Meter);
-        call.Machine.SetOwn(type, "__annotations__", none);
+        call.Machine.Attributes.SetOwn(type, "__annotations__", none);
         return none;
     }
 

@@ -57,7 +57,8 @@ internal static unsafe partial class FastPaths
     [Bounded("The signature is short, or it would have KeywordFuel.")]
     private static bool BindNames(Span<Value> stack, FunctionObject function, int count, ReadOnlySpan<Value> names)
     {
-        (int parameters, int positional) = (function.Body.FirstCell, count - names.Length);
+        int parameters = function.Body.FirstCell;
+        int positional = count - names.Length;
         if (positional > function.Body.Positional || count > parameters)
             return false;
         // Without keywords, nothing is overwritten.

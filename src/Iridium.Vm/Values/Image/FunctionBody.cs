@@ -247,7 +247,8 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     /// <summary>Returns the source position of an instruction.</summary>
     public CodePosition PositionOf(int instruction)
     {
-        (int low, int high) = (0, Code.Positions.Length);
+        int low = 0;
+        int high = Code.Positions.Length;
         while (low < high)
         {
             int middle = (low + high) / 2;

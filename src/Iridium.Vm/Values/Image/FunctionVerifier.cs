@@ -26,14 +26,14 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
     {
         FunctionCode head = function.Code;
         int named = head.Parameters.Length;
-        if (
-            named + head.Captures.Length > head.Registers
-            || head.PositionalOnly > head.Positional
-            || head.Positional + (head.TakesRest ? 1 : 0) + (head.TakesKeywords ? 1 : 0) > named
-            || (uint)(head.Documentation + 1) > (uint)constants.Length
-            || (uint)(head.Defaults + 1) > (uint)constants.Length
-            || head.Defaults >= 0 && constants[head.Defaults].Ref is not TupleObject
-        )
+        bool parametersFit =
+            named + head.Captures.Length <= head.Registers
+            && head.PositionalOnly <= head.Positional
+            && head.Positional + (head.TakesRest ? 1 : 0) + (head.TakesKeywords ? 1 : 0) <= named;
+        bool constantsExist =
+            (uint)(head.Documentation + 1) <= (uint)constants.Length
+            && (uint)(head.Defaults + 1) <= (uint)constants.Length;
+        if (!parametersFit || !constantsExist || head.Defaults >= 0 && constants[head.Defaults].Ref is not TupleObject)
             throw Invalid(ImageErrorKind.Data, head, 0, "has inconsistent parameters");
         UsedConstants = Math.Max(UsedConstants, Math.Max(head.Documentation, head.Defaults) + 1);
         foreach ((_, byte register) in head.Variables)

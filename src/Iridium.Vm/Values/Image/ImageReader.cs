@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Numerics;
+using Iridium.Vm.Image;
 
 namespace Iridium.Vm.Values;
 
@@ -156,7 +157,8 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
     {
         // Nested tuples could each claim all remaining bytes.
         int count = Count();
-        if ((_itemsLeft -= count) < 0)
+        _itemsLeft -= count;
+        if (_itemsLeft < 0)
             throw Invalid("more items than bytes");
         var items = new Value[count];
         foreach (ref Value item in items.AsSpan())

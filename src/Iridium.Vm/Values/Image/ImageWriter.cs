@@ -1,4 +1,5 @@
 using System.Numerics;
+using Iridium.Vm.Image;
 
 namespace Iridium.Vm.Values;
 

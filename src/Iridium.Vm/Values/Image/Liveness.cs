@@ -108,7 +108,9 @@ internal static unsafe class Liveness
     /// <summary>Transforms the live set after an instruction into the live set before it.</summary>
     private static void Apply(in Op op, ref RegisterSet live, FunctionBody function)
     {
-        (int a, int b, int c) = (op.A / Op.Bytes, op.B / Op.Bytes, op.C / Op.Bytes);
+        int a = op.A / Op.Bytes;
+        int b = op.B / Op.Bytes;
+        int c = op.C / Op.Bytes;
         switch (op.Plain)
         {
             case Opcode.Callv:

@@ -47,6 +47,9 @@ internal static class LoopBodies
         for (; jumps < MaxJumps && ops[then].Plain == Opcode.Jump; jumps++)
             then += ops[then].D / Op.Bytes;
         if (then == next && loop.A != loop.B)
-            (loop.C, loop.E) = ((ushort)kind, (2 + jumps) * Op.Bytes);
+        {
+            loop.C = (ushort)kind;
+            loop.E = (2 + jumps) * Op.Bytes;
+        }
     }
 }

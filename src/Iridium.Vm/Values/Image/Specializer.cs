@@ -175,19 +175,11 @@ internal static class Specializer
             return null;
         if (IsComparison(ops[0].Plain) && IsLast(ops[1], ops[0].A, live))
             return (byte)(Special.CompareJump + (ops[0].Plain - Opcode.Eqv));
-        if (
-            ops[0].Plain == Opcode.Next
-            && ops[1] is { Plain: Opcode.Unpack, D: 2 }
-            && ops[1].B == ops[0].A
-            && (ops[1].A == ops[0].A || !IsLiveAt(live, 2, ops[0].A))
-        )
+        bool unpacksResult = ops[1] is { Plain: Opcode.Unpack, D: 2 } && ops[1].B == ops[0].A;
+        if (ops[0].Plain == Opcode.Next && unpacksResult && IsDeadAfterNext(ops, live))
             return Special.NextPair;
-        if (
-            ops[1].Plain == Opcode.Getitem
-            && ops[1].C == ops[0].A
-            && ops[1].B != ops[0].A
-            && (ops[1].A == ops[0].A || !IsLiveAt(live, 2, ops[0].A))
-        )
+        bool indexesByResult = ops[1].Plain == Opcode.Getitem && ops[1].C == ops[0].A && ops[1].B != ops[0].A;
+        if (indexesByResult && IsDeadAfterNext(ops, live))
         {
             return ops[0].Code switch
             {
@@ -202,13 +194,8 @@ internal static class Specializer
         if (ops[0].Code != Special.Integer || ops[1].C != ops[0].A || ops[1].B == ops[0].A)
             return null;
         bool isSeen = ops[1].A != ops[0].A && live[2].Contains(ops[0].A / Op.Bytes);
-        if (
-            IsComparison(ops[1].Plain)
-            && ops.Length > 2
-            && !isSeen
-            && IsLast(ops[2], ops[1].A, live[1..])
-            && !IsLiveAt(live, 2 + ops[2].D / Op.Bytes, ops[0].A)
-        )
+        bool onlyCompares = IsComparison(ops[1].Plain) && ops.Length > 2 && !isSeen;
+        if (onlyCompares && IsLast(ops[2], ops[1].A, live[1..]) && !IsLiveAt(live, 2 + ops[2].D / Op.Bytes, ops[0].A))
             return (byte)(Special.CompareConstantJump + (ops[1].Plain - Opcode.Eqv));
         return isSeen
             ? null
@@ -235,4 +222,8 @@ internal static class Specializer
 
     private static bool IsLiveAt(ReadOnlySpan<RegisterSet> live, int index, ushort distance) =>
         index < 0 || live[index].Contains(distance / Op.Bytes);
+
+    /// <summary>Whether nothing reads the first instruction's result after the second instruction.</summary>
+    private static bool IsDeadAfterNext(ReadOnlySpan<Op> ops, ReadOnlySpan<RegisterSet> live) =>
+        ops[1].A == ops[0].A || !IsLiveAt(live, 2, ops[0].A);
 }

@@ -1,4 +1,3 @@
-using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
 using Iridium.Vm.Isa;
 
@@ -31,11 +30,11 @@ internal sealed class HeapTransfer(ValueMachine source, ValueMachine roots, Relo
     public IReadOnlyList<HeapObject> Copies { get; private set; } = [];
 
     /// <exception cref="ImageException">The replacements produced a heap that cannot be restored.</exception>
-    public Machine Run(Limits limits, Guid id, long fuelUsed = 0)
+    public PythonMachine Run(Limits limits, Guid id, long fuelUsed = 0)
     {
-        roots.TakeModulesFrom(source, relocation, _replacements);
-        roots.ContinueMarksOf(source);
-        _firstMark = roots.BeginMarks();
+        roots.Modules.TakeFrom(source, relocation, _replacements);
+        roots.Marks.ContinueAfter(source);
+        _firstMark = roots.Marks.BeginTraversal();
         var bytes = new ByteWriter();
         try
         {
@@ -43,10 +42,10 @@ internal sealed class HeapTransfer(ValueMachine source, ValueMachine roots, Relo
         }
         finally
         {
-            source.ContinueMarksOf(roots);
+            source.Marks.ContinueAfter(roots);
         }
-        var machine = new Machine(relocation.Image, limits) { Id = id, Fuel = fuelUsed };
-        Copies = SnapshotReader.Fill(machine.Values!, new ByteReader(bytes.Buffered));
+        var machine = new PythonMachine(relocation.Image, limits) { Id = id, Fuel = fuelUsed };
+        Copies = SnapshotReader.Fill(machine.Values, new ByteReader(bytes.Buffered));
         ValueInterpreter.Report(machine, 0);
         return machine;
     }

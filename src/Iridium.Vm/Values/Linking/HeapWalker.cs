@@ -17,8 +17,8 @@ internal sealed class HeapWalker : ObjectVisitor
     public HeapWalker(ValueMachine machine)
         : base(machine)
     {
-        SnapshotFormat = ValueSnapshot.FormatVersion;
-        _firstMark = machine.BeginMarks();
+        IsSnapshot = true;
+        _firstMark = machine.Marks.BeginTraversal();
     }
 
     public override bool IsReading => false;
@@ -73,7 +73,7 @@ internal sealed class HeapWalker : ObjectVisitor
     {
         if (field.Ref is not HeapObject item || item.Mark == HeapObject.Shared || item.Mark > _firstMark)
             return;
-        item.Mark = Machine.NewMark();
+        item.Mark = Machine.Marks.Next();
         _objects.Add(item);
         _parents.Add(_current);
     }

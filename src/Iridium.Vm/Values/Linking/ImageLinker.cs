@@ -74,7 +74,8 @@ internal sealed class ImageLinker(Relocation start, Func<int, string> nameOfGlob
         FunctionCode code = old.Code;
         RetainedSource source = code.Retained ?? RetainedSource.Of(code, From.Modules[code.Module], oldVersion);
         // Any number of functions can share one long line.
-        if ((_retainedCharacters += source.Lines.Source?.Length ?? 0) > Limits.MaxImageBytes)
+        _retainedCharacters += source.Lines.Source?.Length ?? 0;
+        if (_retainedCharacters > Limits.MaxImageBytes)
             throw new ImageException(ImageErrorKind.TooLong, 0, "the source of its old code is too large to keep.");
         copy.CopyFrom(
             old,

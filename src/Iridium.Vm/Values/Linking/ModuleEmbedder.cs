@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
-using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
 using Iridium.Vm.Isa;
 
@@ -37,33 +36,37 @@ internal sealed class ModuleEmbedder
 
     /// <summary>Returns the machine's image with the modules that it has loaded.</summary>
     /// <exception cref="ImageException">The image would be too large.</exception>
-    public static VerifiedImage ImageOf(Machine machine) =>
-        HasModules(machine) ? new ModuleEmbedder(machine.Values!.Program).Relocate().Image : machine.Image;
+    public static VerifiedImage ImageOf(PythonMachine machine) =>
+        HasModules(machine) ? new ModuleEmbedder(machine.Values.Program).Relocate().Image : machine.Image;
 
     /// <summary>Returns a machine of <see cref="ImageOf"/> with the same state. The original does not change.</summary>
     /// <exception cref="ImageException">The image would be too large.</exception>
-    public static Machine Move(Machine machine)
+    public static PythonMachine Move(PythonMachine machine)
     {
         if (!HasModules(machine))
             return machine;
-        ValueMachine source = machine.Values!;
+        ValueMachine source = machine.Values;
         Relocation relocation = new ModuleEmbedder(source.Program).Relocate();
         var roots = new ValueMachine(relocation.To, machine.Limits) { Singletons = source.Singletons };
         roots.TakeExecutionFrom(source, relocation);
         for (int slot = 0; slot < source.Globals.Length; slot++)
             roots.Globals[relocation.Globals[slot]] = source.Globals[slot];
         roots.Meter.TakeStateFrom(source.Meter);
-        roots.Meter.ArithmeticContext = source.Meter.ArithmeticContext;
-        Machine moved = new HeapTransfer(source, roots, relocation).Run(machine.Limits, machine.Id, machine.FuelUsed);
-        moved.Values!.ResumeAt(
-            source.MainModuleNumber == 0 ? "" : source.Program.Modules[source.MainModuleNumber].Name
+        roots.Meter.Heap.ArithmeticContext = source.Meter.Heap.ArithmeticContext;
+        PythonMachine moved = new HeapTransfer(source, roots, relocation).Run(
+            machine.Limits,
+            machine.Id,
+            machine.FuelUsed
+        );
+        moved.Values.ResumeAt(
+            source.Modules.MainNumber == 0 ? "" : source.Program.Modules[source.Modules.MainNumber].Name
         );
         moved.Values.Meter.SetUsed(source.Meter.Used);
         moved.Backstop = machine.Backstop;
         return moved;
     }
 
-    private static bool HasModules(Machine machine) => machine.Values?.Program.Loaded?.Modules.Count > 0;
+    private static bool HasModules(PythonMachine machine) => machine.Values.Program.Loaded?.Modules.Count > 0;
 
     private static int[] Invert(int[] order, int length)
     {

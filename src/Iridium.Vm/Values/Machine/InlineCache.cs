@@ -101,17 +101,17 @@ internal sealed class InlineCache
     public byte Successors;
 
     /// <summary>Removes the result of the lookup, and keeps the cache in its chain.</summary>
-    public void Clear() =>
-        (SlotShape, MethodShape, After, Member, Owner, OwnName, Slot, Place) = (
-            null,
-            null,
-            null,
-            default,
-            null,
-            null,
-            0,
-            MemberPlace.Unknown
-        );
+    public void Clear()
+    {
+        SlotShape = null;
+        MethodShape = null;
+        After = null;
+        Member = default;
+        Owner = null;
+        OwnName = null;
+        Slot = 0;
+        Place = MemberPlace.Unknown;
+    }
 
     /// <summary>The Python function behind a property, or null.</summary>
     public FunctionObject? Getter =>

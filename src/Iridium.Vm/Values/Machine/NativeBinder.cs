@@ -38,7 +38,8 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
     [Bounded("The library declares the parameters, and there are no more arguments than those.")]
     private bool TryBindNames(int window, int count, ReadOnlySpan<Value> names)
     {
-        (int positional, int found) = (count - names.Length, 0);
+        int positional = count - names.Length;
+        int found = 0;
         if (_parameters.Collects || positional > _parameters.Positional || count > _parameters.Count)
             return false;
         // The caller has made room for the parameters behind the arguments.
@@ -67,7 +68,7 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
         if (names.Count == 0 && !_parameters.Collects && count <= _parameters.Positional)
             return FillDefaults(machine.Stack.AsSpan(window, _parameters.Count), count);
 
-        Span<Value> given = machine.CopyArguments(window, count, _parameters.Count);
+        Span<Value> given = machine.Binder.CopyArguments(window, count, _parameters.Count);
         int positional = count - names.Count;
         Span<Value> bound = BindPositional(window, given[..positional]);
         if (_parameters.TakesRest)
@@ -109,7 +110,7 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
                         + $"{SuggestKeyword(name)}"
                 );
         }
-        machine.ReleaseArguments();
+        machine.Binder.ReleaseArguments();
         return FillDefaults(bound, bound.Length);
     }
 

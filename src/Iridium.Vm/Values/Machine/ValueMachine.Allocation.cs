@@ -1,5 +1,3 @@
-using Iridium.Vm.Isa;
-
 namespace Iridium.Vm.Values;
 
 /// <remarks>Instructions that create collections, strings and functions from registers.</remarks>
@@ -38,7 +36,7 @@ public sealed unsafe partial class ValueMachine
         foreach (Value item in Registers(op->B, op->D))
         {
             if (!set.TryAdd(Meter, item))
-                return Invoke(ReturnKind.Store, PreludeFunction("make_set"), Registers(op->B, op->D).ToArray());
+                return Invoke(ReturnKind.Store, Prelude.Get("make_set"), Registers(op->B, op->D).ToArray());
         }
         Register(op->A) = set;
         return true;
@@ -55,10 +53,10 @@ public sealed unsafe partial class ValueMachine
         for (int index = 0; index < pairs.Length; index += 2)
         {
             if (!dict.TrySet(Meter, pairs[index], pairs[index + 1]))
-                return Invoke(ReturnKind.Store, PreludeFunction("make_dict"), pairs.ToArray());
+                return Invoke(ReturnKind.Store, Prelude.Get("make_dict"), pairs.ToArray());
         }
         if (FastPaths.CacheOf(this, op->E) == InlineCache.Empty)
-            NewCache(op, null).Layout = HashTable.Layout.OfDisplay(dict);
+            CacheFiller.NewCache(op, null).Layout = HashTable.Layout.OfDisplay(dict);
         return Finish(ReturnKind.Store, dict);
     }
 
@@ -117,7 +115,7 @@ public sealed unsafe partial class ValueMachine
         );
         return specification.String is ""
             ? Invoke(ReturnKind.String, convert, [value])
-            : Invoke(ReturnKind.String, PreludeFunction("format_converted"), [convert, value, specification]);
+            : Invoke(ReturnKind.String, Prelude.Get("format_converted"), [convert, value, specification]);
     }
 
     private bool FinishString(Op* op, Value text)
@@ -169,7 +167,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     internal Value BuiltIn(string name) =>
-        _index.FindBuiltIn(name) is { IsBound: true } value ? value : throw NoBuiltIn(name);
+        LibraryIndex.FindBuiltIn(name) is { IsBound: true } value ? value : throw NoBuiltIn(name);
 
     private static ProgramError NoBuiltIn(string name) =>
         new(ErrorKind.SystemError, $"the library has no built-in '{name}'");

@@ -13,7 +13,7 @@ public sealed unsafe partial class ValueMachine
     private const int MaxLibraryFrames = 10;
 
     /// <summary>From this number on, the arguments of a callee that is not a plain function cost fuel.</summary>
-    private const int FreeArguments = 8;
+    internal const int FreeArguments = 8;
 
     /// <summary>CALLV: the callee is in register a, with its arguments above it.</summary>
     internal bool CallRegisters(Op* op)
@@ -32,7 +32,8 @@ public sealed unsafe partial class ValueMachine
 
     private bool CallOnStack(Op* op, Value callee)
     {
-        (int window, int count) = (Base + op->A / Op.Bytes + 1, op->B);
+        int window = Base + op->A / Op.Bytes + 1;
+        int count = op->B;
         // After METHOD, the first slot holds the receiver or is unbound.
         if (op->C != 0)
         {
@@ -68,9 +69,10 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Calls with arguments that are not on the stack yet.</summary>
-    private bool Invoke(ReturnKind kind, Value callee, ReadOnlySpan<Value> arguments)
+    internal bool Invoke(ReturnKind kind, Value callee, ReadOnlySpan<Value> arguments)
     {
-        (int window, int count) = (Frames[Depth].Top, arguments.Length);
+        int window = Frames[Depth].Top;
+        int count = arguments.Length;
         if (
             callee.Ref is NativeFunction { TakesClass: false } small
             && small.NeedsOnlyDefaults(count, FewArguments.Count)
@@ -145,11 +147,11 @@ public sealed unsafe partial class ValueMachine
                     callee = wrapper.Function;
                     continue;
             }
-            Value member = FindMember(callee, "__call__");
+            Value member = Members.FindMember(callee, "__call__");
             if (!member.IsBound)
                 return ThrowNotCallable(callee);
             if (member.Ref is MethodWrapper)
-                member = BindBuiltIn(member, callee, Classes.Of(callee));
+                member = Attributes.BindBuiltIn(member, callee, Classes.Of(callee));
             else
                 PutFirst(callee, window, count++);
             callee = member;
@@ -165,7 +167,7 @@ public sealed unsafe partial class ValueMachine
     [Bounded("A module's name is short; see ModuleMembers.Describe.")]
     private string SuggestCall(Value callee) =>
         callee.Ref is ModuleObject module
-        && FindInModule(module, module.Name).Ref is FunctionObject or NativeFunction or ClassObject
+        && Modules.GetVariable(module, module.Name).Ref is FunctionObject or NativeFunction or ClassObject
             ? $". Did you mean: '{module.Name}.{module.Name}(...)'?"
             : "";
 
@@ -189,7 +191,7 @@ public sealed unsafe partial class ValueMachine
         {
             if (ShortcutOf(function) is { } shortcut && TryShortcut(shortcut, kind, window, count, names) is { } isDone)
                 return isDone;
-            if (!Bind(function, window, count, names))
+            if (!Binder.Bind(function, window, count, names))
                 return false;
         }
         if (body.CellsFuel != 0)
@@ -236,7 +238,7 @@ public sealed unsafe partial class ValueMachine
         && Next[1] is { Plain: Opcode.Callv, B: 1, C: 0 }
         && Next[1].A == Next->A - Op.Bytes
         && Register(Next[1].A).Ref is NativeFunction { Name: "next" or "any" or "all" }
-        && HasPrelude("next_and_close");
+        && Prelude.Has("next_and_close");
 
     /// <summary>Pushes a frame whose registers begin at <paramref name="window"/>.</summary>
     /// <returns>False if there are too many frames, after raising a RecursionError.</returns>
@@ -311,7 +313,7 @@ public sealed unsafe partial class ValueMachine
 
     /// <summary>Pops the current frame and moves to the calling instruction.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private ReturnKind Pop()
+    internal ReturnKind Pop()
     {
         ref Frame frame = ref Frames[Depth--];
         Base = frame.CallerBase;
@@ -319,7 +321,7 @@ public sealed unsafe partial class ValueMachine
         Next = frame.Call;
         ReturnKind kind = frame.Kind;
         if (frame.Handled is not null)
-            _handling--;
+            Exceptions.HandlingFrames--;
         frame = default;
         return kind;
     }
@@ -341,7 +343,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>Continues after the calling instruction rather than after the RETURN.</summary>
-    private bool Continue(bool done)
+    internal bool Continue(bool done)
     {
         if (!done)
             return false;

@@ -89,14 +89,9 @@ public sealed unsafe partial class ValueMachine
     private bool PerformWithRest(Op* op, NativeFunction native, Value* callee, Value* first, int count, int room)
     {
         int named = native.Parameters.Positional;
-        if (
-            !native.Parameters.CollectsOnlyRest
-            || native.TakesClass
-            || count < named
-            || count >= FreeArguments
-            || native.ParameterCount > room
-            || !Meter.HasRoom(TupleObject.BytesFor(count - named))
-        )
+        bool collectsRest = native.Parameters.CollectsOnlyRest && !native.TakesClass;
+        bool argumentsFit = count >= named && count < FreeArguments && native.ParameterCount <= room;
+        if (!collectsRest || !argumentsFit || !Meter.HasRoom(TupleObject.BytesFor(count - named)))
             return PerformCall(op);
         BeginInstruction(op);
         Meter.Take(TupleObject.BytesFor(count - named));
@@ -252,7 +247,8 @@ public sealed unsafe partial class ValueMachine
         if (self is not InstanceObject { Class: var type } || type.WorkToFind("") != 0)
             return null;
         if (op->Plain is Opcode.Getitem or Opcode.In or Opcode.Notin)
-            return FindMember(type, op->Plain == Opcode.Getitem ? "__getitem__" : "__contains__").Ref as FunctionObject;
+            return Members.FindMember(type, op->Plain == Opcode.Getitem ? "__getitem__" : "__contains__").Ref
+                as FunctionObject;
         OperatorNames names = NamesOf(op);
         bool applies = IsComparison(op->Plain)
             ? type.Has(
@@ -260,10 +256,10 @@ public sealed unsafe partial class ValueMachine
                 : op->Plain == Opcode.Ne ? ClassTraits.Inequality
                 : ClassTraits.Ordering
             )
-            : !IsInPlace(op) || !FindMember(type, names.InPlace).IsBound;
+            : !IsInPlace(op) || !Members.FindMember(type, names.InPlace).IsBound;
         ClassObject otherType = Classes.Of(other);
         return applies && (otherType == type || !otherType.IsSubclassOf(type))
-            ? FindMember(type, names.Method).Ref as FunctionObject
+            ? Members.FindMember(type, names.Method).Ref as FunctionObject
             : null;
     }
 
@@ -287,7 +283,8 @@ public sealed unsafe partial class ValueMachine
         ReadOnlySpan<Value> names =
             call->Plain == Opcode.Callv && call->D >= 0 ? ((TupleObject)Constants[call->D].Ref!).Items : default;
         var function = callee as FunctionObject;
-        (int count, int self) = (DirectCall.CountOf(entry), function is null ? 1 : 0);
+        int count = DirectCall.CountOf(entry);
+        int self = function is null ? 1 : 0;
         function ??= callee is BoundMethod method
             ? (FunctionObject)method.Function.Ref!
             : ((ClassObject)callee).Initializer!;
@@ -335,10 +332,11 @@ public sealed unsafe partial class ValueMachine
         return function;
     }
 
-    /// <summary>Does what <see cref="CollectRest"/> does, if that costs no fuel.</summary>
+    /// <summary>Does what <see cref="FunctionBinder.CollectRest"/> does, if that costs no fuel.</summary>
     private bool TryCollectRest(Value* locals, FunctionObject function, int self, ReadOnlySpan<Value> arguments)
     {
-        (int named, bool takesKeywords) = (function.Body.Positional - self, function.Code.TakesKeywords);
+        int named = function.Body.Positional - self;
+        bool takesKeywords = function.Code.TakesKeywords;
         if (
             named < 0
             || arguments.Length < named
@@ -418,7 +416,8 @@ public sealed unsafe partial class ValueMachine
             return false;
         bool isDelegated = frame.Kind == ReturnKind.Delegate;
         frame.Generator!.End();
-        (frame.IsSpecial, frame.Generator) = (false, null);
+        frame.IsSpecial = false;
+        frame.Generator = null;
         PopDirect(ref frame, op);
         if (isDelegated)
             SetRegister(frame.Call->A, result);

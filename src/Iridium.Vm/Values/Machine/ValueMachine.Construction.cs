@@ -31,7 +31,7 @@ public sealed unsafe partial class ValueMachine
     /// Returns the native <c>__new__</c> of a built-in type, if a call with so many arguments can go straight to it.
     /// </summary>
     private NativeFunction? MakerOf(ClassObject type, int count) =>
-        type.IsBuiltIn && count < FreeArguments ? _index.MembersOf(type).Maker : null;
+        type.IsBuiltIn && count < FreeArguments ? LibraryIndex.MembersOf(type).Maker : null;
 
     /// <summary>The most frequent calls of built-in types. Returns an unbound value for any other.</summary>
     private Value CreateInline(FastPath maker, ClassObject type, ReadOnlySpan<Value> arguments)
@@ -76,24 +76,25 @@ public sealed unsafe partial class ValueMachine
     {
         if (type.WorkToFind("") > 0)
             return Instantiation.General;
-        object? maker = FindMember(type, "__new__").Ref,
-            initializer = FindOverride(type, "__init__").Ref;
+        object? maker = Members.FindMember(type, "__new__").Ref,
+            initializer = Members.FindOverride(type, "__init__").Ref;
         type.Initializer = initializer as FunctionObject;
-        bool isObject = maker == _index.Find(Classes.Object, "__new__").Ref && initializer is null or FunctionObject;
+        bool isObject =
+            maker == LibraryIndex.Find(Classes.Object, "__new__").Ref && initializer is null or FunctionObject;
         type.Shortcut =
             initializer is null ? maker as CallShortcut
             : isObject && type.Initializer is { Code.TakesRest: true } ? ShortcutOf(type.Initializer)
             : null;
         if (isObject)
             return Instantiation.Object;
-        if (maker == _index.Find(Classes.Dict, "__new__").Ref && initializer is FunctionObject)
+        if (maker == LibraryIndex.Find(Classes.Dict, "__new__").Ref && initializer is FunctionObject)
             return Instantiation.Dict;
         bool isPlainException =
             maker is NativeFunction { FastPath: FastPath.NewException }
             && !type.IsSubclassOf(Classes.Of(ErrorKind.UnicodeError))
             && (
                 initializer is FunctionObject
-                || initializer == _index.Find(Classes.Of(ErrorKind.BaseException), "__init__").Ref
+                || initializer == LibraryIndex.Find(Classes.Of(ErrorKind.BaseException), "__init__").Ref
             );
         return isPlainException ? Instantiation.Exception : Instantiation.General;
     }
@@ -118,7 +119,7 @@ public sealed unsafe partial class ValueMachine
         names.Items.Sort(StringComparer.Ordinal);
         ErrorText message =
             $"Can't instantiate abstract class {type.Name} without an implementation for abstract method"
-            + $"{(names.Count == 1 ? "" : "s")} {Quote(names.Items)}";
+            + $"{(names.Count == 1 ? "" : "s")} {FunctionBinder.Quote(names.Items)}";
         return message.ToString();
     }
 
@@ -126,14 +127,14 @@ public sealed unsafe partial class ValueMachine
     private bool Construct(ReturnKind kind, ClassObject type, int window, int count, TupleObject names)
     {
         HoldArguments(window, count + 1);
-        if (!type.Class.IsBuiltIn && FindMember(type.Class, "__call__") is { Ref: FunctionObject } own)
+        if (!type.Class.IsBuiltIn && Members.FindMember(type.Class, "__call__") is { Ref: FunctionObject } own)
         {
             PutFirst(type, window, count);
             return Invoke(kind, own, window, count + 1, names);
         }
         if (type.IsBuiltIn)
         {
-            if (FindMember(type, "__new__") is not { IsBound: true } maker)
+            if (Members.FindMember(type, "__new__") is not { IsBound: true } maker)
                 return ThrowAbout("cannot create '", type, "' instances");
             PutFirst(type, window, count);
             return Invoke(kind, maker, window, count + 1, names);
@@ -167,12 +168,12 @@ public sealed unsafe partial class ValueMachine
                 // __new__ and __init__ get the same arguments.
                 PutFirst(type, window, count);
                 if (
-                    FindMember(type, "__new__").Ref is CallShortcut shortcut
-                    && !FindOverride(type, "__init__").IsBound
+                    Members.FindMember(type, "__new__").Ref is CallShortcut shortcut
+                    && !Members.FindOverride(type, "__init__").IsBound
                     && TryShortcut(shortcut, kind, window, count + 1, names) is { } isDone
                 )
                     return isDone;
-                return Invoke(kind, PreludeFunction("construct"), window, count + 1, names);
+                return Invoke(kind, Prelude.Get("construct"), window, count + 1, names);
         }
         if (initializer is null)
             return Finish(kind, instance);

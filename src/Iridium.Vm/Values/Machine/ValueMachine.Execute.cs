@@ -4,10 +4,10 @@ namespace Iridium.Vm.Values;
 
 public sealed unsafe partial class ValueMachine
 {
-    private string NameOf(Op* op) => (string)Constants[op->D].Ref!;
+    internal string NameOf(Op* op) => (string)Constants[op->D].Ref!;
 
     /// <summary>Jumps from <see cref="Next"/> to another instruction, charging only for the current one.</summary>
-    private void GoTo(Op* target)
+    internal void GoTo(Op* target)
     {
         Budget += (byte*)target - (byte*)Next - Op.Bytes;
         Next = target;
@@ -84,7 +84,7 @@ public sealed unsafe partial class ValueMachine
             case Opcode.Setattr:
                 return SetAttribute(op);
             case Opcode.Delattr:
-                return Complete(ReturnKind.Discard, DeleteAttribute(Register(op->A), NameOf(op)));
+                return Complete(ReturnKind.Discard, Attributes.DeleteAttribute(Register(op->A), NameOf(op)));
             case Opcode.Getitem:
                 return GetItem(op);
             case Opcode.Setitem:
@@ -136,12 +136,12 @@ public sealed unsafe partial class ValueMachine
                 return true;
             case Opcode.Setadd when Register(op->A).Ref is SetObject set:
                 return set.TryAdd(Meter, Register(op->B))
-                    || Invoke(ReturnKind.Discard, PreludeFunction("set_add"), [set, Register(op->B)]);
+                    || Invoke(ReturnKind.Discard, Prelude.Get("set_add"), [set, Register(op->B)]);
             case Opcode.Dictset when Register(op->A).Ref is DictObject dict:
                 return dict.TrySet(Meter, Register(op->B), Register(op->C))
                     || Invoke(
                         ReturnKind.Discard,
-                        PreludeFunction("dict_set_item"),
+                        Prelude.Get("dict_set_item"),
                         [dict, Register(op->B), Register(op->C)]
                     );
             case Opcode.Extend when Register(op->A).Ref is ListObject or SetObject:
@@ -158,18 +158,18 @@ public sealed unsafe partial class ValueMachine
                 return Unpack(op, Register(op->B));
             case Opcode.Release:
                 return Register(op->A).Ref is not GeneratorObject { Identity: GeneratorObject.Anonymous } left
-                    || Invoke(ReturnKind.Discard, PreludeFunction("close_quietly"), [left]);
+                    || Invoke(ReturnKind.Discard, Prelude.Get("close_quietly"), [left]);
             case Opcode.Raise:
-                return Raise(op);
+                return Exceptions.Raise(op);
             case Opcode.Reraise:
-                return Reraise(op);
+                return Exceptions.Reraise(op);
             case Opcode.Handle:
-                return Handle(op);
+                return Exceptions.Handle(op);
             case Opcode.Handled:
-                SetHandled(ref Frames[Depth], Register(op->A).Ref as ExceptionObject);
+                Exceptions.SetHandled(ref Frames[Depth], Register(op->A).Ref as ExceptionObject);
                 return true;
             case Opcode.Matches:
-                return Matches(op);
+                return Exceptions.Matches(op);
             case Opcode.Import:
                 return Import(op);
             case Opcode.Importfrom:

@@ -32,7 +32,7 @@ public sealed unsafe partial class ValueMachine
         if (
             argument.Ref is not GeneratorObject { HasStarted: true, IsCompleted: false, IsRunning: false } generator
             || generator.Class != Classes.Generator
-            || HandlerAt(generator.Body, generator.Instruction) is null
+            || Exceptions.HandlerAt(generator.Body, generator.Instruction) is null
         )
             return Value.None;
         argument = Value.None;
@@ -58,8 +58,8 @@ public sealed unsafe partial class ValueMachine
         // close() raises a GeneratorExit that must not propagate to the caller.
         bool closes = exception.Class == Classes.Of(ErrorKind.GeneratorExit) && !_arguments[0].IsBound;
         // Close stores its result, so any other use of it needs a frame in between.
-        if (closes && kind != ReturnKind.Store && HasPrelude("call_special"))
-            return Invoke(kind, PreludeFunction("call_special"), ["close", generator]);
+        if (closes && kind != ReturnKind.Store && Prelude.Has("call_special"))
+            return Invoke(kind, Prelude.Get("call_special"), ["close", generator]);
         // The frame that is current afterwards can be that of any generator in a chain of `yield from`.
         return Continue(ThrowInto(closes ? ReturnKind.Close : kind, generator, exception));
     }
@@ -95,7 +95,7 @@ public sealed unsafe partial class ValueMachine
         return generator.IsAsynchronous ? ThrowEnd() : FinishGenerator(kind, Value.None);
     }
 
-    private bool ThrowEnd() => Throw(new ExceptionObject(Classes.Of(ErrorKind.StopAsyncIteration)));
+    private bool ThrowEnd() => Exceptions.Throw(new ExceptionObject(Classes.Of(ErrorKind.StopAsyncIteration)));
 
     /// <summary>Raises an exception at a generator's suspension point.</summary>
     /// <returns>Whether the instruction at <see cref="Next"/>, which need not be the caller's, is complete.</returns>
@@ -111,29 +111,32 @@ public sealed unsafe partial class ValueMachine
             if (generator.IsCompleted || !generator.HasStarted)
             {
                 generator.End();
-                return IsExpected(kind, exception, out bool done) ? done : Throw(exception);
+                return Exceptions.IsExpected(kind, exception, out bool done) ? done : Exceptions.Throw(exception);
             }
             if (!Reopen(kind, generator))
                 return false;
             GoTo(generator.Position);
             // The context is the exception that the generator is handling, not the thrower's.
             if (Next->Plain != Opcode.Delegate)
-                return generator.Handled is null && kind != ReturnKind.Delegate ? Unwind(exception) : Throw(exception);
+                return generator.Handled is null && kind != ReturnKind.Delegate
+                    ? Exceptions.Unwind(exception)
+                    : Exceptions.Throw(exception);
             // `yield from` forwards the exception to the inner iterator.
             Value inner = Register(Next->B);
             if (exception.Class == Classes.Of(ErrorKind.GeneratorExit) && inner.Ref is not AsyncStepObject)
-                return Invoke(ReturnKind.Delegate, PreludeFunction("close_and_raise"), [inner, exception]);
+                return Invoke(ReturnKind.Delegate, Prelude.Get("close_and_raise"), [inner, exception]);
             if (inner.Ref is AsyncStepObject { IsInFlight: true } step)
                 inner = step.Generator;
             else if (inner.Ref is not GeneratorObject { IsCompleted: false, ActsAsIterator: false })
             {
-                if (FindMember(inner, "throw") is not { IsBound: true } method)
-                    return Throw(exception);
+                if (Members.FindMember(inner, "throw") is not { IsBound: true } method)
+                    return Exceptions.Throw(exception);
                 // A native method can lead back here without a frame.
                 using Meter.NestingScope scope = Meter.Nest(LevelsOfCall);
                 return Invoke(ReturnKind.Delegate, method, [inner, exception]);
             }
-            (kind, generator) = (ReturnKind.Delegate, (GeneratorObject)inner.Ref!);
+            kind = ReturnKind.Delegate;
+            generator = (GeneratorObject)inner.Ref!;
         }
     }
 
@@ -147,7 +150,7 @@ public sealed unsafe partial class ValueMachine
         ref Frame frame = ref Frames[Depth];
         Attach(ref frame, generator);
         if (generator.Handled is not null)
-            SetHandled(ref frame, generator.Handled);
+            Exceptions.SetHandled(ref frame, generator.Handled);
         return true;
     }
 
@@ -211,7 +214,8 @@ public sealed unsafe partial class ValueMachine
         frame.CallerBase = Base;
         frame.Top = top;
         frame.Kind = kind;
-        (Base, Depth) = (window, depth);
+        Base = window;
+        Depth = depth;
         Attach(ref frame, generator);
         Next = ResumptionOf(generator, RegistersOf(ref frame, window));
         Budget = budget + ((byte*)Next - (byte*)op) - Op.Bytes;
@@ -356,7 +360,7 @@ public sealed unsafe partial class ValueMachine
                 Register(Next->A) = result;
                 return true;
             default:
-                return Throw(
+                return Exceptions.Throw(
                     result.IsNone
                         ? new ExceptionObject(Classes.Of(ErrorKind.StopIteration))
                         : new ExceptionObject(Classes.Of(ErrorKind.StopIteration), result)
@@ -381,9 +385,9 @@ public sealed unsafe partial class ValueMachine
                 : ThrowInto(ReturnKind.Delegate, step.Generator, exception);
         }
         if (!sent.IsNone)
-            return FindMember(inner, "send") is { IsBound: true } send
+            return Members.FindMember(inner, "send") is { IsBound: true } send
                 ? Invoke(ReturnKind.Delegate, send, [inner, sent])
-                : Complete(ReturnKind.Delegate, RaiseNoAttribute(inner, "send"));
+                : Complete(ReturnKind.Delegate, Attributes.RaiseNoAttribute(inner, "send"));
         if (TryNext(inner, out Value item))
             return Complete(ReturnKind.Delegate, item);
         if (Outcome != NativeOutcome.Nothing)

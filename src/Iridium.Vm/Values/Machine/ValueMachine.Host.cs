@@ -5,31 +5,24 @@ namespace Iridium.Vm.Values;
 /// <remarks>Operations that the host performs between calls.</remarks>
 public sealed unsafe partial class ValueMachine
 {
-    /// <summary>The module whose functions the host calls.</summary>
-    private int _main;
-
     /// <summary>Runs a module's top-level code as the main module, in place of module 0.</summary>
     /// <exception cref="KeyNotFoundException">The module does not exist.</exception>
     internal void StartAt(string module)
     {
         ResumeAt(module);
-        ModuleAt(_main);
-        NameModule(_main);
-        Begin(new FunctionObject(Program.Functions[Program.Modules[_main].Main], []));
+        Modules.At(Modules.MainNumber);
+        Modules.NameModule(Modules.MainNumber);
+        Begin(new FunctionObject(Program.Functions[Program.Modules[Modules.MainNumber].Main], []));
     }
 
     /// <summary>Selects the main module again after a snapshot is restored.</summary>
-    internal void ResumeAt(string module) => _main = module.Length == 0 ? 0 : Program.ModulesByName[module];
+    internal void ResumeAt(string module) =>
+        Modules.MainNumber = module.Length == 0 ? 0 : Program.ModulesByName[module];
 
     /// <summary>Returns a variable of the main module, or an unbound value.</summary>
-    internal Value FindVariable(string name) => FindInModule(ModuleAt(_main), name);
+    internal Value FindVariable(string name) => Modules.GetVariable(Modules.Main, name);
 
-    internal ModuleObject MainModule => ModuleAt(_main);
-
-    internal void SetVariable(string name, Value value) => SetInModule(ModuleAt(_main), name, value);
-
-    /// <summary>The index of that module in the image.</summary>
-    internal int MainModuleNumber => _main;
+    internal void SetVariable(string name, Value value) => Modules.SetVariable(Modules.Main, name, value);
 
     internal void BeginTopLevelCode() => Begin(new FunctionObject(Program.Functions[Program.Modules[0].Main], []));
 
@@ -60,28 +53,27 @@ public sealed unsafe partial class ValueMachine
     {
         _native = default;
         ClearDeadSlots();
-        InvalidateLookups();
-        DropInlineCaches();
-        Array.Clear(_given);
+        Members.InvalidateLookups();
+        CacheFiller.DropInlineCaches();
+        Binder.ClearArguments();
         ReleaseOutcome();
-        Meter.DropCaches();
+        Meter.Caches.Drop();
     }
-
-    [Bounded("Only the host asks, and the depth is at most twice MaxRecursion.")]
-    private bool IsReporting =>
-        Array.FindIndex(Frames, 0, Depth + 1, static frame => frame.Kind == ReturnKind.Report) >= 0;
 
     /// <summary>Drops the call in progress. No handler runs, and the variables stay as they are.</summary>
     [Bounded("Only the host calls it, and the stack has at most half the memory limit.")]
     internal void Abandon()
     {
-        if (IsReporting)
-            LimitRecursion(RecursionLimit - ReportDepth);
+        if (Exceptions.IsReporting)
+            LimitRecursion(RecursionLimit - Unwinder.ReportDepth);
         NotifyAborted();
         LeaveFrames();
         Stack.AsSpan().Clear();
-        (Uncaught, Outcome) = (null, NativeOutcome.Nothing);
-        (Stopped, Fault, Request) = (Execution.Stop.Halted, Execution.Fault.None, default);
+        Exceptions.Uncaught = null;
+        Outcome = NativeOutcome.Nothing;
+        Stopped = Execution.Stop.Halted;
+        Fault = Execution.Fault.None;
+        Request = default;
     }
 
     /// <summary>

@@ -5,8 +5,6 @@ namespace Iridium.Vm.Values;
 /// </remarks>
 public sealed partial class ValueMachine
 {
-    private bool _isInspected;
-
     /// <summary>
     /// Until the result is disposed, native code is charged to another meter, its outcome is dropped, and every
     /// identity reads as 0.
@@ -23,20 +21,22 @@ public sealed partial class ValueMachine
             _machine = machine;
             _saved = (
                 machine.Meter,
-                machine._isInspected,
+                machine.Introspection.IsInspected,
                 machine.Outcome,
                 machine._raised,
                 machine._callee,
                 machine._arguments,
                 machine._keywords
             );
-            (machine.Meter, machine._isInspected, machine.Outcome) = (payer, true, NativeOutcome.Nothing);
+            machine.Meter = payer;
+            machine.Introspection.IsInspected = true;
+            machine.Outcome = NativeOutcome.Nothing;
         }
 
         public void Dispose() =>
             (
                 _machine.Meter,
-                _machine._isInspected,
+                _machine.Introspection.IsInspected,
                 _machine.Outcome,
                 _machine._raised,
                 _machine._callee,

@@ -1,5 +1,3 @@
-using Iridium.Vm.Isa;
-
 namespace Iridium.Vm.Values;
 
 /// <remarks>
@@ -16,12 +14,12 @@ public sealed unsafe partial class ValueMachine
                 : GetFromOther(op);
         Value key = Register(op->C);
         if (!dict.TryFind(Meter, key, out int at))
-            return Invoke(ReturnKind.Store, PreludeFunction("dict_item"), [from, key]);
+            return Invoke(ReturnKind.Store, Prelude.Get("dict_item"), [from, key]);
         if (at >= 0)
             return Finish(ReturnKind.Store, dict.ItemAt(at));
-        return !dict.Class.IsBuiltIn && FindMember(from, "__missing__") is { IsBound: true } missing
+        return !dict.Class.IsBuiltIn && Members.FindMember(from, "__missing__") is { IsBound: true } missing
             ? Invoke(ReturnKind.Store, missing, [from, key])
-            : Throw(new ExceptionObject(Classes.Of(ErrorKind.KeyError), key));
+            : Exceptions.Throw(new ExceptionObject(Classes.Of(ErrorKind.KeyError), key));
     }
 
     private bool GetFromOther(Op* op)
@@ -53,13 +51,13 @@ public sealed unsafe partial class ValueMachine
                     return true;
             }
         }
-        Value method = FindMember(from, "__getitem__");
+        Value method = Members.FindMember(from, "__getitem__");
         if (method.IsBound)
             return Invoke(ReturnKind.Store, method, [from, key]);
-        if (from.Ref is ClassObject type && FindMember(type, "__class_getitem__") is { IsBound: true } generic)
+        if (from.Ref is ClassObject type && Members.FindMember(type, "__class_getitem__") is { IsBound: true } generic)
             return Complete(
                 ReturnKind.Store,
-                Bind(generic, default, type) is { IsBound: true } bound ? Call(bound, key) : default
+                Attributes.Bind(generic, default, type) is { IsBound: true } bound ? Call(bound, key) : default
             );
         return Throw(
             ErrorKind.TypeError,
@@ -81,10 +79,12 @@ public sealed unsafe partial class ValueMachine
 
     private bool SetItem(Op* op)
     {
-        (Value to, Value key, Value item) = (Register(op->A), Register(op->B), Register(op->C));
+        Value to = Register(op->A);
+        Value key = Register(op->B);
+        Value item = Register(op->C);
         if (to.Ref is DictObject dict && !dict.Class.Has(ClassTraits.SetItem))
             return dict.TrySet(Meter, key, item)
-                || Invoke(ReturnKind.Discard, PreludeFunction("dict_set_item"), [to, key, item]);
+                || Invoke(ReturnKind.Discard, Prelude.Get("dict_set_item"), [to, key, item]);
         if (to.Ref is ListObject { Class.IsBuiltIn: true } list && key.IsIntegral)
         {
             long index = key.Bits < 0 ? key.Bits + list.Count : key.Bits;
@@ -93,7 +93,7 @@ public sealed unsafe partial class ValueMachine
             list[(int)index] = item;
             return true;
         }
-        return FindMember(to, "__setitem__") is { IsBound: true } method
+        return Members.FindMember(to, "__setitem__") is { IsBound: true } method
             ? Invoke(ReturnKind.Discard, method, [to, key, item])
             : Throw(ErrorKind.TypeError, $"'{Classes.Of(to).FullName}' object does not support item assignment");
     }
@@ -101,12 +101,12 @@ public sealed unsafe partial class ValueMachine
     private bool DeleteItem(Op* op)
     {
         (Value from, Value key) = (Register(op->A), Register(op->B));
-        return FindMember(from, "__delitem__") is { IsBound: true } method
+        return Members.FindMember(from, "__delitem__") is { IsBound: true } method
             ? Invoke(ReturnKind.Discard, method, [from, key])
             : Throw(
                 ErrorKind.TypeError,
                 $"'{Classes.Of(from).FullName}' object "
-                    + $"{(key.IsIntegral && (FindMember(from, "__len__").IsBound || !Classes.Of(from).IsBuiltIn) ? "doesn't" : "does not")} "
+                    + $"{(key.IsIntegral && (Members.FindMember(from, "__len__").IsBound || !Classes.Of(from).IsBuiltIn) ? "doesn't" : "does not")} "
                     + $"support item deletion"
             );
     }
@@ -129,20 +129,23 @@ public sealed unsafe partial class ValueMachine
                 case DictObject or SetObject when item.Ref is not SetObject { IsFrozen: false }:
                     return container.Table!.TryFind(Meter, item, out int index)
                         ? Decide(op, index >= 0)
-                        : Invoke(ReturnKind.Truth, PreludeFunction("table_contains"), [container, item]);
+                        : Invoke(ReturnKind.Truth, Prelude.Get("table_contains"), [container, item]);
                 case ListObject list:
                     return Contains(op, list.Items, item, container);
                 case TupleObject tuple:
                     return Contains(op, tuple.Items, item, container);
             }
         }
-        Value method = FindMember(container, "__contains__");
+        Value method = Members.FindMember(container, "__contains__");
         if (method.IsBound && !method.IsNone)
             return Invoke(ReturnKind.Truth, method, [container, item]);
         return
             !method.IsNone
-            && (FindMember(container, "__iter__").IsBound || FindMember(container, "__getitem__").IsBound)
-            ? Invoke(ReturnKind.Truth, PreludeFunction("items_contain"), [container, item])
+            && (
+                Members.FindMember(container, "__iter__").IsBound
+                || Members.FindMember(container, "__getitem__").IsBound
+            )
+            ? Invoke(ReturnKind.Truth, Prelude.Get("items_contain"), [container, item])
             : Throw(ErrorKind.TypeError, $"argument of type '{Classes.Of(container).FullName}' is not iterable");
     }
 
@@ -152,7 +155,7 @@ public sealed unsafe partial class ValueMachine
         {
             Meter.Work(1);
             if (!PlainData.TryEquals(Meter, one, item, out bool equal))
-                return Invoke(ReturnKind.Truth, PreludeFunction("items_contain"), [container, item]);
+                return Invoke(ReturnKind.Truth, Prelude.Get("items_contain"), [container, item]);
             if (equal)
                 return Decide(op, true);
         }

@@ -23,7 +23,7 @@ public sealed unsafe partial class ValueMachine
 
     private bool HasOwnIterator(HeapObject item) =>
         (item is not (TupleObject or DictObject) || item.Class.Has(ClassTraits.Iteration))
-        && FindMember(item.Class, "__iter__").Ref is not (null or NativeFunction);
+        && Members.FindMember(item.Class, "__iter__").Ref is not (null or NativeFunction);
 
     /// <summary>ITER and <c>iter(x)</c>.</summary>
     private bool Iterate(Op* op)
@@ -40,10 +40,10 @@ public sealed unsafe partial class ValueMachine
 
     internal Value CallIterMethod(Value source)
     {
-        Value method = FindMember(source, "__iter__");
+        Value method = Members.FindMember(source, "__iter__");
         if (method.IsBound && !method.IsNone)
             return Call(method, source);
-        return !method.IsNone && FindMember(source, "__getitem__").IsBound
+        return !method.IsNone && Members.FindMember(source, "__getitem__").IsBound
             ? Defer("iterate_items", source)
             : Raise(ErrorKind.TypeError, $"'{Classes.Of(source).FullName}' object is not iterable");
     }
@@ -54,19 +54,19 @@ public sealed unsafe partial class ValueMachine
             return Throw(ErrorKind.RuntimeError, "coroutine is being awaited already");
         if (source.Ref is GeneratorObject { IsCoroutine: true })
             return Finish(ReturnKind.Store, source);
-        return FindMember(source, "__await__") is { IsBound: true } method
+        return Members.FindMember(source, "__await__") is { IsBound: true } method
             ? Invoke(ReturnKind.Iterator, method, [source])
             : Throw(ErrorKind.TypeError, $"object {Classes.Of(source).FullName} can't be used in 'await' expression");
     }
 
     private bool IsIterable(Value value) =>
         value.Ref is GeneratorObject { IsCoroutine: false } or NativeIterator
-        || FindMember(value, "__iter__") is { IsBound: true, IsNone: false }
-        || FindMember(value, "__getitem__").IsBound;
+        || Members.FindMember(value, "__iter__") is { IsBound: true, IsNone: false }
+        || Members.FindMember(value, "__getitem__").IsBound;
 
     private bool IsIterator(Value value) =>
         value.Ref is IteratorObject or NativeIterator or GeneratorObject { IsCoroutine: false, IsAsynchronous: false }
-        || FindMember(value, "__next__").IsBound;
+        || Members.FindMember(value, "__next__").IsBound;
 
     /// <summary>NEXT.</summary>
     internal bool NextItem(Op* op)
@@ -101,7 +101,7 @@ public sealed unsafe partial class ValueMachine
                 item = NextOf(native, iterator);
                 return item.IsBound;
             default:
-                Value method = FindMember(iterator, "__next__");
+                Value method = Members.FindMember(iterator, "__next__");
                 item = method.IsBound
                     ? Call(method, iterator)
                     : Raise(ErrorKind.TypeError, $"'{Classes.Of(iterator).FullName}' object is not an iterator");
@@ -177,13 +177,13 @@ public sealed unsafe partial class ValueMachine
     {
         // One extra item proves the mismatch. The rest might be infinite, or needed by another consumer.
         if (op->Plain == Opcode.Unpack && source.Ref is not (ListObject or TupleObject or string) && IsIterable(source))
-            return Invoke(ReturnKind.Unpack, PreludeFunction("collect_first"), [source, op->D + 1L]);
+            return Invoke(ReturnKind.Unpack, Prelude.Get("collect_first"), [source, op->D + 1L]);
         if (TryCollect(source) is not { } items)
         {
             if (Outcome == NativeOutcome.Raised)
                 return Complete(ReturnKind.Unpack, default);
             return IsIterable(source)
-                ? Invoke(ReturnKind.Unpack, PreludeFunction("collect"), [source])
+                ? Invoke(ReturnKind.Unpack, Prelude.Get("collect"), [source])
                 : Throw(ErrorKind.TypeError, $"cannot unpack non-iterable {Classes.Of(source).FullName} object");
         }
         int before = op->Plain == Opcode.Unpack ? op->D : op->D & 0xFFFF;
@@ -231,7 +231,7 @@ public sealed unsafe partial class ValueMachine
                         ErrorKind.TypeError,
                         $"{NameOfSpread(op)} after * must be an iterable, not {Classes.Of(source).FullName}"
                     )
-                : Invoke(ReturnKind.Extend, PreludeFunction("collect"), [source]);
+                : Invoke(ReturnKind.Extend, Prelude.Get("collect"), [source]);
         Meter.Work((target is ListObject ? 1 : HashTable.LookupFuel) * items.Length);
         if (target is ListObject list)
             list.AddRange(Meter, items);
@@ -241,7 +241,7 @@ public sealed unsafe partial class ValueMachine
                 if (!((SetObject)target!).TryAdd(Meter, item))
                     return Invoke(
                         ReturnKind.Discard,
-                        PreludeFunction("set_update"),
+                        Prelude.Get("set_update"),
                         [target, Meter.TakeObject(new TupleObject(items))]
                     );
         }
@@ -283,8 +283,8 @@ public sealed unsafe partial class ValueMachine
     private bool Merge(Op* op, DictObject target, Value source)
     {
         if (source.Ref is not DictObject more || !more.Class.IsBuiltIn && HasOwnIterator(more))
-            return FindMember(source, "keys").IsBound
-                ? Invoke(ReturnKind.Extend, PreludeFunction("collect_pairs"), [source])
+            return Members.FindMember(source, "keys").IsBound
+                ? Invoke(ReturnKind.Extend, Prelude.Get("collect_pairs"), [source])
                 : Throw(
                     ErrorKind.TypeError,
                     op->C == 1
@@ -307,7 +307,7 @@ public sealed unsafe partial class ValueMachine
                     $"{NameOfCallee(op)} got multiple values for keyword argument '{name}'"
                 );
             if (!target.TrySet(Meter, key, more.ItemAt(index)))
-                return Invoke(ReturnKind.Discard, PreludeFunction("dict_update"), [target, source]);
+                return Invoke(ReturnKind.Discard, Prelude.Get("dict_update"), [target, source]);
         }
         return true;
     }

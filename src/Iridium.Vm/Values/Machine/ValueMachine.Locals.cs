@@ -89,7 +89,7 @@ public sealed unsafe partial class ValueMachine
     internal Span<Value> StackWindow(int first) => Stack.AsSpan(first, byte.MaxValue + 1);
 
     /// <summary>Returns a register of any active frame by its number.</summary>
-    private ref Value RegisterOf(int depth, int register) =>
+    internal ref Value RegisterOf(int depth, int register) =>
         ref Frames[depth].IsOffStack(register)
             ? ref RegistersOf(ref Frames[depth], BaseOf(depth))[register]
             : ref Stack[BaseOf(depth) + register];
@@ -194,7 +194,8 @@ public sealed unsafe partial class ValueMachine
         {
             ref Frame frame = ref Frames[depth];
             (FunctionBody body, int instruction, _) = FrameAt(depth);
-            (int first, int count) = (BaseOf(depth), CountRegisters(depth));
+            int first = BaseOf(depth);
+            int count = CountRegisters(depth);
             // The current instruction might have written its result before completing.
             int result = depth == Depth ? Next->A / Op.Bytes : -1;
             bool isCalling = depth == Depth && Next->Plain == Isa.Opcode.Callv && frame.FirstMoved == 0;
@@ -222,4 +223,23 @@ public sealed unsafe partial class ValueMachine
             Stack.AsSpan(top.._native.First).Clear();
         Stack.AsSpan(Math.Min(Stack.Length, Math.Max(top, _native.End))).Clear();
     }
+
+    /// <summary>
+    /// Returns the function that an active frame runs, the index in it of its current instruction, and its generator if
+    /// it has one.
+    /// </summary>
+    internal (FunctionBody Body, int Instruction, GeneratorObject? Generator) FrameAt(int depth)
+    {
+        Op* at = depth == Depth ? Next : Frames[depth + 1].Call;
+        FunctionBody body = Program.FunctionAt(at);
+        return (body, (int)(at - body.Start), Frames[depth].Generator);
+    }
+
+    /// <summary>The index in the image of the next instruction. Code that was loaded later counts as its end.</summary>
+    internal int Instruction => Function.Code.Unit is null ? Program.IndexOf(Next) : Program.Length;
+
+    /// <summary>A copy of the registers of the current frame.</summary>
+    [Bounded("A frame has at most 255 registers.")]
+    internal Value[] CurrentRegisters =>
+        [.. Enumerable.Range(0, CountRegisters(Depth)).Select(register => RegisterOf(Depth, register))];
 }

@@ -15,7 +15,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     private bool ThrowUndefined([Bounded("It is an identifier.")] string name) =>
-        Throw(
+        Exceptions.Throw(
             With(new ExceptionObject(Classes.Of(ErrorKind.NameError), $"name '{name}' is not defined"), "name", name)
         );
 
@@ -78,7 +78,11 @@ public sealed unsafe partial class ValueMachine
                 return true;
             case Opcode.Setname:
                 // A metaclass's __prepare__ can return a dict that intercepts assignments.
-                return Invoke(ReturnKind.Discard, FindMember(space, "__setitem__"), [space, name, Register(op->A)]);
+                return Invoke(
+                    ReturnKind.Discard,
+                    Members.FindMember(space, "__setitem__"),
+                    [space, name, Register(op->A)]
+                );
             case Opcode.Delname:
                 if (names.Find(name) is not (>= 0 and var index))
                     return ThrowUndefined(name);
@@ -91,12 +95,12 @@ public sealed unsafe partial class ValueMachine
         if (!value.IsBound)
             value = FindGlobal(name);
         if (
-            (FindUserMember(names.Class, "__getitem__").IsBound || FindUserMember(names.Class, "__missing__").IsBound)
-            && !IsFirstReleaseImage
+            Members.FindUserMember(names.Class, "__getitem__").IsBound
+            || Members.FindUserMember(names.Class, "__missing__").IsBound
         )
             return Invoke(
                 ReturnKind.Store,
-                PreludeFunction("name_in_class"),
+                Prelude.Get("name_in_class"),
                 value.IsBound ? [space, name, value] : [space, name]
             );
         if (!value.IsBound)
@@ -109,10 +113,10 @@ public sealed unsafe partial class ValueMachine
     private Value FindGlobal(string name)
     {
         if (Function.Code.FindsGlobalsByName)
-            return Namespaces.FindGlobal(this, NamespaceOf(Depth), name);
+            return Namespaces.FindGlobal(this, Introspection.NamespaceOf(Depth), name);
         if (Program.SlotOf(Function.Code.Module, name) is >= 0 and var slot && Globals[slot].IsBound)
             return GrowingString.Finish(ref Globals[slot], Meter);
-        if (Modules[Function.Code.Module]?.Attributes?.Get(name) is { IsBound: true } added)
+        if (Modules.All[Function.Code.Module]?.Attributes?.Get(name) is { IsBound: true } added)
             return added;
         return Intrinsics.IsHidden(name) ? default : Library.BuiltIns.GetValueOrDefault(name);
     }
@@ -120,14 +124,14 @@ public sealed unsafe partial class ValueMachine
     private bool GetAttribute(Op* op)
     {
         Value target = Register(op->B);
-        InlineCache cache = CacheFor(op, target);
+        InlineCache cache = CacheFiller.CacheFor(op, target);
         if (
             cache.Place == MemberPlace.Property
             && ((PropertyObject)cache.Member.Ref!).Getter is { Ref: FunctionObject or NativeFunction } getter
         )
             return Invoke(ReturnKind.Store, getter, [target]);
         Value found = target.Object is { } item ? cache.Read(this, item) : default;
-        return Complete(ReturnKind.Store, found.IsBound ? found : GetAttribute(target, NameOf(op)));
+        return Complete(ReturnKind.Store, found.IsBound ? found : Attributes.GetAttribute(target, NameOf(op)));
     }
 
     private bool SetAttribute(Op* op)
@@ -136,26 +140,18 @@ public sealed unsafe partial class ValueMachine
         string name = NameOf(op);
         if (
             target.Ref is InstanceObject instance
-            && CacheAssignment(op, instance.Shape, name) is { } cache
+            && CacheFiller.CacheAssignment(op, instance.Shape, name) is { } cache
             && cache.Slot < instance.Capacity
         )
         {
-            (instance.Shape, instance.SlotAt(cache.Slot)) = (cache.After!, Register(op->B));
+            instance.SlotAt(cache.Slot) = Register(op->B);
+            instance.Shape = cache.After!;
             return Complete(ReturnKind.Discard, Value.None);
         }
         // For the lookups in the class, which no instruction's cache saves.
         Meter.Work(2);
-        return Complete(ReturnKind.Discard, SetAttribute(target, name, Register(op->B)));
+        return Complete(ReturnKind.Discard, Attributes.SetAttribute(target, name, Register(op->B)));
     }
-
-    internal Value DeleteAttribute(Value target, string name) =>
-        FindOverride(Classes.Of(target), "__delattr__").IsBound
-            ? Call(FindMember(target, "__delattr__"), target, name)
-            : SetInObject(target, name, default);
-
-    /// <summary>Whether a class member takes precedence over an instance attribute.</summary>
-    private bool IsInterceptedByClass(ClassObject type, string name) =>
-        IsData(FindMember(type, name)) || FindMember(type, "__getattribute__").Ref is FunctionObject or InstanceObject;
 
     /// <summary>
     /// METHOD and SPECIAL: loads a function and its receiver for the following call without allocating a bound method.
@@ -164,39 +160,43 @@ public sealed unsafe partial class ValueMachine
     {
         Value target = Register(op->B);
         Span<Value> callee = Registers(op->A, 2);
-        if (CacheFor(op, target).TryLoadCallee(this, target, ref callee[0]))
+        if (CacheFiller.CacheFor(op, target).TryLoadCallee(this, target, ref callee[0]))
             return true;
         string name = NameOf(op);
         ClassObject type = Classes.Of(target);
         bool isSpecial = op->Plain == Opcode.Special;
-        Value member;
-        if (
-            target.Ref is SuperObject super
-            && !isSpecial
-            && super.Self.Ref != super.Start
-            && (member = FindInherited(super, name)).Ref is FunctionObject or NativeFunction { IsMethod: true }
-        )
+        if (target.Ref is SuperObject super && !isSpecial && super.Self.Ref != super.Start)
         {
-            (callee[0], callee[1]) = (member, super.Self);
-            return true;
+            Value inherited = Members.FindInherited(super, name);
+            if (inherited.Ref is FunctionObject or NativeFunction { IsMethod: true })
+            {
+                callee[0] = inherited;
+                callee[1] = super.Self;
+                return true;
+            }
         }
-        member =
-            !isSpecial && target.Ref is ClassObject or ModuleObject or SuperObject ? default : FindMember(type, name);
+        Value member =
+            !isSpecial && target.Ref is ClassObject or ModuleObject or SuperObject
+                ? default
+                : Members.FindMember(type, name);
         if (isSpecial && !member.IsBound)
             return ThrowMissingSpecial(type, name);
-        if (
-            isSpecial
-                ? member.Ref is FunctionObject or NativeFunction
-                : member.Ref is FunctionObject or NativeFunction { IsMethod: true }
-                    && !HasOwn(target, name)
-                    && !IsInterceptedByClass(type, name)
-        )
+        bool isPlainMethod = isSpecial
+            ? member.Ref is FunctionObject or NativeFunction
+            : member.Ref is FunctionObject or NativeFunction { IsMethod: true }
+                && !HasOwn(target, name)
+                && !Members.IsInterceptedByClass(type, Members.FindMember(type, name));
+        if (isPlainMethod)
         {
-            (callee[0], callee[1]) = (member, target);
+            callee[0] = member;
+            callee[1] = target;
             return true;
         }
         callee[1] = default;
-        return Complete(ReturnKind.Store, isSpecial ? Bind(member, target, type) : GetAttribute(target, name));
+        return Complete(
+            ReturnKind.Store,
+            isSpecial ? Attributes.Bind(member, target, type) : Attributes.GetAttribute(target, name)
+        );
     }
 
     private bool ThrowMissingSpecial(ClassObject type, [Bounded("It is an identifier.")] string name) =>
@@ -225,4 +225,15 @@ public sealed unsafe partial class ValueMachine
             HeapObject item => item.Attributes?.Contains(name) == true,
             _ => false,
         };
+
+    /// <summary>PRELUDE. What a name refers to never changes.</summary>
+    private bool LoadPrelude(Op* op)
+    {
+        string name = NameOf(op);
+        Value member = Prelude.Has(name) ? Prelude.Get(name) : BuiltIn(name);
+        if (FastPaths.CacheOf(this, op->E) == InlineCache.Empty)
+            CacheFiller.NewCache(op, null).Member = member;
+        Register(op->A) = member;
+        return true;
+    }
 }

@@ -103,17 +103,19 @@ public sealed unsafe partial class ValueMachine
             DropArgumentsOfInitializer(native, subclass, ref count, ref names);
         EnsureStack(window + parameters.Count + count);
         // The library retries calls with all arguments by position, including keyword-only ones.
-        if (
-            (
-                parameters.Count != count
-                || names.Count > 0
-                || parameters.Collects
-                || count > parameters.Positional && IsInUserCode
-            )
-            && !(names.Count == 0 && parameters.TryComplete(Stack.AsSpan(window), ref count))
-            && !new NativeBinder(this, native).Bind(window, count, names)
-        )
-            return Complete(kind, default);
+        bool needsBinding =
+            parameters.Count != count
+            || names.Count > 0
+            || parameters.Collects
+            || count > parameters.Positional && IsInUserCode;
+        if (needsBinding)
+        {
+            bool isBound =
+                names.Count == 0 && parameters.TryComplete(Stack.AsSpan(window), ref count)
+                || new NativeBinder(this, native).Bind(window, count, names);
+            if (!isBound)
+                return Complete(kind, default);
+        }
         Value result = RunOnStack(native, window, parameters.Count);
         if (
             subclass is not null
@@ -136,15 +138,24 @@ public sealed unsafe partial class ValueMachine
     {
         int positional = count - names.Count;
         if (maker.Owner is "list" or "set" or "deque" or "bytearray" or "property")
-            (count, names) = (1, TupleObject.Empty);
+        {
+            count = 1;
+            names = TupleObject.Empty;
+        }
         else if (maker.Owner is "classmethod" or "staticmethod" && positional > 1)
-            (count, names) = (2, TupleObject.Empty);
+        {
+            count = 2;
+            names = TupleObject.Empty;
+        }
         else if (
             maker.Owner is "float" or "tuple" or "frozenset"
             && names.Count > 0
-            && FindUserMember(subclass, "__init__").IsBound
+            && Members.FindUserMember(subclass, "__init__").IsBound
         )
-            (count, names) = (positional, TupleObject.Empty);
+        {
+            count = positional;
+            names = TupleObject.Empty;
+        }
     }
 
     /// <summary>Whether the current function is user code.</summary>
@@ -178,7 +189,8 @@ public sealed unsafe partial class ValueMachine
         var call = new NativeCall(this, arguments, native);
         long used = Meter.Used;
         Value result = Meter.TakeResult(RunCode(ref call), used);
-        if (++_nativeCalls % CallsPerBackstopCheck == 0)
+        _nativeCalls++;
+        if (_nativeCalls % CallsPerBackstopCheck == 0)
             Meter.CheckBackstop?.Invoke();
         return result;
     }
@@ -210,7 +222,7 @@ public sealed unsafe partial class ValueMachine
     [Bounded("The library declares the parameters.")]
     private int FindIndexArgument(NativeFunction native, ReadOnlySpan<Value> arguments, Value rejected)
     {
-        if (rejected.Ref is not InstanceObject || !FindMember(rejected, "__index__").IsBound)
+        if (rejected.Ref is not InstanceObject || !Members.FindMember(rejected, "__index__").IsBound)
             return -1;
         if (native.Parameters.TakesRest)
             return arguments.Length == 1 ? 0 : -1;
@@ -234,14 +246,15 @@ public sealed unsafe partial class ValueMachine
     [Bounded("It quotes only the names of classes and of native functions.")]
     private string? FindInvalidReceiver(NativeFunction native, ClassObject receiver, Value first)
     {
-        (string owner, string name) = (receiver.Name, native.Name);
+        string owner = receiver.Name;
+        string name = native.Name;
         if (native.IsMethod)
             return $"descriptor '{name}' for '{owner}' objects doesn't apply to a '{Classes.Of(first).FullName}' object";
         if (first.Ref is not ClassObject type)
             return $"{owner}.{name}(X): X is not a type object ({Classes.Of(first).FullName})";
         if (!type.IsSubclassOf(receiver))
             return $"{owner}.{name}({type.Name}): {type.Name} is not a subtype of {owner}";
-        return type.IsBuiltIn && name == "__new__" && _index.Find(type, name).Ref != native
+        return type.IsBuiltIn && name == "__new__" && LibraryIndex.Find(type, name).Ref != native
             ? $"{owner}.__new__({type.Name}) is not safe, use {type.Name}.__new__()"
             : null;
     }
@@ -257,7 +270,7 @@ public sealed unsafe partial class ValueMachine
         for (int index = 0; index < arguments.Length; index++)
         {
             if (native.Parameters.IsCollector(index))
-                CopyInto(named, (DictObject)arguments[index].Ref!, Meter);
+                ModuleTable.CopyInto(named, (DictObject)arguments[index].Ref!, Meter);
             else if (arguments[index].IsBound)
                 named.Set(Meter, names[index], arguments[index]);
         }

@@ -35,7 +35,7 @@ public sealed unsafe partial class ValueMachine
             && FastPaths.At(ref r, op->B).Object is { } item
             && item.Shape == FastPaths.At(ref r, op->C).Object?.Shape
             && item.Class.IsBuiltIn
-            && _index.OperatorOf(item.Class, op->Plain, IsInPlace(op)) is ({ } method, var kind)
+            && LibraryIndex.OperatorOf(item.Class, op->Plain, IsInPlace(op)) is ({ } method, var kind)
         )
             return RunOperator(kind, method, item, FastPaths.At(ref r, op->C));
         return BinaryOfAny(op, ref r);
@@ -66,7 +66,7 @@ public sealed unsafe partial class ValueMachine
         if (op->Plain == Opcode.Addv && left.Ref is string a && right.Ref is string b)
             return Join(op, a, b);
         OperatorNames names = NamesOf(op);
-        if (IsInPlace(op) && FindMember(left, names.InPlace) is { IsBound: true } inPlace)
+        if (IsInPlace(op) && Members.FindMember(left, names.InPlace) is { IsBound: true } inPlace)
             return Invoke(ReturnKind.InPlace, inPlace, [left, right]);
         return TryLeftOperand(op, left, right);
     }
@@ -108,14 +108,14 @@ public sealed unsafe partial class ValueMachine
     {
         OperatorNames names = NamesOf(op);
         (ClassObject leftClass, ClassObject rightClass) = (Classes.Of(left), Classes.Of(right));
-        Value method = FindSpecial(leftClass, names.Method);
-        if (
+        Value method = Members.FindSpecial(leftClass, names.Method);
+        bool rightGoesFirst =
             rightClass != leftClass
             && rightClass.IsSubclassOf(leftClass)
-            && FindMember(rightClass, names.Reflected) is { IsBound: true } reflected
-            && (IsComparison(op->Plain) || reflected.Ref != FindMember(leftClass, names.Reflected).Ref)
-        )
-            return Invoke(ReturnKind.ReflectedFirst, FindMember(right, names.Reflected), [right, left]);
+            && Members.FindMember(rightClass, names.Reflected) is { IsBound: true } reflected
+            && (IsComparison(op->Plain) || reflected.Ref != Members.FindMember(leftClass, names.Reflected).Ref);
+        if (rightGoesFirst)
+            return Invoke(ReturnKind.ReflectedFirst, Members.FindMember(right, names.Reflected), [right, left]);
         return method.IsBound ? Invoke(ReturnKind.Operator, method, [left, right]) : TryRightOperand(op, left, right);
     }
 
@@ -124,7 +124,7 @@ public sealed unsafe partial class ValueMachine
         Value method =
             Classes.Of(left) == Classes.Of(right) && !IsComparison(op->Plain)
                 ? default
-                : FindMember(right, NamesOf(op).Reflected);
+                : Members.FindMember(right, NamesOf(op).Reflected);
         return method.IsBound
             ? Invoke(ReturnKind.Reflected, method, [right, left])
             : HandleUnsupportedOperands(op, left, right);
@@ -140,7 +140,8 @@ public sealed unsafe partial class ValueMachine
                 return TryLeftOperand(op, left, right);
             case ReturnKind.Operator:
                 return TryRightOperand(op, left, right);
-            case ReturnKind.ReflectedFirst when FindMember(left, NamesOf(op).Method) is { IsBound: true } method:
+            case ReturnKind.ReflectedFirst
+                when Members.FindMember(left, NamesOf(op).Method) is { IsBound: true } method:
                 return Invoke(ReturnKind.OperatorLast, method, [left, right]);
             default:
                 return HandleUnsupportedOperands(op, left, right);
@@ -149,7 +150,8 @@ public sealed unsafe partial class ValueMachine
 
     private bool HandleUnsupportedOperands(Op* op, Value left, Value right)
     {
-        (string a, string b) = (Classes.Of(left).FullName, Classes.Of(right).FullName);
+        string a = Classes.Of(left).FullName;
+        string b = Classes.Of(right).FullName;
         string symbol = NamesOf(op).Symbol;
         if (op->Plain is Opcode.Eqv or Opcode.Ne)
         {
@@ -168,14 +170,14 @@ public sealed unsafe partial class ValueMachine
             };
             return Throw(ErrorKind.TypeError, $"can only concatenate {kind} (not \"{b}\") to {kind}");
         }
-        if (
+        bool repeatsByIndex =
             symbol == "*"
             && (
-                IsSequence(left) && FindMember(right, "__index__").IsBound
-                || IsSequence(right) && FindMember(left, "__index__").IsBound
-            )
-        )
-            return Invoke(ReturnKind.Store, PreludeFunction("repeat_by_index"), [left, right]);
+                IsSequence(left) && Members.FindMember(right, "__index__").IsBound
+                || IsSequence(right) && Members.FindMember(left, "__index__").IsBound
+            );
+        if (repeatsByIndex)
+            return Invoke(ReturnKind.Store, Prelude.Get("repeat_by_index"), [left, right]);
         if (symbol == "*" && (IsSequence(left) || IsSequence(right)))
             return Throw(
                 ErrorKind.TypeError,
@@ -198,7 +200,7 @@ public sealed unsafe partial class ValueMachine
             return true;
         Value operand = Register(op->B);
         OperatorNames names = NamesOf(op);
-        return FindMember(operand, names.Method) is { IsBound: true } method
+        return Members.FindMember(operand, names.Method) is { IsBound: true } method
             ? Invoke(ReturnKind.Store, method, [operand])
             : Throw(
                 ErrorKind.TypeError,
@@ -222,7 +224,7 @@ public sealed unsafe partial class ValueMachine
             string symbol = NamesOf(op).Symbol;
             if (!PlainData.TryOrder(Meter, left, right, symbol, out bool holds))
                 return PlainData.AreOrderedByItems(left, right)
-                    ? Invoke(ReturnKind.Store, PreludeFunction("compare_items"), [left, right, symbol])
+                    ? Invoke(ReturnKind.Store, Prelude.Get("compare_items"), [left, right, symbol])
                     : Throw(ErrorKind.TypeError, PlainData.DescribeUnordered(left, right, symbol));
             Register(op->A) = holds;
             return true;
@@ -237,7 +239,7 @@ public sealed unsafe partial class ValueMachine
                         && (double.IsNaN(z.Real) || double.IsNaN(z.Imaginary))
                     || PlainData.TryEquals(Meter, left, right, out equal);
         if (!isKnown)
-            return Invoke(ReturnKind.Truth, PreludeFunction("equal_items"), [left, right]);
+            return Invoke(ReturnKind.Truth, Prelude.Get("equal_items"), [left, right]);
         Register(op->A) = equal == (op->Plain == Opcode.Eqv);
         return true;
     }
@@ -249,19 +251,6 @@ public sealed unsafe partial class ValueMachine
     {
         (Value left, Value right) = Operands(op);
         return Classes.Of(left).DefinesUnequal || Classes.Of(right).DefinesUnequal;
-    }
-
-    /// <summary>
-    /// Implements <c>is</c>. Strings, and numbers of the same type, have no identity and are compared by value.
-    /// </summary>
-    internal static bool AreSame(Value left, Value right)
-    {
-        if (ReferenceEquals(left.Ref, right.Ref))
-            return left.Bits == right.Bits;
-        return left.Ref is string a && right.Ref is string b && a == b
-            || left.Ref is TupleObject { IsPlainEmpty: true } && right.Ref is TupleObject { IsPlainEmpty: true }
-            || left.Ref is BytesObject { Count: 0 } && right.Ref is BytesObject { Count: 0 }
-            || left.Ref is BigIntegerObject x && right.Ref is BigIntegerObject y && x.Number == y.Number;
     }
 
     /// <summary>Gets the truth value if no method has to be called.</summary>
@@ -298,9 +287,9 @@ public sealed unsafe partial class ValueMachine
     {
         if (TryTruth(value, out bool truth))
             return Decide(op, truth);
-        if (FindMember(value, "__bool__") is { IsBound: true } asBool)
+        if (Members.FindMember(value, "__bool__") is { IsBound: true } asBool)
             return Invoke(ReturnKind.Bool, asBool, [value]);
-        if (FindMember(value, "__len__") is { IsBound: true } length)
+        if (Members.FindMember(value, "__len__") is { IsBound: true } length)
             return Invoke(ReturnKind.Length, length, [value]);
         return Decide(op, true);
     }
@@ -338,7 +327,7 @@ public sealed unsafe partial class ValueMachine
         }
     }
 
-    private bool JumpFrom(Op* op)
+    internal bool JumpFrom(Op* op)
     {
         GoTo((Op*)((byte*)op + op->D));
         return false;

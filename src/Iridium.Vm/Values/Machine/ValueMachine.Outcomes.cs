@@ -35,7 +35,12 @@ public sealed unsafe partial class ValueMachine
     private void ReleaseOutcome()
     {
         if (!HasPending && Outcome == NativeOutcome.Nothing)
-            (_raised, _callee, _arguments, _keywords) = (null, default, [], null);
+        {
+            _raised = null;
+            _callee = default;
+            _arguments = [];
+            _keywords = null;
+        }
     }
 
     internal Value Raise(ErrorKind kind, ErrorText message) => Raise(NewError(kind, message.ToString()));
@@ -69,7 +74,7 @@ public sealed unsafe partial class ValueMachine
     [Bounded("The source decides the number of arguments.")]
     internal Value Defer(string prelude, params ReadOnlySpan<Value> arguments)
     {
-        Call(PreludeFunction(prelude), arguments);
+        Call(Prelude.Get(prelude), arguments);
         foreach (ref Value argument in _arguments.AsSpan())
             if (!argument.IsBound)
                 argument = Value.None;
@@ -81,7 +86,7 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     [Bounded("The source decides the number of further arguments.")]
     internal Value TryDeferred(string prelude, params ReadOnlySpan<Value> more) =>
-        Call(PreludeFunction(prelude), [_callee, new TupleObject(_arguments), .. more]);
+        Call(Prelude.Get(prelude), [_callee, new TupleObject(_arguments), .. more]);
 
     /// <summary>Whether the lookup found nothing or raised AttributeError, which is then cleared.</summary>
     internal bool IsMissing()
@@ -100,7 +105,6 @@ public sealed unsafe partial class ValueMachine
         return default;
     }
 
-    /// <summary>An image stored by an earlier release keeps the prelude, and the behavior, of that release.</summary>
     /// <summary>
     /// Withdraws the call that a native function has asked for, because its native caller cannot wait for one.
     /// </summary>
@@ -109,34 +113,6 @@ public sealed unsafe partial class ValueMachine
         if (Outcome == NativeOutcome.Deferred)
             Outcome = NativeOutcome.Nothing;
     }
-
-    internal bool HasPrelude(string name) => Program.Prelude.Has(name);
-
-    /// <summary>
-    /// Whether the image is from release 1.0, whose library and stored values rely on that release's behavior.
-    /// </summary>
-    internal bool IsFirstReleaseImage => !HasPrelude("after_first_release");
-
-    internal FunctionObject PreludeFunction(string name) =>
-        _usedPrelude is not null && _usedPrelude.TryGet(name, out Value known)
-            ? (FunctionObject)known.Ref!
-            : CreatePreludeFunction(name);
-
-    private FunctionObject CreatePreludeFunction([Bounded("The source or the library's code names it.")] string name)
-    {
-        if (_prelude.TryGetValue(name, out FunctionObject? function))
-            return function;
-        if ((Program.FindPrelude(name) ?? Program.FindPrelude(ResumablePrefix + name)) is not { } body)
-            throw new ProgramError(ErrorKind.SystemError, $"the image has no prelude function '{name}'");
-        _prelude[name] = function = new FunctionObject(body, []);
-        (_usedPrelude ??= new NameMap(2)).TryAdd(name, function);
-        return function;
-    }
-
-    /// <summary>A faster way to the functions in <see cref="_prelude"/>.</summary>
-    private NameMap? _usedPrelude;
-
-    private readonly Dictionary<string, FunctionObject> _prelude = [];
 
     /// <summary>
     /// Continues an instruction after a native call: with the value if there is one, otherwise according to
@@ -154,9 +130,11 @@ public sealed unsafe partial class ValueMachine
         switch (outcome)
         {
             case NativeOutcome.Raised:
-                return kind is ReturnKind.Next or ReturnKind.Delegate && IsExpected(kind, _raised!, out bool done)
+                return
+                    kind is ReturnKind.Next or ReturnKind.Delegate
+                    && Exceptions.IsExpected(kind, _raised!, out bool done)
                     ? done
-                    : Throw(_raised!);
+                    : Exceptions.Throw(_raised!);
             case NativeOutcome.Deferred when _callee.Ref is NativeFunction:
                 // Native code that repeatedly calls itself must neither grow the stack nor run without fuel.
                 _pendingKind = kind;
@@ -198,7 +176,7 @@ public sealed unsafe partial class ValueMachine
 
     /// <summary>Delivers a result to the waiting instruction at <see cref="Next"/>.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private bool Finish(ReturnKind kind, Value result)
+    internal bool Finish(ReturnKind kind, Value result)
     {
         if (
             kind is not (ReturnKind.Store or ReturnKind.Next)
@@ -228,11 +206,12 @@ public sealed unsafe partial class ValueMachine
                 return true;
             case ReturnKind.Exit:
                 PrintExitMessage(result.String ?? "");
-                (ExitCode, Result) = (1, default);
+                Exceptions.ExitCode = 1;
+                Result = default;
                 Stopped = Execution.Stop.Halted;
                 return false;
             case ReturnKind.Report:
-                return FinishReport(result);
+                return Exceptions.FinishReport(result);
             case ReturnKind.End:
                 Result = result;
                 Stopped = Execution.Stop.Halted;
@@ -274,7 +253,7 @@ public sealed unsafe partial class ValueMachine
             case ReturnKind.Extend:
                 return Extend(op, result);
             case ReturnKind.Raise:
-                return ThrowFrom(op, result);
+                return Exceptions.ThrowFrom(op, result);
             case ReturnKind.Delegate:
                 return YieldOut(result);
             case ReturnKind.Module:
@@ -282,5 +261,42 @@ public sealed unsafe partial class ValueMachine
             default:
                 throw new InvalidOperationException($"Unexpected return kind {kind}.");
         }
+    }
+
+    /// <summary>The highest recursion limit that a program can set.</summary>
+    internal const int MaxRecursion = 100_000;
+
+    internal int RecursionLimit { get; private set; } = 1000;
+
+    /// <summary>
+    /// The last unexpected .NET exception from native code, for diagnostics. The program sees a SystemError.
+    /// </summary>
+    internal Exception? NativeFault { get; set; }
+
+    internal bool Throw(ErrorKind kind, ErrorText message) => Exceptions.Throw(NewError(kind, message.ToString()));
+
+    private bool ThrowMemory() => Exceptions.Throw(ExceptionObject.OutOfMemory());
+
+    /// <summary>Whether the program has ended with a MemoryError that came from its memory limit.</summary>
+    public bool IsOutOfMemory => Exceptions.Uncaught is { IsMemoryLimit: true };
+
+    /// <summary>Whether an uncaught KeyboardInterrupt ended the program.</summary>
+    public bool WasInterrupted => Exceptions.Uncaught?.Class == Classes.Of(ErrorKind.KeyboardInterrupt);
+
+    /// <summary>
+    /// Whether the program's own <c>sys.excepthook</c> has already reported the exception that ended it.
+    /// </summary>
+    public bool WasReportedByExceptHook =>
+        Exceptions.Report.IsBound
+        && Modules.Find("sys") is { } sys
+        && Modules.GetVariable(sys, "excepthook") is { IsBound: true, IsNone: false } hook
+        && !(hook.Ref is FunctionObject function && Program.Modules[function.Code.Module].IsLibrary);
+
+    internal void Interrupt()
+    {
+        Request = default;
+        HasPending = false;
+        Stopped = Execution.Stop.OutOfFuel;
+        Exceptions.Throw(new ExceptionObject(Classes.Of(ErrorKind.KeyboardInterrupt)));
     }
 }

@@ -5,8 +5,6 @@ namespace Iridium.Vm.Values;
 /// <remarks>Enumerates a program's entire state, for snapshots and memory counting.</remarks>
 public sealed unsafe partial class ValueMachine
 {
-    private int _lastMark;
-
     /// <summary>The stack range that holds the arguments of the running native function.</summary>
     private (int First, int End) _native;
 
@@ -38,24 +36,6 @@ public sealed unsafe partial class ValueMachine
         _nativeCaller = Next;
     }
 
-    /// <summary>Returns a mark for a newly visited object, higher than all earlier marks.</summary>
-    internal int NewMark() => ++_lastMark;
-
-    /// <summary>Starts a heap traversal.</summary>
-    /// <returns>A mark at least as high as that of any object.</returns>
-    internal int BeginMarks()
-    {
-        if (_lastMark > int.MaxValue / 2)
-        {
-            // Restart the numbering: give all objects the highest mark, then the lowest. No traversal reaches the spare
-            // iterator.
-            MemoryCounter.Mark(this, int.MaxValue);
-            MemoryCounter.Mark(this, 0);
-            (_lastMark, SpareIterator) = (0, null);
-        }
-        return _lastMark;
-    }
-
     /// <summary>The image that a snapshot was taken from, if this image extends it, as a query's image does.</summary>
     internal ProgramCode? Continues { get; set; }
 
@@ -65,11 +45,11 @@ public sealed unsafe partial class ValueMachine
     [Amortized("A recount or a search charges for it, and the memory limit bounds a snapshot.")]
     internal void Visit(ObjectVisitor fields)
     {
-        VisitLoadedCode(fields);
+        Loader.VisitLoadedCode(fields);
         Visit(fields, ref Next);
         fields.Visit(ref Depth);
         fields.Visit(ref Base);
-        fields.Visit(ref _handling);
+        fields.Visit(ref Exceptions.HandlingFrames);
         if (fields.IsReading)
         {
             Frames = new Frame[Math.Max(32, fields.ValidateLength(Depth + 1, Depth))];
@@ -82,22 +62,26 @@ public sealed unsafe partial class ValueMachine
         {
             if ((uint)Frames[Depth].Top > MaxStack)
                 throw Corrupt("A frame ends beyond the stack.");
-            if (_handling != Frames.Count(frame => frame.Handled is not null))
+            if (Exceptions.HandlingFrames != Frames.Count(frame => frame.Handled is not null))
                 throw Corrupt("The count of handled exceptions does not match the frames.");
             Stack = new Value[Math.Max(InitialStack, Frames[Depth].Top) + Margin];
         }
         VisitRegisters(fields);
         // Most slots belong to modules that were not imported.
-        (int globals, int modules) = (Numbering.Globals.Length, Numbering.Modules.Length);
+        int globals = Numbering.Globals.Length;
+        int modules = Numbering.Modules.Length;
         Func<int, bool> isBound = at => Globals[at].IsBound,
-            isImported = at => Modules[at] is not null;
-        for (int slot = 0; (slot = NextBound(fields, slot, globals, isBound)) < globals; slot++)
+            isImported = at => Modules.All[at] is not null;
+        for (int slot = NextGlobal(0); slot < globals; slot = NextGlobal(slot + 1))
             fields.Visit(ref Globals[slot]);
-        for (int number = 0; (number = NextBound(fields, number, modules, isImported)) < modules; number++)
-            fields.Visit(ref Modules[number]);
-        VisitLoadedModules(fields);
-        VisitLibraryModules(fields);
+        for (int number = NextModule(0); number < modules; number = NextModule(number + 1))
+            fields.Visit(ref Modules.All[number]);
+        Loader.VisitLoadedModules(fields);
+        Modules.VisitLibraryModules(fields);
         VisitPending(fields);
+
+        int NextGlobal(int from) => NextBound(fields, from, globals, isBound);
+        int NextModule(int from) => NextBound(fields, from, modules, isImported);
     }
 
     /// <summary>
@@ -108,14 +92,10 @@ public sealed unsafe partial class ValueMachine
     {
         for (int depth = 1; depth <= Depth; depth++)
         {
-            if (
-                Frames[depth].Generator is { } generator
-                && (
-                    !Frames[depth].IsSpecial
-                    || !IsEnding(depth) && (!generator.IsRunning || generator.IsCompleted)
-                    || generator.Body != Program.FunctionAt(depth == Depth ? Next : Frames[depth + 1].Call)
-                )
-            )
+            if (Frames[depth].Generator is not { } generator)
+                continue;
+            bool isActive = Exceptions.IsEnding(depth) || generator is { IsRunning: true, IsCompleted: false };
+            if (!Frames[depth].IsSpecial || !isActive || generator.Body != FrameAt(depth).Body)
                 return false;
         }
         return true;
@@ -166,7 +146,7 @@ public sealed unsafe partial class ValueMachine
         place = number < 0 ? null : Program.InstructionAt(number);
     }
 
-    private static InvalidCastException Corrupt(string what) => new(what);
+    internal static InvalidCastException Corrupt(string what) => new(what);
 
     private void Visit(ObjectVisitor fields, ref Frame frame)
     {
@@ -207,41 +187,23 @@ public sealed unsafe partial class ValueMachine
         }
     }
 
-    [Bounded("The library declares its modules, and a snapshot's length bounds a corrupt count.")]
-    private void VisitLibraryModules(ObjectVisitor fields)
-    {
-        int count = _libraryModules.Count;
-        fields.Visit(ref count);
-        if (fields.IsReading)
-        {
-            for (int left = count; left > 0; left--)
-            {
-                (string? name, ModuleObject? module) = (null, null);
-                fields.Visit(ref name);
-                fields.Visit(ref module);
-                _libraryModules[name!] = module!;
-            }
-            return;
-        }
-        foreach ((string known, ModuleObject its) in _libraryModules)
-        {
-            (string? name, ModuleObject? module) = (known, its);
-            fields.Visit(ref name);
-            fields.Visit(ref module);
-        }
-    }
-
     private void VisitPending(ObjectVisitor fields)
     {
-        (Value result, ExceptionObject? uncaught, bool hasPending) = (Result, Uncaught, HasPending);
+        Value result = Result;
+        ExceptionObject? uncaught = Exceptions.Uncaught;
+        bool hasPending = HasPending;
         fields.Visit(ref result);
         fields.Visit(ref uncaught);
         fields.Visit(ref hasPending);
-        (Result, Uncaught, HasPending) = (result, uncaught, hasPending);
-        (Value report, int exitCode) = (Report, ExitCode);
+        Result = result;
+        Exceptions.Uncaught = uncaught;
+        HasPending = hasPending;
+        Value report = Exceptions.Report;
+        int exitCode = Exceptions.ExitCode;
         fields.Visit(ref report);
         fields.Visit(ref exitCode);
-        (Report, ExitCode) = (report, exitCode);
+        Exceptions.Report = report;
+        Exceptions.ExitCode = exitCode;
         if (hasPending)
         {
             Value[]? arguments = _arguments;
@@ -250,23 +212,22 @@ public sealed unsafe partial class ValueMachine
             fields.Visit(ref _keywords);
             _arguments = arguments!;
         }
-        (int pending, int reply, int stopped, int fault) = (
-            (int)_pendingKind,
-            (int)_replyKind,
-            (int)Stopped,
-            (int)Fault
-        );
+        int pending = (int)_pendingKind;
+        int reply = (int)_replyKind;
+        int stopped = (int)Stopped;
+        int fault = (int)Fault;
         fields.Visit(ref pending);
         fields.Visit(ref reply);
         fields.Visit(ref stopped);
         fields.Visit(ref fault);
-        (_pendingKind, _replyKind, Stopped, Fault) = (
-            (ReturnKind)pending,
-            (ReturnKind)reply,
-            (Stop)stopped,
-            (Fault)fault
-        );
-        (int asked, int index, int limit, long output) = ((int)Request.Kind, Request.Index, RecursionLimit, Output);
+        _pendingKind = (ReturnKind)pending;
+        _replyKind = (ReturnKind)reply;
+        Stopped = (Stop)stopped;
+        Fault = (Fault)fault;
+        int asked = (int)Request.Kind;
+        int index = Request.Index;
+        int limit = RecursionLimit;
+        long output = Output;
         fields.Visit(ref asked);
         fields.Visit(ref index);
         fields.Visit(ref limit);
@@ -274,16 +235,28 @@ public sealed unsafe partial class ValueMachine
         TupleObject? call = Request.Call;
         if ((HostRequestKind)asked == HostRequestKind.Function)
             fields.Visit(ref call);
-        (Request, Output) = (new HostRequest((HostRequestKind)asked, index, int.MaxValue) { Call = call }, output);
+        Request = new HostRequest((HostRequestKind)asked, index, int.MaxValue) { Payload = call };
+        Output = output;
         if (fields.IsReading)
             LimitRecursion(limit);
-        fields.Visit(ref Meter.ArithmeticContext);
-        if (fields.SnapshotFormat is 0 or >= 5)
-            fields.Visit(ref Singletons);
+        fields.Visit(ref Meter.Heap.ArithmeticContext);
+        fields.Visit(ref Singletons);
         if (fields.IsReading && !(Enum.IsDefined(Stopped) && Enum.IsDefined(Fault)))
             throw Corrupt("The stop reason is invalid.");
         Meter.Visit(fields, isInInstruction: HasPending || Stopped == Stop.Waiting);
         GeneratorSearch.Visit(fields);
         ViewSearch.Visit(fields);
     }
+
+    /// <summary>
+    /// The parameter of compiled top-level code that holds its global namespace. Every function of the unit captures it
+    /// as its first cell.
+    /// </summary>
+    internal const string GlobalsVariable = ".globals";
+
+    /// <summary>The second parameter of compiled top-level code, which holds its local namespace.</summary>
+    internal const string LocalsVariable = ".locals";
+
+    /// <summary>The image by whose numbers a snapshot refers to functions, instructions and variables.</summary>
+    internal ProgramCode Numbering => (Continues ?? Program).Base;
 }

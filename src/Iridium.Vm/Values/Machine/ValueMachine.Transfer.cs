@@ -24,7 +24,11 @@ public sealed unsafe partial class ValueMachine
     /// snapshot.
     /// </summary>
     internal Value PeekVariable(string name) =>
-        FindInModule(Modules[_main] ?? new ModuleObject(Program.Modules[_main].Name, _main), name);
+        Modules.GetVariable(
+            Modules.All[Modules.MainNumber]
+                ?? new ModuleObject(Program.Modules[Modules.MainNumber].Name, Modules.MainNumber),
+            name
+        );
 
     /// <summary>Takes the frames and the pending request.</summary>
     /// <param name="other">It is not changed.</param>
@@ -34,31 +38,31 @@ public sealed unsafe partial class ValueMachine
     {
         DropExecution();
         if (other.Program.Loaded is { } loaded && other.Program != Program)
-            OwnTables().IndexUnitsOf(loaded);
-        (Output, _main) = (other.Output, relocation?.Modules[other._main] ?? other._main);
+            Loader.OwnTables().IndexUnitsOf(loaded);
+        Output = other.Output;
+        Modules.MainNumber = relocation?.Modules[other.Modules.MainNumber] ?? other.Modules.MainNumber;
         if (other.IsSuspended)
         {
-            (Stack, Frames, Depth, Base, _handling) = (
-                [.. other.Stack],
-                [.. other.Frames],
-                other.Depth,
-                other.Base,
-                other._handling
-            );
+            Stack = [.. other.Stack];
+            Frames = [.. other.Frames];
+            Depth = other.Depth;
+            Base = other.Base;
+            Exceptions.HandlingFrames = other.Exceptions.HandlingFrames;
             foreach (ref Frame frame in Frames.AsSpan(1, Depth))
             {
                 frame.Call = Relocate(frame.Call);
                 frame.InPlace = frame.InPlace?.ToArray();
             }
             Next = Relocate(other.Next);
-            (Stopped, Request, _replyKind, Uncaught) = (other.Stopped, other.Request, other._replyKind, other.Uncaught);
-            (HasPending, _pendingKind, _callee, _arguments, _keywords) = (
-                other.HasPending,
-                other._pendingKind,
-                other._callee,
-                other._arguments,
-                other._keywords
-            );
+            Stopped = other.Stopped;
+            Request = other.Request;
+            _replyKind = other._replyKind;
+            Exceptions.Uncaught = other.Exceptions.Uncaught;
+            HasPending = other.HasPending;
+            _pendingKind = other._pendingKind;
+            _callee = other._callee;
+            _arguments = other._arguments;
+            _keywords = other._keywords;
         }
         RecursionLimit = other.RecursionLimit;
 
@@ -83,48 +87,15 @@ public sealed unsafe partial class ValueMachine
     {
         Stack.AsSpan().Clear();
         Frames.AsSpan().Clear();
-        (Depth, Base, _handling, HasPending, Result, Report, Uncaught) = (0, 0, 0, false, Value.None, default, null);
-        (Stopped, Request) = (Execution.Stop.Halted, default);
+        Depth = 0;
+        Base = 0;
+        Exceptions.HandlingFrames = 0;
+        HasPending = false;
+        Result = Value.None;
+        Exceptions.Report = default;
+        Exceptions.Uncaught = null;
+        Stopped = Execution.Stop.Halted;
+        Request = default;
         Next = Program.End;
     }
-
-    /// <summary>
-    /// Gives this machine each module that the other has imported and the image has, and records which object replaces
-    /// which.
-    /// </summary>
-    [Bounded("Only the host calls it, for an upgrade, and the memory limit bounds what it copies.")]
-    internal void TakeModulesFrom(
-        ValueMachine other,
-        Relocation relocation,
-        Dictionary<HeapObject, HeapObject> replacements
-    )
-    {
-        foreach (ModuleObject module in other.Modules.OfType<ModuleObject>().Concat(other._libraryModules.Values))
-        {
-            if (!module.IsLibrary && relocation.Modules[module.Number] < 0)
-                continue;
-            if ((module.IsLibrary ? ModuleOf(module.Name) : ModuleAt(relocation.Modules[module.Number])) is not { } own)
-                continue;
-            own.Identity = module.Identity;
-            for (int index = 0; module.Attributes is { } attributes && index < attributes.End; index++)
-            {
-                if (
-                    attributes.IsAt(index)
-                    && attributes.KeyAt(index).String is { } name
-                    && Program.SlotOf(own.Number, name) < 0
-                )
-                    (own.Attributes ??= new DictObject(Meter)).Set(Meter, name, attributes.ItemAt(index));
-            }
-            replacements[module] = own;
-        }
-    }
-
-    /// <summary>The native modules that have been imported.</summary>
-    internal IEnumerable<ModuleObject> NativeModules => _libraryModules.Values;
-
-    /// <summary>
-    /// Makes the marks that this machine hands out higher than any of the other's, so that it can traverse the other's
-    /// objects.
-    /// </summary>
-    internal void ContinueMarksOf(ValueMachine other) => _lastMark = Math.Max(_lastMark, other._lastMark);
 }

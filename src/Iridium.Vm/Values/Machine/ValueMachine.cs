@@ -53,13 +53,35 @@ public sealed unsafe partial class ValueMachine
     internal readonly Shape DictShape = Classes.Dict.EmptyShape;
     internal readonly Shape RecordShape = Classes.Record.EmptyShape;
 
+    // The parts that have state and rules of their own.
+    internal readonly MemberLookup Members;
+    internal readonly AttributeAccess Attributes;
+    internal readonly FunctionBinder Binder;
+    internal readonly InlineCacheFiller CacheFiller;
+    internal readonly ModuleTable Modules;
+    internal readonly Introspector Introspection;
+    internal readonly CodeLoader Loader;
+    internal readonly Unwinder Exceptions;
+    internal readonly PreludeFunctions Prelude;
+    internal readonly HeapMarks Marks;
+
     private readonly Limits _limits;
-    private readonly LibraryIndex _index;
+    internal readonly LibraryIndex LibraryIndex;
     private ReturnKind _replyKind;
 
     [Bounded("The image decides the lengths of the arrays.")]
     internal ValueMachine(ProgramCode program, Limits limits, int seed = 0)
     {
+        Members = new MemberLookup(this);
+        Attributes = new AttributeAccess(this);
+        Binder = new FunctionBinder(this);
+        CacheFiller = new InlineCacheFiller(this);
+        Modules = new ModuleTable(this);
+        Introspection = new Introspector(this);
+        Loader = new CodeLoader(this);
+        Exceptions = new Unwinder(this);
+        Prelude = new PreludeFunctions(this);
+        Marks = new HeapMarks(this);
         Program = program;
         _limits = limits;
         Meter = new Meter(limits.HeapBytes, seed, limits.InstructionFuel);
@@ -70,26 +92,11 @@ public sealed unsafe partial class ValueMachine
         BuiltIns = program.BuiltIns;
         Caches = new InlineCache[(program.Caches >> InlineCache.PageBits) + 1][];
         Array.Fill(Caches, InlineCache.EmptyPage);
-        Modules = new ModuleObject?[program.Modules.Length];
-        _index = LibraryIndex.Of(program.Library);
-        Meter.Recount = () =>
-        {
-            ChargeForFrames();
-            ClearDeadSlots();
-            ReleaseOutcome();
-            InvalidateLookups();
-            // The caches hold shapes and methods, and through them classes that the count does not reach.
-            DropInlineCaches();
-            // No count includes these functions, so whatever a program may have attached to one must not outlive its
-            // own references.
-            _prelude.Clear();
-            _usedPrelude = null;
-            if (Singletons?.Find(CacheName) is >= 0 and var cache)
-                Singletons.RemoveAt(Meter, cache);
-            return MemoryCounter.Count(this);
-        };
+        Modules.All = new ModuleObject?[program.Modules.Length];
+        LibraryIndex = LibraryIndex.Of(program.Library);
+        Meter.Recount = Recount;
         Next = program.End;
-        NameModule(0);
+        Modules.NameModule(0);
         BeginTopLevelCode();
     }
 
@@ -98,7 +105,7 @@ public sealed unsafe partial class ValueMachine
     /// <summary>The meter that tracks the program's memory.</summary>
     public Meter Meter { get; private set; }
 
-    internal ProgramCode Program { get; private set; }
+    internal ProgramCode Program { get; set; }
 
     /// <summary>The library's per-program objects by name, or null if there are none.</summary>
     internal DictObject? Singletons;
@@ -115,9 +122,6 @@ public sealed unsafe partial class ValueMachine
         return item;
     }
 
-    /// <summary>The imported modules, in image order.</summary>
-    internal ModuleObject?[] Modules { get; private set; }
-
     /// <summary>
     /// The reason that the machine stopped, or <see cref="Execution.Stop.OutOfFuel"/> while it can run.
     /// </summary>
@@ -132,7 +136,7 @@ public sealed unsafe partial class ValueMachine
         Stopped = Execution.Stop.Crashed;
         // The limit might have aborted a native function that had already set its outcome.
         Outcome = NativeOutcome.Nothing;
-        ReleaseArguments();
+        Binder.ReleaseArguments();
     }
 
     /// <summary>The effects of the current slice.</summary>
@@ -142,7 +146,7 @@ public sealed unsafe partial class ValueMachine
     internal long Output { get; set; }
 
     /// <summary>The result of the last call from the host.</summary>
-    internal Value Result { get; private set; }
+    internal Value Result { get; set; }
 
     /// <summary>The current function.</summary>
     internal FunctionBody Function => Program.FunctionAt(Next);
@@ -153,8 +157,28 @@ public sealed unsafe partial class ValueMachine
     internal void Begin(Value callee, ReadOnlySpan<Value> arguments = default, DictObject? keywords = null)
     {
         LeaveFrames();
-        (Uncaught, Report, ExitCode, Stopped) = (null, default, 0, Execution.Stop.OutOfFuel);
+        Exceptions.Uncaught = null;
+        Exceptions.Report = default;
+        Exceptions.ExitCode = 0;
+        Stopped = Execution.Stop.OutOfFuel;
         Invoke(ReturnKind.End, callee, arguments, keywords);
+    }
+
+    /// <summary>Drops what keeps uncounted objects alive, and returns the bytes of the live ones.</summary>
+    private long Recount()
+    {
+        ChargeForFrames();
+        ClearDeadSlots();
+        ReleaseOutcome();
+        Members.InvalidateLookups();
+        // The caches hold shapes and methods, and through them classes that the count does not reach.
+        CacheFiller.DropInlineCaches();
+        // No count includes these functions, so whatever a program may have attached to one must not outlive its
+        // own references.
+        Prelude.Clear();
+        if (Singletons?.Find(CacheName) is >= 0 and var cache)
+            Singletons.RemoveAt(Meter, cache);
+        return MemoryCounter.Count(this);
     }
 
     /// <summary>Pops the frames that an uncaught exception left in place.</summary>
@@ -166,7 +190,7 @@ public sealed unsafe partial class ValueMachine
             Frames[Depth].Generator?.End();
             // An aborted import must run again, because its module is incomplete.
             if (Function.Code.Module > 1 && Program.Functions[Program.Modules[Function.Code.Module].Main] == Function)
-                Modules[Function.Code.Module] = null;
+                Modules.All[Function.Code.Module] = null;
             Pop();
         }
         HasPending = false;
@@ -175,20 +199,20 @@ public sealed unsafe partial class ValueMachine
     /// <exception cref="InvalidOperationException">The reply does not match the pending request.</exception>
     internal void CheckReply(HostReply reply)
     {
-        if (!(reply is HostReply.Failure && Request.Kind == HostRequestKind.Function))
+        if (!(reply is FunctionReply.Failure && Request.Kind == HostRequestKind.Function))
             ValueOf(reply);
     }
 
     /// <summary>Delivers the host's reply to the waiting call.</summary>
     internal void Reply(HostReply reply)
     {
-        Value value = reply is HostReply.Failure ? default : ValueOf(reply);
+        Value value = reply is FunctionReply.Failure ? default : ValueOf(reply);
         Request = default;
         Stopped = Execution.Stop.OutOfFuel;
         if (reply is HostReply.Text line)
             Meter.Receive(StringBytes(line.Value.Length));
-        if (reply is HostReply.Failure failure)
-            Throw(failure.Exception);
+        if (reply is FunctionReply.Failure failure)
+            Exceptions.Throw(failure.Exception);
         else
             Continue(Finish(_replyKind, value));
     }
@@ -203,7 +227,7 @@ public sealed unsafe partial class ValueMachine
             (HostRequestKind.Line or HostRequestKind.Argument, HostReply.End) => Value.None,
             (HostRequestKind.Clock, HostReply.Milliseconds time) => time.Value,
             (HostRequestKind.Random, HostReply.Number number) => (long)number.Value,
-            (HostRequestKind.Function, HostReply.Result result) => result.Value,
+            (HostRequestKind.Function, FunctionReply.Result result) => result.Value,
             _ => throw new InvalidOperationException($"{reply} is not a valid reply to {Request}."),
         };
 

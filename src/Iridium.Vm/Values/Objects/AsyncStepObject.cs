@@ -29,7 +29,7 @@ internal sealed class AsyncStepObject(GeneratorObject generator, Value sent, Exc
                 "self, /",
                 static (ref call) =>
                     Self(ref call).Generator is { IsCoroutine: true } coroutine
-                        ? call.Call(call.Machine.FindMember(coroutine, "close"), coroutine)
+                        ? call.Call(call.Machine.Members.FindMember(coroutine, "close"), coroutine)
                         : Value.None
             },
         };
@@ -57,7 +57,8 @@ internal sealed class AsyncStepObject(GeneratorObject generator, Value sent, Exc
         (Value Sent, ExceptionObject? Exception) first = _sent.IsBound
             ? (sent.IsNone ? _sent : sent, _exception)
             : (sent, null);
-        (_sent, _exception) = (default, null);
+        _sent = default;
+        _exception = null;
         return first;
     }
 

@@ -59,7 +59,8 @@ internal sealed class ByteArrayObject : HeapObject
     {
         // Each deleted byte pays for moving two others later.
         meter.Scan<byte>(4L * count);
-        (_start, Count) = (_start + count, Count - count);
+        _start = _start + count;
+        Count = Count - count;
         if (_start > Capacity / 2)
             Reallocate(Capacity);
     }
@@ -69,7 +70,8 @@ internal sealed class ByteArrayObject : HeapObject
     {
         byte[] bytes = new byte[capacity];
         Bytes.CopyTo(bytes);
-        (_bytes, _start) = (bytes, 0);
+        _bytes = bytes;
+        _start = 0;
     }
 
     internal override long Size => 64 + Capacity;

@@ -267,8 +267,13 @@ internal sealed class ClassObject : HeapObject
     /// <summary>
     /// Drops the caches that hold heap objects. No count includes them, because no charge may depend on a cache.
     /// </summary>
-    internal void DropCaches() =>
-        (LibraryCache, _generatedMethods, Instantiation, Shortcut) = (null, null, default, null);
+    internal void DropCaches()
+    {
+        LibraryCache = null;
+        _generatedMethods = null;
+        Instantiation = default;
+        Shortcut = null;
+    }
 
     /// <summary>
     /// Fuel for looking up a name, or 0 if the lookup is quick even when every cache misses. What a program pays must
@@ -328,20 +333,29 @@ internal sealed class ClassObject : HeapObject
         : base(new Shape(Classes.Type))
     {
         EmptyShape = new Shape(this);
-        (Name, QualifiedName, Module, Bases, Mro) = ("", "", "", [], [this]);
+        Name = "";
+        QualifiedName = "";
+        Module = "";
+        Bases = [];
+        Mro = [this];
     }
 
     internal override long Size => 600 + 8 * Mro.Length + HashTable.EntryBytes * (Slots?.Count ?? 0);
 
     internal override void Visit(IFieldVisitor fields)
     {
-        (string? name, string? qualified, string? module) = (Name, QualifiedName, Module);
+        string? name = Name;
+        string? qualified = QualifiedName;
+        string? module = Module;
         fields.Visit(ref name);
         fields.Visit(ref qualified);
         fields.Visit(ref module);
-        (Name, QualifiedName, Module) = (name!, qualified!, module!);
+        Name = name!;
+        QualifiedName = qualified!;
+        Module = module!;
         fields.Visit(ref SlotCount);
-        (Bases, Mro) = (VisitClasses(fields, Bases), VisitClasses(fields, Mro));
+        Bases = VisitClasses(fields, Bases);
+        Mro = VisitClasses(fields, Mro);
         IEnumerable<string>? names = fields is MemoryCounter ? Slots : Slots?.Order(StringComparer.Ordinal);
         Value[]? slots = names is null ? null : [.. names.Select(slot => (Value)slot)];
         fields.Visit(ref slots);
@@ -351,13 +365,8 @@ internal sealed class ClassObject : HeapObject
         if (fields is MemoryCounter && _subclasses is [.., var newest])
             fields.Visit(ref newest);
         // Programs can observe the order of subclasses. The references are weak, so memory counting skips them.
-        if (fields.SnapshotFormat >= 5)
+        if (fields.IsSnapshot)
             _subclasses = VisitClasses(fields, [.. Subclasses]) is [_, ..] some ? [.. some] : null;
-        if (!fields.IsReading || fields.SnapshotFormat >= 5)
-            return;
-        foreach (ClassObject parent in Bases)
-            if (!parent.IsBuiltIn)
-                (parent._subclasses ??= []).Add(this);
     }
 
     private static ClassObject[] VisitClasses(IFieldVisitor fields, ClassObject[] classes)
@@ -401,7 +410,9 @@ internal sealed class ClassObject : HeapObject
     {
         // Covers the lookups that refill the caches.
         meter.Work(Mro.Length / 16 * 64);
-        (_found, LibraryCache, _generatedMethods) = (null, null, null);
+        _found = null;
+        LibraryCache = null;
+        _generatedMethods = null;
         if (isResized)
             _links = -1;
         // Only special members and WorkToFind decide the rest, so a counter in a class does not slow down its
@@ -409,7 +420,11 @@ internal sealed class ClassObject : HeapObject
         if (!isSpecial && !(isResized && Mro.Length > AlwaysFreeMro))
             return;
         meter.Work(4 * Mro.Length);
-        (_traits, Instantiation, Initializer, Shortcut, IsConcrete) = (default, default, null, null, false);
+        _traits = default;
+        Instantiation = default;
+        Initializer = null;
+        Shortcut = null;
+        IsConcrete = false;
     }
 
     /// <summary>

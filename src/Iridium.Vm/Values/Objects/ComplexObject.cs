@@ -9,7 +9,8 @@ internal sealed class ComplexObject(Complex number) : HeapObject(Classes.Complex
 
     internal override void Visit(IFieldVisitor fields)
     {
-        (double real, double imaginary) = (Number.Real, Number.Imaginary);
+        double real = Number.Real;
+        double imaginary = Number.Imaginary;
         fields.Visit(ref real);
         fields.Visit(ref imaginary);
         Number = new Complex(real, imaginary);

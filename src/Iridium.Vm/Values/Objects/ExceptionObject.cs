@@ -48,10 +48,7 @@ internal sealed class ExceptionObject : HeapObject
         return error;
     }
 
-    /// <summary>
-    /// Returns a built-in field, or an unbound value if it was never set. Snapshots before format 5 store these among
-    /// the attributes.
-    /// </summary>
+    /// <summary>Returns a built-in field or an attribute, or an unbound value if it was never set.</summary>
     internal Value Detail(string name) =>
         Details?.Get(name) is { IsBound: true } detail ? detail : Attributes?.Get(name) ?? default;
 
@@ -75,15 +72,18 @@ internal sealed class ExceptionObject : HeapObject
 
     internal override void Visit(IFieldVisitor fields)
     {
-        if (fields.SnapshotFormat >= 6)
+        if (fields.IsSnapshot)
             fields.Visit(ref ChargedEntries);
-        (TupleObject? arguments, ExceptionObject? cause, ExceptionObject? context) = (Arguments, Cause, Context);
+        TupleObject? arguments = Arguments;
+        ExceptionObject? cause = Cause;
+        ExceptionObject? context = Context;
         fields.Visit(ref arguments);
         fields.Visit(ref cause);
         fields.Visit(ref context);
-        (Arguments, Cause, Context) = (arguments!, cause, context);
-        if (fields.SnapshotFormat is 0 or >= 5)
-            fields.Visit(ref Details);
+        Arguments = arguments!;
+        Cause = cause;
+        Context = context;
+        fields.Visit(ref Details);
         bool hides = SuppressContext;
         fields.Visit(ref hides);
         SuppressContext = hides;

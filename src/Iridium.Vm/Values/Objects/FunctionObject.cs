@@ -83,7 +83,9 @@ internal sealed class FunctionObject : HeapObject
         ((ObjectVisitor)fields).Visit(ref Body!);
         fields.Visit(ref _name);
         fields.Visit(ref _qualifiedName);
-        (TupleObject? defaults, DictObject? keywords, Value annotate) = (Defaults, KeywordDefaults, Annotate);
+        TupleObject? defaults = Defaults;
+        DictObject? keywords = KeywordDefaults;
+        Value annotate = Annotate;
         DictObject? details = Details;
         fields.Visit(ref details);
         fields.Visit(ref defaults);
@@ -92,7 +94,9 @@ internal sealed class FunctionObject : HeapObject
         if (fields.IsReading)
         {
             Details = details;
-            (Defaults, KeywordDefaults, Annotate) = (defaults!, keywords, annotate);
+            Defaults = defaults!;
+            KeywordDefaults = keywords;
+            Annotate = annotate;
         }
         Cells ??= new CellObject[Body.Code.Captures.Length];
         foreach (ref CellObject cell in Cells.AsSpan())

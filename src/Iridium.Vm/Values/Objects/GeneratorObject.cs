@@ -81,11 +81,15 @@ internal sealed class GeneratorObject : HeapObject
     internal override void Visit(IFieldVisitor fields)
     {
         ((ObjectVisitor)fields).Visit(ref Body);
-        (bool isRunning, bool isCompleted, ExceptionObject? handled) = (IsRunning, IsCompleted, Handled);
+        bool isRunning = IsRunning;
+        bool isCompleted = IsCompleted;
+        ExceptionObject? handled = Handled;
         fields.Visit(ref isRunning);
         fields.Visit(ref isCompleted);
         fields.Visit(ref handled);
-        (IsRunning, IsCompleted, Handled) = (isRunning, isCompleted, handled);
+        IsRunning = isRunning;
+        IsCompleted = isCompleted;
+        Handled = handled;
         fields.Visit(ref HasStarted);
         fields.Visit(ref Instruction);
         // While the generator runs, its registers are in a frame.
@@ -97,13 +101,12 @@ internal sealed class GeneratorObject : HeapObject
                 Body.ClearDead(Registers, Instruction);
         }
         fields.Visit(ref Registers!);
-        if (
-            fields.IsReading
-            && (
-                Registers is null
-                || !IsCompleted && (Registers.Length != Body.Registers || (uint)Instruction >= (uint)Body.Code.Length)
-            )
-        )
+        if (!fields.IsReading)
+            return;
+        bool fitsBody =
+            Registers is not null
+            && (IsCompleted || Registers.Length == Body.Registers && (uint)Instruction < (uint)Body.Code.Length);
+        if (!fitsBody)
             throw new InvalidCastException("A generator's frame does not match its function.");
     }
 

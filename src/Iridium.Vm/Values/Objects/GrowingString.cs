@@ -80,7 +80,9 @@ internal sealed class GrowingString(string head) : HeapObject(Classes.Object)
         if (_tailBytes == 0)
             return _head;
         _head = Copy(meter);
-        (_tail, _tailBytes, _counted) = ([], 0, default);
+        _tail = [];
+        _tailBytes = 0;
+        _counted = default;
         return _head;
     }
 

@@ -40,7 +40,8 @@ internal abstract partial class HashTable
             && FastPaths.AreEqual(text, key)
         )
             return index;
-        if ((index = ProbeString(key, needsHash: false, out _)) >= 0 && isSmall)
+        index = ProbeString(key, needsHash: false, out _);
+        if (index >= 0 && isSmall)
             hint = index;
         return index;
     }
@@ -196,8 +197,11 @@ internal abstract partial class HashTable
         Entry[] entries = _entries;
         int index = buckets[hash & (buckets.Length - 1)] - 1;
         for (int steps = 0; index >= 0 && entries[index].Hash != hash; index = entries[index].Next - 1)
-            if (++steps >= FreeStepsInLarge && steps == FreeChain)
+        {
+            steps++;
+            if (steps >= FreeStepsInLarge && steps == FreeChain)
                 return Undecided;
+        }
         return index;
     }
 }

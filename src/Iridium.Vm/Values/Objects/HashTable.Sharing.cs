@@ -95,8 +95,8 @@ internal abstract partial class HashTable
         const int RecentLayouts = 16;
         if (!IsSmallDict)
             return;
-        meter.RecentLayouts ??= new Layout?[RecentLayouts];
-        ref Layout? recent = ref meter.RecentLayouts[SampleOfKeys & (RecentLayouts - 1)];
+        meter.Caches.RecentLayouts ??= new Layout?[RecentLayouts];
+        ref Layout? recent = ref meter.Caches.RecentLayouts[SampleOfKeys & (RecentLayouts - 1)];
         if (recent?.TryShareWith(this) != true && CanShareKeys)
             recent = new Layout(this);
     }

@@ -46,7 +46,7 @@ internal abstract partial class HashTable : HeapObject
         : base(@class)
     {
         meter.Take(EmptyBytes);
-        _seed = meter.Seed;
+        _seed = meter.Heap.Seed;
     }
 
     /// <summary>The bytes charged for an empty table.</summary>
@@ -104,7 +104,8 @@ internal abstract partial class HashTable : HeapObject
     /// <exception cref="ProgramError">A part of the key is unhashable.</exception>
     public bool TryFind(Meter meter, Value key, out int index)
     {
-        if ((index = Probe(key, meter, needsHash: false, out _)) != Undecided)
+        index = Probe(key, meter, needsHash: false, out _);
+        if (index != Undecided)
             return true;
         index = -1;
         if (!PlainData.TryHash(meter, key, _seed, out long hash))
@@ -187,8 +188,11 @@ internal abstract partial class HashTable : HeapObject
             return Scan(after + 1, folded);
         int index = (after < 0 ? _buckets[folded & (_buckets.Length - 1)] : _entries[after].Next) - 1;
         for (int steps = 0; index >= 0 && _entries[index].Hash != folded; index = _entries[index].Next - 1)
-            if (++steps > FreeChain)
+        {
+            steps++;
+            if (steps > FreeChain)
                 meter.Work(1);
+        }
         return index;
     }
 
@@ -241,7 +245,8 @@ internal abstract partial class HashTable : HeapObject
             ref int link = ref LinkAfterStrings(entry.Hash, out _);
             for (; entry.Key.Ref is not string && link != 0; link = ref _entries[link - 1].Next)
                 meter.Work(1);
-            (entry.Next, link) = (link, Start);
+            entry.Next = link;
+            link = Start;
         }
         _entries[--Start] = entry;
         SetItemIfAny(Start, item);
@@ -302,8 +307,12 @@ internal abstract partial class HashTable : HeapObject
     /// <summary>Takes over the contents of another table, which must not be used afterwards.</summary>
     internal void TakeFrom(HashTable other)
     {
-        (_entries, _buckets, _used, Count) = (other._entries, other._buckets, other._used, other.Count);
-        (Start, _hasLinkedStrings) = (other.Start, other._hasLinkedStrings);
+        _entries = other._entries;
+        _buckets = other._buckets;
+        _used = other._used;
+        Count = other.Count;
+        Start = other.Start;
+        _hasLinkedStrings = other._hasLinkedStrings;
         _items = other._items;
         _sharesKeys = other._sharesKeys;
         _hasUncountedKeys = other._hasUncountedKeys;
@@ -349,7 +358,7 @@ internal abstract partial class HashTable : HeapObject
         // A snapshot has a negative number in place of the capacity if an earlier dict has the keys.
         int? known = (fields as SnapshotWriter)?.FindKeys(this);
         int capacity = ~known ?? _entries?.Length ?? 0;
-        int count = _hasUncountedKeys && fields.SnapshotFormat > 0 ? ~Count : Count;
+        int count = _hasUncountedKeys && fields.IsSnapshot ? ~Count : Count;
         fields.Visit(ref _seed);
         fields.Visit(ref capacity);
         if (capacity >= 0)
@@ -427,13 +436,14 @@ internal abstract partial class HashTable : HeapObject
     private protected bool TryPut(Meter meter, Value key, Value item, bool replace)
     {
         int index = Probe(key, meter, needsHash: true, out int hash);
-        if (
-            index == Undecided
-            && !(
-                PlainData.TryHash(meter, key, _seed, out long full) && TryFind(meter, key, hash = Fold(full), out index)
-            )
-        )
-            return false;
+        if (index == Undecided)
+        {
+            if (!PlainData.TryHash(meter, key, _seed, out long full))
+                return false;
+            hash = Fold(full);
+            if (!TryFind(meter, key, hash, out index))
+                return false;
+        }
         if (index < 0)
             AddFolded(meter, key, hash, item);
         else if (replace)
@@ -459,17 +469,15 @@ internal abstract partial class HashTable : HeapObject
     [Prepaid("It takes the size of the entries, which includes their buckets.")]
     internal bool TryCopyFrom(Meter meter, HashTable other, int room = 0)
     {
-        if (
-            _entries.Length > 0
-            || other._used != other.Count
-            || other.Count * 2 < other._entries.Length
-            || _seed != other._seed
-            || GetType() != other.GetType()
-        )
+        bool isOtherDense = other._used == other.Count && other.Count * 2 >= other._entries.Length;
+        bool isSameKind = _seed == other._seed && GetType() == other.GetType();
+        if (_entries.Length > 0 || !isOtherDense || !isSameKind)
             return false;
         int capacity = Math.Max(other._entries.Length, other.Count + room);
         meter.Take(BytesPerEntry * capacity);
-        (_used, Count, _hasLinkedStrings) = (other._used, other.Count, other._hasLinkedStrings);
+        _used = other._used;
+        Count = other.Count;
+        _hasLinkedStrings = other._hasLinkedStrings;
         if (this is DictObject && capacity > 0)
         {
             _items = new Value[capacity];
@@ -491,7 +499,8 @@ internal abstract partial class HashTable : HeapObject
 
     private bool TryFind(Meter meter, Value key, int hash, out int index)
     {
-        (Entry[] entries, int[]? buckets) = (_entries, _buckets);
+        Entry[] entries = _entries;
+        int[]? buckets = _buckets;
         int at = buckets is null ? Scan(0, hash) : buckets[hash & (buckets.Length - 1)] - 1;
         for (int steps = 1; at >= 0; steps++, at = buckets is null ? Scan(at + 1, hash) : entries[at].Next - 1)
         {
@@ -603,8 +612,11 @@ internal abstract partial class HashTable : HeapObject
     {
         ref int link = ref BucketOf(hash);
         for (int steps = 0; link - 1 != index; link = ref _entries[link - 1].Next)
-            if (++steps > FreeChain)
+        {
+            steps++;
+            if (steps > FreeChain)
                 meter.Work(1);
+        }
         link = _entries[index].Next;
     }
 

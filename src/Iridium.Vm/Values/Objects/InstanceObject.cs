@@ -195,7 +195,6 @@ internal sealed class InstanceObject : HeapObject
     [Bounded("Shape.MaxAttributes limits the number of slots, and a snapshot's length is validated.")]
     internal override void Visit(IFieldVisitor fields)
     {
-        const int FirstFormatWithInlineSlots = 8;
         int used = Shape.IsOpen ? 1 : Shape.Count;
         if (fields is MemoryCounter counter && _payload is null)
         {
@@ -208,14 +207,6 @@ internal sealed class InstanceObject : HeapObject
         fields.Visit(ref payload);
         if (payload.IsBound)
             (_payload ??= new StrongBox<Value>()).Value = payload;
-        if (fields.SnapshotFormat is > 0 and < FirstFormatWithInlineSlots)
-        {
-            Value[] all = [];
-            fields.Visit(ref all, used);
-            all.AsSpan(0, Math.Min(all.Length, InlineCount)).CopyTo(_first);
-            _more = all.Length > InlineCount ? all[InlineCount..] : null;
-            return;
-        }
         foreach (ref Value slot in _first[..Math.Min(used, InlineCount)])
             fields.Visit(ref slot);
         Value[] more = _more ?? [];

@@ -119,13 +119,21 @@ internal sealed class IteratorObject : HeapObject
     {
         if (kind != Kind)
             Shape = Shapes[(int)kind];
-        (Kind, Source, Position, Expected, Step) = (kind, source, 0, 0, 0);
+        Kind = kind;
+        Source = source;
+        Position = 0;
+        Expected = 0;
+        Step = 0;
         if (kind <= IteratorKind.String)
             return;
         if (source.Table is { } table)
             Expected = table.Count;
         if (source.Ref is RangeObject range)
-            (Position, Expected, Step) = (range.Start, range.Count, range.Step);
+        {
+            Position = range.Start;
+            Expected = range.Count;
+            Step = range.Step;
+        }
         if (kind >= IteratorKind.ReversedList)
             Position = source.String?.Length ?? source.Table?.End ?? Math.Max(0, source.Object?.PlainLength ?? 0);
     }
@@ -140,7 +148,8 @@ internal sealed class IteratorObject : HeapObject
             case ListObject list:
                 if (Kind == IteratorKind.ReversedList)
                 {
-                    if (--Position < 0 || Position >= list.Count)
+                    Position--;
+                    if (Position < 0 || Position >= list.Count)
                         break;
                     item = list[(int)Position];
                     return true;
@@ -150,7 +159,9 @@ internal sealed class IteratorObject : HeapObject
                 item = list[(int)Position++];
                 return true;
             case TupleObject tuple:
-                if (Kind == IteratorKind.ReversedTuple && --Position < 0 || Position >= tuple.Count)
+                if (Kind == IteratorKind.ReversedTuple)
+                    Position--;
+                if ((ulong)Position >= (ulong)tuple.Count)
                     break;
                 item = tuple[(int)Position];
                 if (Kind == IteratorKind.Tuple)
@@ -326,7 +337,8 @@ internal sealed class IteratorObject : HeapObject
         int offset = (int)Position;
         if (Kind == IteratorKind.ReversedString)
         {
-            if (--offset > 0 && CodePoints.IsPair(text, offset - 1))
+            offset--;
+            if (offset > 0 && CodePoints.IsPair(text, offset - 1))
                 offset--;
             Position = offset;
         }
@@ -374,7 +386,8 @@ internal sealed class IteratorObject : HeapObject
             Source = default;
             return false;
         }
-        if (++Step > Expected && table is DictObject)
+        Step++;
+        if (Step > Expected && table is DictObject)
             throw new ProgramError(ErrorKind.RuntimeError, "dictionary keys changed during iteration");
         item = Kind switch
         {
@@ -395,12 +408,14 @@ internal sealed class IteratorObject : HeapObject
 
     internal override void Visit(IFieldVisitor fields)
     {
-        (int kind, Value source) = ((int)Kind, Source);
+        int kind = (int)Kind;
+        Value source = Source;
         fields.Visit(ref kind);
         fields.Visit(ref source);
         fields.Visit(ref Position);
         fields.Visit(ref Expected);
         fields.Visit(ref Step);
-        (Kind, Source) = ((IteratorKind)kind, source);
+        Kind = (IteratorKind)kind;
+        Source = source;
     }
 }

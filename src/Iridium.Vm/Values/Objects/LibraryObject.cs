@@ -30,7 +30,9 @@ internal abstract class LibraryObject(ClassObject @class) : HeapObject(@class)
     internal LibraryObject CopyAs(ClassObject type)
     {
         var copy = (LibraryObject)MemberwiseClone();
-        (copy.Shape, copy.Mark, copy.Identity) = (type.EmptyShape, 0, 0);
+        copy.Shape = type.EmptyShape;
+        copy.Mark = 0;
+        copy.Identity = 0;
         return copy;
     }
 

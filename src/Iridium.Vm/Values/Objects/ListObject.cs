@@ -30,7 +30,11 @@ internal sealed class ListObject : HeapObject
 
     /// <summary>Creates a plain list that takes ownership of an array. The caller has charged for both.</summary>
     internal ListObject(Value[] items)
-        : base(Classes.List) => (Array, Length) = (items, items.Length);
+        : base(Classes.List)
+    {
+        Array = items;
+        Length = items.Length;
+    }
 
     /// <summary>Creates a list that takes ownership of an array that has already been charged for.</summary>
     public static ListObject FromChargedArray(Meter meter, Value[] paid) =>
@@ -126,9 +130,9 @@ internal sealed class ListObject : HeapObject
             Reallocate(capacity);
             return;
         }
-        Value[] larger = meter.RentArray(capacity);
+        Value[] larger = meter.Caches.RentArray(capacity);
         Items.CopyTo(larger);
-        meter.ReturnArray(Array, Length);
+        meter.Caches.ReturnArray(Array, Length);
         Array = larger;
     }
 

@@ -21,7 +21,7 @@ internal sealed class MemberObject(string name) : LibraryObject(Type)
                 static (ref call) =>
                     call[1].IsNone ? call[0]
                     : call.Object<InstanceObject>(1).GetAttribute(NameOf(ref call)) is { IsBound: true } found ? found
-                    : call.Machine.RaiseNoAttribute(call[1], NameOf(ref call))
+                    : call.Machine.Attributes.RaiseNoAttribute(call[1], NameOf(ref call))
             },
             { "__set__", "self, instance, value, /", Set },
             {
@@ -46,7 +46,7 @@ internal sealed class MemberObject(string name) : LibraryObject(Type)
     {
         var instance = call.Object<InstanceObject>(1);
         if (!instance.Class.Allows(NameOf(ref call)))
-            return call.Machine.RaiseNoAttribute(instance, NameOf(ref call));
+            return call.Machine.Attributes.RaiseNoAttribute(instance, NameOf(ref call));
         instance.SetComputedAttribute(call.Machine, NameOf(ref call), call[2]);
         return Value.None;
     }

@@ -35,9 +35,11 @@ internal sealed class ModuleObject : HeapObject
 
     internal override void Visit(IFieldVisitor fields)
     {
-        (string? name, int number) = (Name, Number);
+        string? name = Name;
+        int number = Number;
         fields.Visit(ref name);
         fields.Visit(ref number);
-        (Name, Number) = (name!, number);
+        Name = name!;
+        Number = number;
     }
 }

@@ -32,11 +32,9 @@ internal sealed class NativeFunction : HeapObject
         Mark = Shared;
         Name = LibraryStrings.Share(name);
         Parameters = NativeParameters.Parse(parameters);
-        (_minArguments, _maxArguments, ParameterCount) = (
-            Parameters.MinArguments,
-            Parameters.Positional,
-            Parameters.Count
-        );
+        _minArguments = Parameters.MinArguments;
+        _maxArguments = Parameters.Positional;
+        ParameterCount = Parameters.Count;
         Code = code;
         TakesClass = Parameters.Names is ["cls", ..];
     }

@@ -26,8 +26,13 @@ internal sealed class PropertyObject(
 
     internal override long Size => 96;
 
-    internal void Fill(Value get, Value set, Value delete, Value about) =>
-        (_getter, _setter, _deleter, _documentation) = (get, set, delete, about);
+    internal void Fill(Value get, Value set, Value delete, Value about)
+    {
+        _getter = get;
+        _setter = set;
+        _deleter = delete;
+        _documentation = about;
+    }
 
     internal override void Visit(IFieldVisitor fields)
     {

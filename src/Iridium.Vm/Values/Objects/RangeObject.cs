@@ -11,7 +11,9 @@ internal sealed class RangeObject : HeapObject
         : base(Classes.Range)
     {
         ArgumentOutOfRangeException.ThrowIfZero(step);
-        (Start, Stop, Step) = (start, stop, step);
+        Start = start;
+        Stop = stop;
+        Step = step;
         if (step == 1 && start >= 0)
         {
             Count = stop > start ? stop - start : 0;
@@ -38,11 +40,17 @@ internal sealed class RangeObject : HeapObject
 
     internal override void Visit(IFieldVisitor fields)
     {
-        (long start, long stop, long step, long count) = (Start, Stop, Step, Count);
+        long start = Start;
+        long stop = Stop;
+        long step = Step;
+        long count = Count;
         fields.Visit(ref start);
         fields.Visit(ref stop);
         fields.Visit(ref step);
         fields.Visit(ref count);
-        (Start, Stop, Step, Count) = (start, stop, step, count);
+        Start = start;
+        Stop = stop;
+        Step = step;
+        Count = count;
     }
 }

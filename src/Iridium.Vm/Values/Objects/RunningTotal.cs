@@ -90,7 +90,8 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
         }
         if (_total.IsInteger && !items[index].IsFloat)
             return false;
-        (double total, double compensation) = (_total.IsFloat ? _total.Float : whole + items[index++].Float, 0);
+        double total = _total.IsFloat ? _total.Float : whole + items[index++].Float;
+        double compensation = 0;
         foreach (Value item in items[index..])
         {
             if (item.IsFloat)
@@ -100,7 +101,8 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
             else
                 return false;
         }
-        (_total, _compensation) = (total, compensation);
+        _total = total;
+        _compensation = compensation;
         return true;
     }
 

@@ -29,7 +29,7 @@ internal sealed class SetObject(Meter meter, bool isFrozen = false, ClassObject?
     internal override void Visit(IFieldVisitor fields)
     {
         fields.Visit(ref _isFrozen);
-        if (_isFrozen && fields.SnapshotFormat >= 6)
+        if (_isFrozen && fields.IsSnapshot)
             fields.Visit(ref _hash);
         base.Visit(fields);
     }

@@ -54,7 +54,8 @@ internal sealed class Shape
     {
         Class = parent.Class;
         Count = parent.Count + 1;
-        (_names, _hashes) = (parent._names, parent._hashes);
+        _names = parent._names;
+        _hashes = parent._hashes;
         if (_names.Length < Count || _names[parent.Count] is not null)
         {
             _names = new string?[System.Numerics.BitOperations.RoundUpToPowerOf2((uint)Count)];
@@ -108,10 +109,10 @@ internal sealed class Shape
         if (_next is Dictionary<string, Shape> several && several.TryGetValue(name, out Shape? known))
             return known;
         var next = new Shape(this, name);
-        if (Class.EmptyShape.SharedCount == MaxShared || meter.SharedShapes >= MaxSharedInProgram)
+        if (Class.EmptyShape.SharedCount == MaxShared || meter.Caches.SharedShapes >= MaxSharedInProgram)
             return next;
         Class.EmptyShape.SharedCount++;
-        meter.SharedShapes++;
+        meter.Caches.SharedShapes++;
         if (_next is Shape first)
             _next = new Dictionary<string, Shape> { [first._names[Count]!] = first };
         if (_next is Dictionary<string, Shape> successors)
@@ -125,10 +126,10 @@ internal sealed class Shape
 
     private int FindByHash(string name)
     {
-        (byte hash, int slot) = (HashOf(name), Count);
-        while ((slot = _hashes.AsSpan(0, slot).LastIndexOf(hash)) >= 0)
-            if (_names[slot] == name)
-                break;
+        byte hash = HashOf(name);
+        int slot = Count;
+        do slot = _hashes.AsSpan(0, slot).LastIndexOf(hash);
+        while (slot >= 0 && _names[slot] != name);
         return slot;
     }
 }

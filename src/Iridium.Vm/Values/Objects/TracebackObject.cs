@@ -33,7 +33,7 @@ internal sealed class TracebackObject(ExceptionObject exception) : LibraryObject
     private static Value LineNumber(ref NativeCall call)
     {
         call.Meter.Loop(Of(ref call).Traceback.Count);
-        return (long)(call.Machine.TraceOf(Of(ref call)).FirstOrDefault()?.Position.Line ?? 0);
+        return (long)(call.Machine.Introspection.TraceOf(Of(ref call)).FirstOrDefault()?.Position.Line ?? 0);
     }
 
     /// <summary>Returns the traceback without its outermost frame.</summary>

@@ -30,7 +30,8 @@ public sealed class TupleObject : HeapObject
             SetArray(FastPaths.ToArray(items));
             return;
         }
-        (_count, _isInline) = (items.Length, true);
+        _count = items.Length;
+        _isInline = true;
         if (items.Length > 0)
             FastPaths.Initialize(ref _first, items[0]);
         if (items.Length > 1)
@@ -48,7 +49,8 @@ public sealed class TupleObject : HeapObject
     internal TupleObject(Value first, Value second)
         : base(Classes.Tuple)
     {
-        (_count, _isInline) = (2, true);
+        _count = 2;
+        _isInline = true;
         FastPaths.Initialize(ref _first, first);
         FastPaths.Initialize(ref _second, second);
     }
@@ -115,7 +117,12 @@ public sealed class TupleObject : HeapObject
     private void SetArray(Value[] items)
     {
         if (_isInline)
-            (_second, _third) = (default, default);
-        (_first, _count, _isInline) = (new Value(items, 0), items.Length, false);
+        {
+            _second = default;
+            _third = default;
+        }
+        _first = new Value(items, 0);
+        _count = items.Length;
+        _isInline = false;
     }
 }

@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
-using Iridium.Vm.Execution;
 
 namespace Iridium.Vm.Values;
 
@@ -40,11 +39,11 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     {
         var counter = new MemoryCounter(machine)
         {
-            _mark = machine.BeginMarks() + 1,
+            _mark = machine.Marks.BeginTraversal() + 1,
             _met = met,
             _isReplayed = true,
         };
-        machine.NewMark();
+        machine.Marks.Next();
         machine.Meter.Work((counter.Walk() / ObjectsStep + 1) * ObjectsStep * FuelPerObject);
         long step = Math.Max(1, machine.Meter.Limit / StepsInLimit);
         return counter._bytes / step * step;
@@ -55,8 +54,8 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     /// </summary>
     public static long Measure(ValueMachine machine)
     {
-        var counter = new MemoryCounter(machine) { _mark = machine.BeginMarks() + 1, _isReadOnly = true };
-        machine.NewMark();
+        var counter = new MemoryCounter(machine) { _mark = machine.Marks.BeginTraversal() + 1, _isReadOnly = true };
+        machine.Marks.Next();
         counter.Walk();
         return counter._bytes;
     }
@@ -99,7 +98,7 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
                 type.KeepSubclasses(_mark);
                 type.DropCaches();
             }
-            Machine.Meter.SharedShapes = classes.Sum(type => type.EmptyShape.SharedCount);
+            Machine.Meter.Caches.SharedShapes = classes.Sum(type => type.EmptyShape.SharedCount);
         }
         _bytes += _strings.Bytes;
         // Every reference to a string is looked up by its identity.

@@ -9,7 +9,7 @@ internal abstract class ObjectVisitor(ValueMachine machine) : IFieldVisitor
 
     public abstract bool IsReading { get; }
 
-    public int SnapshotFormat { get; protected init; }
+    public bool IsSnapshot { get; protected init; }
 
     public abstract int ValidateLength(int length, int used);
 

@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
-using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
 
 namespace Iridium.Vm.Values;
 
@@ -32,13 +32,9 @@ internal sealed class SnapshotReader : ObjectVisitor
     public override bool IsReading => true;
 
     /// <returns>The objects, in the order in which they were written.</returns>
-    public static IReadOnlyList<HeapObject> Fill(
-        ValueMachine machine,
-        ByteReader from,
-        int format = ValueSnapshot.FormatVersion
-    )
+    public static IReadOnlyList<HeapObject> Fill(ValueMachine machine, ByteReader from)
     {
-        var reader = new SnapshotReader(machine, from) { SnapshotFormat = format };
+        var reader = new SnapshotReader(machine, from) { IsSnapshot = true };
         machine.Visit(reader);
         reader.ReadObjects();
         if (!machine.GeneratorsFitFrames())
@@ -53,7 +49,7 @@ internal sealed class SnapshotReader : ObjectVisitor
     /// </summary>
     public static Value[] ReadValues(ValueMachine machine, ByteReader from)
     {
-        var reader = new SnapshotReader(machine, from) { SnapshotFormat = ValueSnapshot.FormatVersion };
+        var reader = new SnapshotReader(machine, from) { IsSnapshot = true };
         Value[]? values = null;
         reader.Visit(ref values);
         reader.ReadObjects();
@@ -118,7 +114,7 @@ internal sealed class SnapshotReader : ObjectVisitor
             byte[] image = _from.Bytes().ToArray();
             Value[]? strings = null;
             Visit(ref strings);
-            _units.Add(Machine.Load(image, isModule, strings!.Select(text => (string)text.Ref!)));
+            _units.Add(Machine.Loader.Load(image, isModule, strings!.Select(text => (string)text.Ref!)));
             _units[number].VisitObjects(this);
         }
         unit = _units[number];
@@ -242,7 +238,8 @@ internal sealed class SnapshotReader : ObjectVisitor
             case ObjectTag.KnownLibraryObject:
                 return _libraryObjects[(int)_from.Number()];
             case ObjectTag.NewObject:
-                if (++_nesting > MaxNesting)
+                _nesting++;
+                if (_nesting > MaxNesting)
                     throw _from.Invalid("metaclasses that are nested too deeply");
                 HeapObject item = ReadNew(_from.Byte());
                 _nesting--;

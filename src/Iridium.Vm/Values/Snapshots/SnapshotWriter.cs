@@ -1,5 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
-using Iridium.Vm.Execution;
+using Iridium.Vm.Image;
 
 namespace Iridium.Vm.Values;
 
@@ -42,8 +42,8 @@ internal sealed class SnapshotWriter : ObjectVisitor
         _to = to;
         _libraryStrings = LibraryStrings.Of(machine.Library);
         _strings = new(comparer);
-        SnapshotFormat = ValueSnapshot.FormatVersion;
-        _firstMark = machine.BeginMarks();
+        IsSnapshot = true;
+        _firstMark = machine.Marks.BeginTraversal();
     }
 
     public override bool IsReading => false;
@@ -333,7 +333,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
             Shared(item);
             return;
         }
-        item.Mark = Machine.NewMark();
+        item.Mark = Machine.Marks.Next();
         _objects.Add(item);
         Tag(ObjectTag.NewObject);
         _to.Byte(ObjectTypes.NumberOf(item));

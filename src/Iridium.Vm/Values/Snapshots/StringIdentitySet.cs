@@ -19,7 +19,8 @@ internal sealed class StringIdentitySet
         if (slot is not null)
             return false;
         slot = text;
-        if (++Count > _slots.Length / 8 * 7)
+        Count++;
+        if (Count > _slots.Length / 8 * 7)
             Grow();
         return true;
     }

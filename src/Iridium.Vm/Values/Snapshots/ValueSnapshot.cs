@@ -14,14 +14,7 @@ namespace Iridium.Vm.Values;
 /// </summary>
 internal static class ValueSnapshot
 {
-    public const byte FormatVersion = 8;
-
-    /// <summary>
-    /// This format lacks the subclasses of a class and the capacity of a deque. Format 5 lacks some state that saves
-    /// fuel, format 6 repeats the names of the library's objects, and format 7 has no code that was compiled at run
-    /// time.
-    /// </summary>
-    private const byte OldestFormat = 4;
+    private const byte FormatVersion = 8;
 
     private const int HeaderBytes = 53;
 
@@ -31,7 +24,7 @@ internal static class ValueSnapshot
     /// </summary>
     private const int MaxBuffered = 2 << 20;
 
-    public static byte[] Take(Machine machine)
+    public static byte[] Take(PythonMachine machine)
     {
         var to = new ByteWriter(maxBuffered: MaxBuffered);
         Write(machine, to);
@@ -41,14 +34,14 @@ internal static class ValueSnapshot
         return to.ToBytes();
     }
 
-    private static void Write(Machine machine, ByteWriter to)
+    private static void Write(PythonMachine machine, ByteWriter to)
     {
         to.Raw(Snapshot.Magic);
         to.Byte(FormatVersion);
         to.Raw(machine.Image.Hash.Span);
         to.Raw(machine.Id.ToByteArray());
         to.Signed(machine.Fuel);
-        SnapshotWriter.Write(machine.Values!, to);
+        SnapshotWriter.Write(machine.Values, to);
         Span<byte> checksum = stackalloc byte[sizeof(uint)];
         BinaryPrimitives.WriteUInt32LittleEndian(checksum, Snapshot.Checksum(to.Written));
         to.Raw(checksum);
@@ -60,19 +53,19 @@ internal static class ValueSnapshot
         SnapshotError reject = Check(bytes, image);
         if (reject != SnapshotError.None)
             return new RestoreResult(null, reject);
-        var machine = new Machine(image, limits) { Id = new Guid(bytes.Slice(37, 16)) };
+        var machine = new PythonMachine(image, limits) { Id = new Guid(bytes.Slice(37, 16)) };
         var from = new ByteReader(snapshot[HeaderBytes..^sizeof(uint)]);
         try
         {
             machine.Fuel = from.Signed();
-            SnapshotReader.Fill(machine.Values!, from, bytes[4]);
+            SnapshotReader.Fill(machine.Values, from);
         }
         catch (Exception wrong) when (wrong is ImageException || ValueInterpreter.IsNativeFault(wrong))
         {
             return new RestoreResult(null, SnapshotError.State);
         }
         ValueInterpreter.Report(machine, 0);
-        return machine.Values!.Meter.Used > machine.Limits.HeapBytes
+        return machine.Values.Meter.Used > machine.Limits.HeapBytes
             ? new RestoreResult(null, SnapshotError.Limits)
             : new RestoreResult(machine, SnapshotError.None);
     }
@@ -83,7 +76,7 @@ internal static class ValueSnapshot
             return SnapshotError.Magic;
         if (bytes.Length < HeaderBytes + sizeof(uint))
             return SnapshotError.Length;
-        if (bytes[4] is < OldestFormat or > FormatVersion)
+        if (bytes[4] != FormatVersion)
             return SnapshotError.Version;
         if (
             Snapshot.Checksum(bytes[..^sizeof(uint)]) != BinaryPrimitives.ReadUInt32LittleEndian(bytes[^sizeof(uint)..])

@@ -47,7 +47,7 @@ internal static class Embedding
         // begin-snippet: assemble
         AssemblyResult assembled = Assembler.Assemble(source, "demo.iasm"); // assembled.ErrorText() if not Succeeded
         VerificationResult verified = Verifier.Verify(assembled.Image!); // verified.Error?.Message if not Accepted
-        var machine = new Machine(verified.Image!, Iridium.Vm.Isa.Limits.Default);
+        var machine = new AssemblyMachine(verified.Image!, Iridium.Vm.Isa.Limits.Default);
         var effects = new List<VmEffect>();
         RunResult result = engine.Run(machine, machine.Limits.SliceFuel, effects);
         // end-snippet

@@ -141,41 +141,46 @@ internal static class Base64Module
                 _ => -1,
             };
             if (isStrict && count % 4 + padding >= 4)
-                throw Fail("Excess data after padding");
+                return Fail(ref call, "Excess data after padding");
             if (character == '=')
             {
                 if (isStrict && count % 4 == 0)
-                    throw Fail($"{(count == 0 ? "Leading" : "Excess")} padding not allowed");
-                if (count % 4 >= 2 && count % 4 + ++padding >= 4 && !isStrict)
+                    return Fail(ref call, $"{(count == 0 ? "Leading" : "Excess")} padding not allowed");
+                if (count % 4 < 2)
+                    continue;
+                padding++;
+                if (count % 4 + padding >= 4 && !isStrict)
                     break;
                 continue;
             }
             if (value < 0)
             {
                 if (isStrict)
-                    throw Fail("Only base64 data is allowed");
+                    return Fail(ref call, "Only base64 data is allowed");
                 continue;
             }
             if (isStrict && padding > 0)
-                throw Fail("Discontinuous padding not allowed");
+                return Fail(ref call, "Discontinuous padding not allowed");
             padding = 0;
             bits = bits << 6 | value;
-            if (++count % 4 != 1)
+            count++;
+            if (count % 4 != 1)
                 result.Add((byte)(bits >> (4 - count % 4) * 2 % 8));
         }
         if (count % 4 == 1)
         {
-            throw Fail(
+            return Fail(
+                ref call,
                 "Invalid base64-encoded string: number of data characters "
                     + $"({count}) cannot be 1 more than a multiple of 4"
             );
         }
         return count % 4 == 0 || count % 4 + padding >= 4
-            ? new BytesObject(result.ToArray())
-            : throw Fail("Incorrect padding");
+            ? (Value)new BytesObject(result.ToArray())
+            : Fail(ref call, "Incorrect padding");
     }
 
-    private static ProgramError Fail(string message) => new(new ExceptionObject(Error, message));
+    private static Value Fail(ref NativeCall call, string message) => call.Raise(new ExceptionObject(Error, message));
 
     private static Value Encode32(ref NativeCall call, string letters)
     {
@@ -208,11 +213,11 @@ internal static class Base64Module
             text.AsSpan().Replace((byte)'1', one);
         }
         if (text.Length % 8 != 0)
-            throw Fail("Incorrect padding");
+            return Fail(ref call, "Incorrect padding");
         var result = new MeteredList<byte>(call.Meter);
         int end = text.AsSpan().TrimEnd((byte)'=').Length;
         if (text.Length - end is not (0 or 1 or 3 or 4 or 6))
-            throw Fail("Incorrect padding");
+            return Fail(ref call, "Incorrect padding");
         int bits = 0;
         int count = 0;
         bool isAnyCase = call.Truth(1);
@@ -221,7 +226,7 @@ internal static class Base64Module
             char letter = isAnyCase ? char.ToUpperInvariant((char)character) : (char)character;
             int value = letters.IndexOf(letter);
             if (value < 0)
-                throw Fail("Non-base32 digit found");
+                return Fail(ref call, "Non-base32 digit found");
             bits = (bits & 0x7F) << 5 | value;
             count += 5;
             if (count < 8)
@@ -261,11 +266,11 @@ internal static class Base64Module
         byte[] text = Read(ref call, 0);
         call.Meter.Loop(text.Length);
         if (text.Length % 2 != 0)
-            throw Fail("Odd-length string");
+            return Fail(ref call, "Odd-length string");
         byte[] result = call.Meter.NewArray<byte>(text.Length / 2);
         return Convert.FromHexString(text, result, out _, out _) == System.Buffers.OperationStatus.Done
-            ? new BytesObject(result)
-            : throw Fail("Non-hexadecimal digit found");
+            ? (Value)new BytesObject(result)
+            : Fail(ref call, "Non-hexadecimal digit found");
     }
 
     private static Value Decode16(ref NativeCall call)
@@ -274,7 +279,7 @@ internal static class Base64Module
         call.Meter.Loop(text.Length);
         bool isAnyCase = call.Truth(1);
         if (Array.Exists(text, digit => !char.IsAsciiHexDigit((char)digit) || !isAnyCase && digit is >= (byte)'a'))
-            throw Fail("Non-base16 digit found");
+            return Fail(ref call, "Non-base16 digit found");
         return FromHexadecimal(ref call);
     }
 }

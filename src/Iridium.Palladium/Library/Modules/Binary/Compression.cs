@@ -66,7 +66,8 @@ internal static class Compression
     [ChargedByCaller("The number of bytes.")]
     private static uint Adler32(ReadOnlySpan<byte> bytes, uint start)
     {
-        (uint low, uint high) = (start & 0xFFFF, start >> 16);
+        uint low = start & 0xFFFF;
+        uint high = start >> 16;
         foreach (byte one in bytes)
         {
             low = (low + one) % 65521;
@@ -91,7 +92,9 @@ internal static class Compression
     private static Value Inflate(ref NativeCall call)
     {
         ReadOnlySpan<byte> input = BytesLike.Read(call[0]);
-        (long header, long resume, long limit) = (call.Integer(1), call.Integer(2), call.Integer(4));
+        long header = call.Integer(1);
+        long resume = call.Integer(2);
+        long limit = call.Integer(4);
         if (header < 0 || resume < header || resume > 8L * input.Length)
             return call.Raise(ErrorKind.ValueError, "position out of range");
         var inflater = new Inflater(call.Meter, input, BytesLike.Read(call[3]));

@@ -95,14 +95,18 @@ internal static class Deflate
         if (index + MinLength > bytes.Length)
             return (0, 0);
         ReadOnlySpan<byte> wanted = bytes.Slice(index, Math.Min(MaxLength, bytes.Length - index));
-        (int best, int distance) = (0, 0);
+        int best = 0;
+        int distance = 0;
         int place = last[Hash(bytes, index) % last.Length] - 1;
         for (int tries = 0; tries < MaxChainLength && place >= 0 && index - place < Window; tries++)
         {
             meter.Work(1);
             int length = wanted.CommonPrefixLength(bytes[place..]);
             if (length > best)
-                (best, distance) = (length, index - place);
+            {
+                best = length;
+                distance = index - place;
+            }
             int next = before[place % Window] - 1;
             if (next >= place)
                 break;
@@ -201,7 +205,8 @@ internal static class Deflate
         {
             if (_count > 0)
                 _bytes.Add((byte)_bits);
-            (_bits, _count) = (0, 0);
+            _bits = 0;
+            _count = 0;
         }
     }
 }

@@ -103,7 +103,8 @@ internal sealed class DigestState
             int count = Math.Min(block.Length - used, bytes.Length);
             bytes[..count].CopyTo(block[used..]);
             bytes = bytes[count..];
-            (used, length) = (used + count, length + count);
+            used = used + count;
+            length = length + count;
         }
         hash[^1] = (ulong)length;
     }

@@ -52,7 +52,8 @@ internal sealed class Keccak(string name, int size, int rate, byte suffix) : Dig
                 for (int y = 0; y < 25; y += 5)
                     state[x + y] ^= mix;
             }
-            (int i, int j) = (1, 0);
+            int i = 1;
+            int j = 0;
             ulong moved = state[1];
             for (int step = 1; step <= 24; step++)
             {

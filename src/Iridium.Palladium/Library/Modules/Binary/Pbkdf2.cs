@@ -61,7 +61,10 @@ internal sealed class Pbkdf2 : LibraryObject
         string? name = _keyed?.Digest.Name;
         fields.Visit(ref name);
         if (fields.IsReading)
-            (_keyed, _salted) = (new DigestState(Digest.All[name!]), new DigestState(Digest.All[name!]));
+        {
+            _keyed = new DigestState(Digest.All[name!]);
+            _salted = new DigestState(Digest.All[name!]);
+        }
         _keyed!.Visit(fields);
         _salted.Visit(fields);
         fields.Visit(ref _last);
@@ -85,9 +88,11 @@ internal sealed class Pbkdf2 : LibraryObject
             Span<byte> sum = _key.AsSpan(_done, Math.Min(_last.Length, _key!.Length - _done));
             for (int index = 0; index < sum.Length; index++)
                 sum[index] ^= _last[index];
-            if (++_round < _rounds)
+            _round++;
+            if (_round < _rounds)
                 continue;
-            (_done, _round) = (_done + sum.Length, 0);
+            _done = _done + sum.Length;
+            _round = 0;
             if (_done == _key.Length)
                 return new BytesObject(_key);
         }

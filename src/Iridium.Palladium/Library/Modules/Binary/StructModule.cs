@@ -88,8 +88,8 @@ internal static class StructModule
         {
             '?' => ValueMachine.TryTruth(value, out _) ? null : Classes.Bool,
             _ when letter is 's' or 'p' or 'c' || value.IsFloat || PlainData.IsNumber(PlainData.Unwrap(value)) => null,
-            'f' or 'd' or 'e' when machine.FindMember(value, "__float__").IsBound => Classes.Float,
-            _ => machine.FindMember(value, "__index__").IsBound ? Classes.Int : null,
+            'f' or 'd' or 'e' when machine.Members.FindMember(value, "__float__").IsBound => Classes.Float,
+            _ => machine.Members.FindMember(value, "__index__").IsBound ? Classes.Int : null,
         };
 
     private static Value PackInto(ref NativeCall call)

@@ -48,7 +48,7 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
         fields.Visit(ref items);
         fields.Visit(ref _maxLength);
         int capacity = _ring.Length;
-        if (fields.SnapshotFormat >= 5)
+        if (fields.IsSnapshot)
             fields.Visit(ref capacity);
         if (!fields.IsReading)
             return;

@@ -60,7 +60,8 @@ internal sealed class PlainCopy(Meter meter)
 
     private bool Admit(int count)
     {
-        if ((_items += 4 + count) > MaxItems)
+        _items += 4 + count;
+        if (_items > MaxItems)
             return false;
         meter.Work(4 + count);
         return true;
@@ -71,8 +72,11 @@ internal sealed class PlainCopy(Meter meter)
         var copy = new ListObject(meter, list.Items);
         _copies[list] = copy;
         foreach (ref Value item in copy.Items)
-            if (!(item = Copy(item, depth)).IsBound)
+        {
+            item = Copy(item, depth);
+            if (!item.IsBound)
                 return default;
+        }
         return copy;
     }
 

@@ -79,16 +79,16 @@ internal static class DateClasses
     /// <summary><c>__format__</c> calls <c>strftime</c> or <c>str</c>, including overrides.</summary>
     public static Value Format(ref NativeCall call) =>
         call.String(1).Length == 0
-            ? call.Call(call.Machine.FindMember(call[0], "__str__"), call[0])
-            : call.Call(call.Machine.FindMember(call[0], "strftime"), call[0], call[1]);
+            ? call.Call(call.Machine.Members.FindMember(call[0], "__str__"), call[0])
+            : call.Call(call.Machine.Members.FindMember(call[0], "strftime"), call[0], call[1]);
 
     /// <summary>
     /// Completes a call of <c>__str__</c> for an instance of a subclass, which can override <c>isoformat</c>.
     /// </summary>
     public static Value CallIsoFormat(ref NativeCall call) =>
         call[0].Ref is DateTimeObject
-            ? call.Call(call.Machine.FindMember(call[0], "isoformat"), call[0], " ")
-            : call.Call(call.Machine.FindMember(call[0], "isoformat"), call[0]);
+            ? call.Call(call.Machine.Members.FindMember(call[0], "isoformat"), call[0], " ")
+            : call.Call(call.Machine.Members.FindMember(call[0], "isoformat"), call[0]);
 
     private static ClassObject ClassOf(ref NativeCall call) => call[0].Ref as ClassObject ?? Classes.Of(call[0]);
 }

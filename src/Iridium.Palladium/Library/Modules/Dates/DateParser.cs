@@ -150,14 +150,20 @@ internal sealed class DateParser
                     pattern.Append('\\');
                 pattern.Append(character);
             }
-            else if (++index == expanded.Length)
-                throw ProgramErrors.Value($"stray % in format {Literals.Of(format)}");
-            else if (expanded[index] == '%')
-                pattern.Append('%');
-            else if (Patterns.TryGetValue(expanded[index], out string? part))
-                pattern.Append($"(?P<{expanded[index]}>{part})");
             else
-                throw ProgramErrors.Value($"'{expanded[index]}' is a bad directive in format {Literals.Of(format)}");
+            {
+                index++;
+                if (index == expanded.Length)
+                    throw ProgramErrors.Value($"stray % in format {Literals.Of(format)}");
+                if (expanded[index] == '%')
+                    pattern.Append('%');
+                else if (Patterns.TryGetValue(expanded[index], out string? part))
+                    pattern.Append($"(?P<{expanded[index]}>{part})");
+                else
+                    throw ProgramErrors.Value(
+                        $"'{expanded[index]}' is a bad directive in format {Literals.Of(format)}"
+                    );
+            }
         }
         return pattern.Finish();
     }

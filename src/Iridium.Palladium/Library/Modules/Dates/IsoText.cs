@@ -93,10 +93,10 @@ internal static class IsoText
             dayNumber = DayObject.DayOfIsoWeek(year, week, weekday);
             return true;
         }
+        bool hasCalendarForm = text.Length == 8 + 2 * dash && (dash != 1 || text[7] == '-');
         if (
-            text.Length != 8 + 2 * dash
+            !hasCalendarForm
             || !TryRead(text, 4 + dash, 2, out int month)
-            || dash == 1 && text[7] != '-'
             || !TryRead(text, 6 + 2 * dash, 2, out int day)
         )
             return false;
@@ -116,12 +116,8 @@ internal static class IsoText
         int sign = text.IndexOfAny('+', '-', 'Z');
         ReadOnlySpan<char> clock = sign < 0 ? text : text[..sign];
         // CPython skips a space before the zone, as git writes it, except after a fraction of fewer than six digits.
-        if (
-            sign > 0
-            && clock[^1] == ' '
-            && clock.IndexOfAny('.', ',') is var point
-            && (point < 0 || clock.Length - point > 7)
-        )
+        bool hasShortFraction = clock.IndexOfAny('.', ',') is >= 0 and var point && clock.Length - point <= 7;
+        if (sign > 0 && clock[^1] == ' ' && !hasShortFraction)
             clock = clock[..^1];
         if (!TryParseParts(clock, out microseconds, out int hour, out int minute, out int second))
             return false;
@@ -186,7 +182,9 @@ internal static class IsoText
         out int second
     )
     {
-        (fraction, minute, second) = (0, 0, 0);
+        fraction = 0;
+        minute = 0;
+        second = 0;
         if (!TryRead(text, 0, 2, out hour))
             return false;
         int at = 2;
@@ -205,7 +203,8 @@ internal static class IsoText
             return true;
         if (text[at] is not ('.' or ',') && (colon == 0 || text[at] != ':') || at + 1 == text.Length)
             return false;
-        if (text[++at..].ContainsAnyExceptInRange('0', '9'))
+        at++;
+        if (text[at..].ContainsAnyExceptInRange('0', '9'))
             return false;
         for (long unit = 100_000; at < text.Length && unit > 0; at++, unit /= 10)
             fraction += (text[at] - '0') * unit;

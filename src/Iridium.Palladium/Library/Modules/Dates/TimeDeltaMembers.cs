@@ -76,7 +76,10 @@ internal static class TimeDeltaMembers
     public static BigInteger DivideRounded(BigInteger left, BigInteger right)
     {
         if (right.Sign < 0)
-            (left, right) = (-left, -right);
+        {
+            left = -left;
+            right = -right;
+        }
         BigInteger quotient = BigInteger.DivRem(left, right, out BigInteger rest);
         int order = (2 * BigInteger.Abs(rest)).CompareTo(right);
         return order > 0 || order == 0 && !quotient.IsEven ? quotient + left.Sign : quotient;
@@ -131,7 +134,8 @@ internal static class TimeDeltaMembers
     /// <summary>Returns the duration, or null unless every argument is a 32-bit integer.</summary>
     private static TimeDeltaObject? SumOfSmallIntegers(ref NativeCall call)
     {
-        (long days, long microseconds) = (0, 0);
+        long days = 0;
+        long microseconds = 0;
         for (int index = 0; index < Units.Length; index++)
         {
             if (call[index + 1] is not { IsInteger: true, Bits: >= int.MinValue and <= int.MaxValue } count)

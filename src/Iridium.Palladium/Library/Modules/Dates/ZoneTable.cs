@@ -65,11 +65,13 @@ internal sealed class ZoneTable
     public Period AtLocal(long local, bool isSecond)
     {
         local = InTable(local);
-        (int low, int high) = (0, _periods.Length - 1);
+        int low = 0;
+        int high = _periods.Length - 1;
         while (low < high)
         {
             int middle = (low + high + 1) / 2;
-            (long before, long after) = (_periods[middle - 1].Offset, _periods[middle].Offset);
+            long before = _periods[middle - 1].Offset;
+            long after = _periods[middle].Offset;
             if (local >= _periods[middle].Start + (isSecond ? Math.Min(before, after) : Math.Max(before, after)))
                 low = middle;
             else
@@ -83,7 +85,8 @@ internal sealed class ZoneTable
     public long OffsetAtUtc(long utc, out bool isSecond)
     {
         utc = InTable(utc);
-        (int low, int high) = (0, _periods.Length - 1);
+        int low = 0;
+        int high = _periods.Length - 1;
         while (low < high)
         {
             int middle = (low + high + 1) / 2;

@@ -160,14 +160,14 @@ internal static class ContextMembers
                 index < call.Count && call.Has(index) ? DecimalMembers.Other(ref call, index) : Value.None;
         var inner = new NativeCall(call.Machine, arguments, method);
         DecimalContext outer = DecimalMembers.Context(ref call);
-        call.Meter.ArithmeticContext = Self(ref call);
+        call.Meter.Heap.ArithmeticContext = Self(ref call);
         try
         {
             return method.Code(ref inner);
         }
         finally
         {
-            call.Meter.ArithmeticContext = outer;
+            call.Meter.Heap.ArithmeticContext = outer;
         }
     }
 

@@ -146,7 +146,11 @@ internal static class DecimalArithmetic
         {
             BigInteger shorter = BigInteger.DivRem(digits, PowersOfTen.Of(step), out BigInteger rest);
             if (rest.IsZero)
-                (digits, exponent, left) = (shorter, exponent + step, left - step);
+            {
+                digits = shorter;
+                exponent = exponent + step;
+                left = left - step;
+            }
             else
                 left = step - 1;
         }

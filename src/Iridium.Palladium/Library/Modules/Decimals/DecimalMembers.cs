@@ -197,8 +197,8 @@ internal static class DecimalMembers
 
     /// <summary>Returns the program's current context.</summary>
     public static DecimalContext Context(ref NativeCall call) =>
-        call.Meter.ArithmeticContext as DecimalContext
-        ?? (DecimalContext)(call.Meter.ArithmeticContext = DecimalModule.NewContext(call.Machine));
+        call.Meter.Heap.ArithmeticContext as DecimalContext
+        ?? (DecimalContext)(call.Meter.Heap.ArithmeticContext = DecimalModule.NewContext(call.Machine));
 
     private static DecimalObject ChargedSelf(ref NativeCall call) => call.Object<DecimalObject>(0).Charge(call.Meter);
 

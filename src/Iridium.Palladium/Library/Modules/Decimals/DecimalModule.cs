@@ -77,7 +77,7 @@ internal static class DecimalModule
         foreach (string template in (ReadOnlySpan<string>)["DefaultContext", "ExtendedContext", "BasicContext"])
             if (call.Machine.Singletons?.Get(template).Ref == context)
                 context = context.Copy(call.Meter);
-        call.Meter.ArithmeticContext = context;
+        call.Meter.Heap.ArithmeticContext = context;
         return Value.None;
     }
 }

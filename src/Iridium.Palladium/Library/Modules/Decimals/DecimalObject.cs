@@ -269,6 +269,6 @@ internal sealed class DecimalObject : LibraryObject
     }
 
     private static DecimalContext ContextOf(Meter meter) =>
-        meter.ArithmeticContext as DecimalContext
-        ?? (DecimalContext)(meter.ArithmeticContext = new DecimalContext(meter));
+        meter.Heap.ArithmeticContext as DecimalContext
+        ?? (DecimalContext)(meter.Heap.ArithmeticContext = new DecimalContext(meter));
 }

@@ -39,13 +39,17 @@ internal sealed class LocalContext : LibraryObject
     /// <summary>Otherwise all later calls would silently compute with the aborted call's precision.</summary>
     internal override void OnCallAborted(Meter meter) => Leave(meter);
 
-    private void Leave(Meter meter) => (meter.ArithmeticContext, _outer) = (_outer ?? meter.ArithmeticContext, null);
+    private void Leave(Meter meter)
+    {
+        meter.Heap.ArithmeticContext = _outer ?? meter.Heap.ArithmeticContext;
+        _outer = null;
+    }
 
     private static Value Enter(ref NativeCall call)
     {
         LocalContext self = call.Object<LocalContext>(0);
         self._outer = DecimalMembers.Context(ref call);
-        call.Meter.ArithmeticContext = self._inner;
+        call.Meter.Heap.ArithmeticContext = self._inner;
         return self._inner!;
     }
 

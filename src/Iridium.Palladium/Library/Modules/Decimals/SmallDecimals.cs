@@ -49,13 +49,12 @@ internal static class SmallDecimals
     public static bool TryAlign(DecimalObject left, DecimalObject right, out long first, out long second)
     {
         long exponent = Math.Min(left.Exponent, right.Exponent);
-        (first, second) = (
-            Shift(left.SmallDigits, left.Exponent - exponent),
-            Shift(right.SmallDigits, right.Exponent - exponent)
-        );
+        first = Shift(left.SmallDigits, left.Exponent - exponent);
+        second = Shift(right.SmallDigits, right.Exponent - exponent);
         if (first < 0 || second < 0)
             return false;
-        (first, second) = (left.IsNegative ? -first : first, right.IsNegative ? -second : second);
+        first = left.IsNegative ? -first : first;
+        second = right.IsNegative ? -second : second;
         return true;
     }
 
@@ -134,7 +133,8 @@ internal static class SmallDecimals
     [Bounded("It rejects more than 18 characters.")]
     public static long Parse(ReadOnlySpan<char> text, out bool isNegative, out int places)
     {
-        (isNegative, places) = (text.StartsWith('-'), 0);
+        isNegative = text.StartsWith('-');
+        places = 0;
         if (isNegative)
             text = text[1..];
         if (text.Length > MaxDigits || text is "" or ".")

@@ -74,7 +74,8 @@ internal static class WideDecimals
         {
             int step = Math.Min(shift - done, digitsPerStep);
             (UInt128 more, rest) = UInt128.DivRem(rest * Powers[step], divisor);
-            (quotient, done) = (quotient * Powers[step] + more, done + step);
+            quotient = quotient * Powers[step] + more;
+            done = done + step;
         }
         // An exact quotient keeps only the digits that it needs. In another, the last digit stands for all that follow.
         if (rest == 0)
@@ -100,7 +101,10 @@ internal static class WideDecimals
         int dropped = count - (int)context.Precision;
         digits = Round(digits, dropped, isNegative, context.Rounding, out bool isExact);
         if (digits == Powers[context.Precision])
-            (digits, dropped) = (Powers[context.Precision - 1], dropped + 1);
+        {
+            digits = Powers[context.Precision - 1];
+            dropped = dropped + 1;
+        }
         context.SignalRounding(isExact);
         return Create(isNegative, digits, exponent + dropped);
     }
@@ -127,7 +131,10 @@ internal static class WideDecimals
     {
         for (int step = 16; step > 0; step /= 2)
             if (step <= places && UInt128.DivRem(digits, Powers[step]) is var (shorter, rest) && rest == 0)
-                (digits, places) = (shorter, places - step);
+            {
+                digits = shorter;
+                places = places - step;
+            }
         return (digits, places);
     }
 

@@ -28,9 +28,10 @@ internal sealed class PartialCall() : CallShortcut(Type)
             || partial.GetAttribute("func") is not { IsBound: true } function
             || partial.GetAttribute("args").Ref is not TupleObject stored
             || partial.GetAttribute("keywords").Ref is not DictObject named
-            || stored.Count + arguments.Length > FieldSlots.MaxFields
-            || !keywords.IsEmpty && named.Count > 0
         )
+            return default;
+        bool mergesKeywords = !keywords.IsEmpty && named.Count > 0;
+        if (mergesKeywords || stored.Count + arguments.Length > FieldSlots.MaxFields)
             return default;
         machine.Meter.Work(2);
         if (!keywords.IsEmpty)

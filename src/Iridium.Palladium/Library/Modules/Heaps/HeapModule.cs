@@ -145,7 +145,10 @@ internal static class HeapModule
             && first.Shape == second.Shape
             && first.Shape == Classes.Tuple.EmptyShape
         )
-            (left, right) = (first[0], second[0]);
+        {
+            left = first[0];
+            right = second[0];
+        }
         less = left.IsInteger ? left.Bits < right.Bits : left.Float < right.Float;
         return left.Ref == right.Ref
             && (left.IsInteger ? left.Bits != right.Bits : left.IsFloat && (less || right.Float < left.Float));

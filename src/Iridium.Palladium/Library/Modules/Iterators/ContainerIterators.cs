@@ -111,7 +111,10 @@ internal sealed class SliceIterator(Value source, long skipped, long count) : Co
         {
             call.Work(1);
             if (!call.Machine.TryNext(_source, out _))
-                (_skipped, _count) = (1, 0);
+            {
+                _skipped = 1;
+                _count = 0;
+            }
         }
         if (_count == 0 || !call.Machine.TryNext(_source, out Value item))
             return default;
@@ -154,7 +157,8 @@ internal sealed class PairwiseIterator(Value source) : ContainerIterator(Type)
     {
         if (!_previous.IsBound || _source.Ref is not IteratorObject items || !items.TryTakePlain(ref second))
             return false;
-        (first, _previous) = (_previous, second);
+        first = _previous;
+        _previous = second;
         return true;
     }
 }

@@ -24,7 +24,8 @@ internal sealed class CountIterator(Value next, Value step) : NativeIterator(Typ
                 static (ref call) =>
                 {
                     var self = call.Object<CountIterator>(0);
-                    (Value current, self._next) = (self._next, call[1]);
+                    Value current = self._next;
+                    self._next = call[1];
                     return current;
                 }
             },
@@ -63,7 +64,7 @@ internal sealed class CountIterator(Value next, Value step) : NativeIterator(Typ
             if (
                 !PlainData.IsNumber(call[index])
                 && call[index].Ref is not ComplexObject
-                && !call.Machine.FindMember(call[index], "__float__").IsBound
+                && !call.Machine.Members.FindMember(call[index], "__float__").IsBound
             )
                 return call.Raise(ErrorKind.TypeError, "a number is required");
         }

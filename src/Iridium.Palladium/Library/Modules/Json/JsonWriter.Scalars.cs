@@ -118,7 +118,10 @@ internal sealed partial class JsonWriter
         dict.ChargeForDeletedEntries(meter);
         for (int index = 0, count = 0; index < dict.End; index++)
             if (dict.IsAt(index))
-                (keys[count], places[count++]) = (dict.KeyAt(index), index);
+            {
+                keys[count] = dict.KeyAt(index);
+                places[count++] = index;
+            }
         if (!Sorting.TrySort(meter, keys, places, isReversed: false, raises: true))
             throw ProgramErrors.Type("keys that compare by code of the program cannot be sorted in Iridium");
         var sorted = new DictObject(meter);

@@ -81,8 +81,7 @@ internal sealed partial class JsonWriter : LibraryObject
         Meter meter = machine.Meter;
         asks = false;
         int before = _text.Length;
-        int count = 0;
-        while (count++ < ValuesPerStep)
+        for (int count = 0; count < ValuesPerStep; count++)
         {
             meter.Work(1);
             if (_hasValue)
@@ -146,7 +145,7 @@ internal sealed partial class JsonWriter : LibraryObject
     }
 
     private static bool Overrides(ValueMachine machine, Value value, string method) =>
-        machine.FindUserMember(Classes.Of(value), method).IsBound && machine.HasPrelude("json_dump_rest");
+        machine.Members.FindUserMember(Classes.Of(value), method).IsBound;
 
     private bool Begin(Meter meter, Value value, HeapObject items, int count, char begin, char end)
     {

@@ -56,8 +56,8 @@ internal static class FloatFunctions
     public static bool NeedsMethod(ref NativeCall call, int index) =>
         call[index].Object is LibraryObject or InstanceObject { Payload.IsBound: false }
         && (
-            call.Machine.FindMember(call[index], "__float__").IsBound
-            || call.Machine.FindMember(call[index], "__index__").IsBound
+            call.Machine.Members.FindMember(call[index], "__float__").IsBound
+            || call.Machine.Members.FindMember(call[index], "__index__").IsBound
         );
 
     public static ProgramError DomainError() => ProgramErrors.Value("math domain error");

@@ -156,15 +156,18 @@ internal static class MathModule
         if (call[0].IsFloat && Math.Abs(call[0].Float) < 9e18)
             return (long)round(call[0].Float);
         Value value = PlainData.Unwrap(call[0]);
-        if (call[0].Ref is InstanceObject instance && call.Machine.FindUserMember(instance.Class, method).IsBound)
-            return call.Call(call.Machine.FindMember(call[0], method), instance);
+        if (
+            call[0].Ref is InstanceObject instance
+            && call.Machine.Members.FindUserMember(instance.Class, method).IsBound
+        )
+            return call.Call(call.Machine.Members.FindMember(call[0], method), instance);
         if (value.IsFloat)
             return Value.Of(Formatting.NumberText.ToInteger(round(value.Float)));
         if (value.IsIntegral)
             return value.Bits;
         if (value.Ref is BigIntegerObject)
             return value;
-        Value own = call.Machine.FindMember(value, method);
+        Value own = call.Machine.Members.FindMember(value, method);
         if (own.IsBound)
             return call.Call(own, value);
         if (method == "__trunc__")

@@ -30,20 +30,21 @@ internal static class StatisticsModule
             return Value.None;
         call.Work(16 + values.Length);
         Span<(Int128 Sum, UInt128 Squares)> byExponent = stackalloc (Int128, UInt128)[Highest - Lowest + 1];
-        (int lowest, int highest, bool hasFloat) = (0, 0, false);
+        int lowest = 0;
+        int highest = 0;
+        bool hasFloat = false;
         foreach (Value value in values)
         {
             if (!TrySplit(value, out long mantissa, out int exponent))
                 return Value.None;
-            (lowest, highest, hasFloat) = (
-                Math.Min(lowest, exponent),
-                Math.Max(highest, exponent),
-                hasFloat || value.IsFloat
-            );
+            lowest = Math.Min(lowest, exponent);
+            highest = Math.Max(highest, exponent);
+            hasFloat = hasFloat || value.IsFloat;
             byExponent[exponent - Lowest].Sum += mantissa;
             byExponent[exponent - Lowest].Squares += (UInt128)Math.BigMul(mantissa, mantissa);
         }
-        (BigInteger sum, BigInteger squares) = (0, 0);
+        BigInteger sum = 0;
+        BigInteger squares = 0;
         for (int exponent = lowest; exponent <= highest; exponent++)
         {
             if (byExponent[exponent - Lowest] is var (part, squaresOfPart) && squaresOfPart == 0)
@@ -63,7 +64,8 @@ internal static class StatisticsModule
 
     private static bool TrySplit(Value value, out long mantissa, out int exponent)
     {
-        (mantissa, exponent) = (value.IsFloat ? 0 : value.Bits, 0);
+        mantissa = value.IsFloat ? 0 : value.Bits;
+        exponent = 0;
         if (!value.IsFloat)
             return value is { IsIntegral: true, Bits: > -(1L << MantissaBits) and < 1L << MantissaBits };
         if (value.Float == 0)

@@ -63,8 +63,11 @@ internal sealed class AttributeGetter(TupleObject? names) : LibraryObject(Type),
         machine.Meter.Take(TupleObject.BytesFor(0));
         Value[] items = machine.Meter.NewArray<Value>(_names.Count);
         for (int index = 0; index < items.Length; index++)
-            if (!(items[index] = Find(machine, source, _names[index].String!)).IsBound)
+        {
+            items[index] = Find(machine, source, _names[index].String!);
+            if (!items[index].IsBound)
                 return default;
+        }
         return new TupleObject(items);
     }
 

@@ -48,11 +48,11 @@ internal sealed class HostObject(string kind, string methods, DictObject? member
     {
         if (
             HostMethod.TargetOf(request) is not { } target
-            || reply is not HostReply.Result { Value.Ref: TupleObject both }
+            || reply is not FunctionReply.Result { Value.Ref: TupleObject both }
         )
             return reply;
         target._fields = ((HostObject)both[1].Ref!).Fields;
-        return new HostReply.Result(both[0]);
+        return new FunctionReply.Result(both[0]);
     }
 
     public override void VisitFields(IFieldVisitor fields)
@@ -66,7 +66,8 @@ internal sealed class HostObject(string kind, string methods, DictObject? member
 
     private static Value Attribute(ref NativeCall call)
     {
-        (HostObject self, string name) = (call.Object<HostObject>(0), call.Name(1));
+        HostObject self = call.Object<HostObject>(0);
+        string name = call.Name(1);
         if (self.Fields.Get(name) is { IsBound: true } field)
             return field;
         if (!self.HasMethod(name))

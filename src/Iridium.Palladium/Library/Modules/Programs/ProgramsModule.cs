@@ -1,3 +1,4 @@
+using Iridium.Palladium.Linkage;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Programs;
@@ -222,7 +223,7 @@ internal static class ProgramsModule
                 { "until", "predicate, /", static (ref call) => TasksModule.InLoop(ref call, "until", call[0]) },
                 { "PendingTimer", PendingTimer.Type },
                 { "Timer", TimerObject.Type },
-                { "testing", static (ref call) => call.Machine.ModuleOf(TestingModule.Name)! },
+                { "testing", static (ref call) => call.Machine.Modules.Find(TestingModule.Name)! },
                 {
                     "watch",
                     "program, function, /, *arguments, **named",
@@ -287,11 +288,11 @@ internal static class ProgramsModule
     {
         if (call[2].IsNone == call[3].IsNone)
             return call.Raise(ErrorKind.TypeError, "schedule() takes either cron= or every=");
-        Exchange.Overlap? overlap = call.String(6) switch
+        Overlap? overlap = call.String(6) switch
         {
-            "skip" => Exchange.Overlap.Skip,
-            "queue" => Exchange.Overlap.Queue,
-            "allow" => Exchange.Overlap.Allow,
+            "skip" => Overlap.Skip,
+            "queue" => Overlap.Queue,
+            "allow" => Overlap.Allow,
             _ => null,
         };
         if (overlap is null)
@@ -368,14 +369,26 @@ internal static class ProgramsModule
         Value to,
             name;
         if (function.Ref is ProgramFunction other)
-            (to, name) = (other.Program, other.Name);
+        {
+            to = other.Program;
+            name = other.Name;
+        }
         // Only what has a name in the module is found again when the time has come.
         else if (function.Ref is FunctionObject own && call.Machine.FindVariable(own.Name).Ref == own)
-            (to, name) = (Value.None, own.Name);
+        {
+            to = Value.None;
+            name = own.Name;
+        }
         else if (NameInMainModule(ref call, function) is { } decorated)
-            (to, name) = (Value.None, call.NewString(decorated));
+        {
+            to = Value.None;
+            name = call.NewString(decorated);
+        }
         else if (function.Ref is FunctionObject tested && TestingModule.NameInTest(call.Machine, tested) is { } path)
-            (to, name) = (Value.None, path);
+        {
+            to = Value.None;
+            name = path;
+        }
         else
             return call.Raise(
                 ErrorKind.TypeError,
@@ -396,13 +409,13 @@ internal static class ProgramsModule
         if (function.Ref is not (FunctionObject or InstanceObject))
             return null;
         (string? Name, int Slot) first = (null, int.MaxValue);
-        foreach ((string name, int slot) in machine.Program.Modules[machine.MainModuleNumber].Globals)
+        foreach ((string name, int slot) in machine.Program.Modules[machine.Modules.MainNumber].Globals)
         {
             if (slot > first.Slot || machine.Globals[slot].Ref != function.Ref)
                 continue;
             // Deciding can take another pass over all variables, and a search of the object's classes.
             call.Meter.Loop(machine.Program.Globals.Length + Classes.Of(function).Mro.Length);
-            if (Exchange.OwnFunctions.Find(machine, name, isInternal: true).IsBound)
+            if (OwnDefinitions.Find(machine, name).IsBound)
                 first = (name, slot);
         }
         return first.Name;

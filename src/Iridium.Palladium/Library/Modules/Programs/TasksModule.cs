@@ -1,9 +1,9 @@
-using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Linkage;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Programs;
 
-/// <summary>What the event loop asks of its host. <see cref="LoopRequest"/> describes each request.</summary>
+/// <summary>What the event loop asks of its host. <see cref="Exchange.LoopRequest"/> describes each request.</summary>
 internal static class TasksModule
 {
     /// <summary>
@@ -75,14 +75,14 @@ internal static class TasksModule
         [Bounded("Callers list them.")] params ReadOnlySpan<Value> arguments
     )
     {
-        if (!call.Machine.HasModule(StepsModule))
+        if (!call.Machine.Modules.Has(StepsModule))
             return call.Raise(
                 ErrorKind.RuntimeError,
                 "an async host function or call() must be awaited in an `async def` function"
             );
         return
-            call.Machine.ModuleOf(StepsModule) is { } steps
-            && call.Machine.FindInModule(steps, function) is { IsBound: true } imported
+            call.Machine.Modules.Find(StepsModule) is { } steps
+            && call.Machine.Modules.GetVariable(steps, function) is { IsBound: true } imported
             ? call.Call(imported, arguments)
             : call.Defer(Entry, [function, .. arguments]);
     }

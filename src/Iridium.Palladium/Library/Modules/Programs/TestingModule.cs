@@ -26,18 +26,18 @@ internal static class TestingModule
     /// </summary>
     public static string? NameInTest(ValueMachine machine, FunctionObject function) =>
         DriverOf(machine) is not null
-        && machine.Modules[function.Code.Module] is { } module
-        && machine.FindInModule(module, function.Name).Ref == function
+        && machine.Modules.All[function.Code.Module] is { } module
+        && machine.Modules.GetVariable(module, function.Name).Ref == function
             ? machine.Meter.Interpolate($"{module.Name}:{function.Name}")
             : null;
 
     /// <summary>A program that a test starts has the same image, but has not run the test driver.</summary>
     private static ModuleObject? DriverOf(ValueMachine machine) =>
-        machine.IsInternal(Driver) ? machine.ModuleOf(Driver) : null;
+        machine.Modules.IsInternal(Driver) ? machine.Modules.Find(Driver) : null;
 
     private static Value Advance(ref NativeCall call) =>
         DriverOf(call.Machine) is { } driver
-        && call.Machine.FindInModule(driver, "advance") is { IsBound: true } advance
+        && call.Machine.Modules.GetVariable(driver, "advance") is { IsBound: true } advance
             ? call.Call(advance, TimerObject.DelayOf(ref call, 0, "advance(): the time"))
             : call.Raise(ErrorKind.RuntimeError, "advance() can be called only by a test that `iridium test` runs");
 }

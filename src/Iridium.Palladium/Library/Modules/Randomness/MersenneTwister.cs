@@ -119,7 +119,8 @@ internal sealed class MersenneTwister
 
     private void Advance(ref int place)
     {
-        if (++place < Words)
+        place++;
+        if (place < Words)
             return;
         _state[0] = _state[Words - 1];
         place = 1;

@@ -161,7 +161,8 @@ internal static class RandomModule
     private static Value Between(ref NativeCall call)
     {
         MersenneTwister twister = Self(ref call).Twister;
-        (Value first, Value last) = (call[1], call[2]);
+        Value first = call[1];
+        Value last = call[2];
         if (
             first.IsInteger
             && last.IsInteger
@@ -169,7 +170,8 @@ internal static class RandomModule
             && (ulong)(last.Bits - first.Bits) < long.MaxValue
         )
             return first.Bits + twister.NextBelow(last.Bits - first.Bits + 1);
-        (BigInteger start, BigInteger end) = (ChargedInteger(ref call, 1), ChargedInteger(ref call, 2) + 1);
+        BigInteger start = ChargedInteger(ref call, 1);
+        BigInteger end = ChargedInteger(ref call, 2) + 1;
         return end > start
             ? Value.Of(start + PlainData.Integer(Below(call.Meter, twister, end - start)))
             : call.Raise(ErrorKind.ValueError, $"empty range in randrange({Format(call.Meter, start, end)})");

@@ -168,10 +168,13 @@ internal static class Selections
         return sums;
     }
 
-    private static double WeightOf(Value weight) =>
-        (weight = PlainData.Unwrap(weight)).IsFloat ? weight.Float
-        : PlainData.IsNumber(weight) ? PlainData.ToFloat(PlainData.Integer(weight))
-        : throw ProgramErrors.Type($"weights must be int or float in Iridium, not {Classes.Of(weight).FullName}");
+    private static double WeightOf(Value given)
+    {
+        Value weight = PlainData.Unwrap(given);
+        return weight.IsFloat ? weight.Float
+            : PlainData.IsNumber(weight) ? PlainData.ToFloat(PlainData.Integer(weight))
+            : throw ProgramErrors.Type($"weights must be int or float in Iridium, not {Classes.Of(weight).FullName}");
+    }
 
     private static double CheckTotal(double total) =>
         !(total > 0) ? throw ProgramErrors.Value("Total of weights must be greater than zero")

@@ -81,8 +81,12 @@ internal sealed class FieldSlots
     public bool TryGetAll(InstanceObject instance, Span<Value> values)
     {
         for (int index = 0; index < _slots.Length; index++)
-            if (!(values[index] = Get(instance, index)).IsBound)
+        {
+            Value value = Get(instance, index);
+            values[index] = value;
+            if (!value.IsBound)
                 return false;
+        }
         return true;
     }
 
@@ -95,9 +99,10 @@ internal sealed class FieldSlots
         if (instance.Shape.IsOpen)
             return instance.GetAttribute(name);
         ref int slot = ref _slots[field];
-        return instance.Shape.HasAt(slot, name) || (slot = instance.Shape.Find(name)) >= 0
-            ? instance.SlotAt(slot)
-            : default;
+        if (instance.Shape.HasAt(slot, name))
+            return instance.SlotAt(slot);
+        slot = instance.Shape.Find(name);
+        return slot >= 0 ? instance.SlotAt(slot) : default;
     }
 
     /// <param name="isRaw">Whether to bypass the class's <c>__setattr__</c>, as a frozen class does.</param>

@@ -34,13 +34,11 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
     public override Value TryCall(ValueMachine machine, ReadOnlySpan<Value> arguments, ReadOnlySpan<Value> keywords)
     {
         ReadOnlySpan<Value> fields = _fields!.Items;
-        if (
-            arguments.Length <= keywords.Length
-            || arguments[0].Ref is not ClassObject type
-            || fields.Length > FieldSlots.MaxFields
-            || type.WorkToFind("") > 0
-            || !type.IsSubclassOf(Classes.Tuple)
-        )
+        if (arguments.Length <= keywords.Length || arguments[0].Ref is not ClassObject type)
+            return default;
+        bool isSimpleTuple =
+            fields.Length <= FieldSlots.MaxFields && type.WorkToFind("") <= 0 && type.IsSubclassOf(Classes.Tuple);
+        if (!isSimpleTuple)
             return default;
         machine.Meter.Work(
             1
@@ -54,8 +52,12 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
         if (!FieldValues.TryBind(fields, fields.Length, arguments[1..], keywords, values))
             return default;
         for (int index = arguments.Length - 1 - keywords.Length; index < values.Length; index++)
-            if (!values[index].IsBound && !(values[index] = _defaults!.Get(fields[index].String!)).IsBound)
+        {
+            if (!values[index].IsBound)
+                values[index] = _defaults!.Get(fields[index].String!);
+            if (!values[index].IsBound)
                 return default;
+        }
         return new TupleObject(values, type);
     }
 

@@ -62,12 +62,9 @@ internal sealed class RecordFields(TupleObject? names) : ComparedFields(Type)
         for (int index = 0; index < _names!.Count && equal; index++)
         {
             (Value first, Value second) = (slots.Get(left, index), slots.Get(right, index));
-            if (
-                !first.IsBound
-                || !second.IsBound
-                || MightDifferFromItself(first) && first.Ref == second.Ref
-                || !PlainData.TryEquals(meter, first, second, out equal)
-            )
+            bool needsGeneralPath =
+                !first.IsBound || !second.IsBound || MightDifferFromItself(first) && first.Ref == second.Ref;
+            if (needsGeneralPath || !PlainData.TryEquals(meter, first, second, out equal))
                 return false;
         }
         return true;
@@ -106,7 +103,7 @@ internal sealed class RecordFields(TupleObject? names) : ComparedFields(Type)
         FieldValues values = default;
         if (
             SlotsOf(meter, instance)?.TryGetAll(instance, values) != true
-            || !PlainData.TryHashAll(meter, values[.._names!.Count], meter.Seed, 0, out hash)
+            || !PlainData.TryHashAll(meter, values[.._names!.Count], meter.Heap.Seed, 0, out hash)
         )
             return false;
         if (hash == -1)

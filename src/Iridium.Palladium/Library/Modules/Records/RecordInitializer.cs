@@ -76,10 +76,10 @@ internal sealed class RecordInitializer() : CallShortcut(Type)
         if (
             call[0].Ref is not InstanceObject instance
             || Of(call.Machine, instance.Class) is not { _names: { } names } initializer
-            || initializer._positional < names.Count
-            || changes.End > names.Count
-            || FieldSlots.Of(call.Meter, instance, names) is not { } slots
         )
+            return Value.None;
+        bool fitsFields = initializer._positional >= names.Count && changes.End <= names.Count;
+        if (!fitsFields || FieldSlots.Of(call.Meter, instance, names) is not { } slots)
             return Value.None;
         FieldValues buffer = default;
         Span<Value> values = buffer[..names.Count];
@@ -93,8 +93,12 @@ internal sealed class RecordInitializer() : CallShortcut(Type)
             values[place] = changes.ItemAt(index);
         }
         for (int index = 0; index < values.Length; index++)
-            if (!values[index].IsBound && !(values[index] = slots.Get(instance, index)).IsBound)
+        {
+            if (!values[index].IsBound)
+                values[index] = slots.Get(instance, index);
+            if (!values[index].IsBound)
                 return Value.None;
+        }
         return call.Call(instance.Class, values);
     }
 
@@ -103,10 +107,10 @@ internal sealed class RecordInitializer() : CallShortcut(Type)
     /// </summary>
     private static RecordInitializer? Of(ValueMachine machine, ClassObject type) =>
         type.Class.IsBuiltIn
-        && machine.FindMember(type, "__init__").Ref is FunctionObject function
+        && machine.Members.FindMember(type, "__init__").Ref is FunctionObject function
         && machine.ShortcutOf(function) is RecordInitializer initializer
-        && !machine.FindOverride(type, "__new__").IsBound
-        && machine.FindMember(type, "__dataclass_fields__").Ref == initializer._fields
+        && !machine.Members.FindOverride(type, "__new__").IsBound
+        && machine.Members.FindMember(type, "__dataclass_fields__").Ref == initializer._fields
             ? initializer
             : null;
 

@@ -64,7 +64,7 @@ internal static class RecordsModule
             return Value.None;
         call.Work(8 + instance.Shape.Count);
         foreach (string hook in CopyHooks)
-            if (call.Machine.FindOverride(instance.Class, hook).IsBound)
+            if (call.Machine.Members.FindOverride(instance.Class, hook).IsBound)
                 return Value.None;
         call.Meter.Take(TupleObject.BytesFor(2) + 2 * TupleObject.BytesFor(instance.Shape.Count));
         return new TupleObject(
@@ -78,17 +78,19 @@ internal static class RecordsModule
     /// </summary>
     private static Value ReplaceItems(ref NativeCall call)
     {
-        (TupleObject fields, DictObject changes) = (call.Object<TupleObject>(1), call.Object<DictObject>(2));
-        if (
-            call[0].Ref is not TupleObject tuple
-            || tuple.Count != fields.Count
-            || tuple.Count > FieldSlots.MaxFields
-            || changes.End > tuple.Count
-            || tuple.Class.Has(ClassTraits.Iteration | ClassTraits.Length)
-            || call.Machine.FindMember(tuple.Class, "_make").Ref
-                is not MethodWrapper { Function.Ref: FunctionObject make }
-            || !call.Machine.Program.Modules[make.Code.Module].IsLibrary
-        )
+        TupleObject fields = call.Object<TupleObject>(1);
+        DictObject changes = call.Object<DictObject>(2);
+        if (call[0].Ref is not TupleObject tuple)
+            return Value.None;
+        bool fitsFields =
+            tuple.Count == fields.Count && tuple.Count <= FieldSlots.MaxFields && changes.End <= tuple.Count;
+        if (!fitsFields || tuple.Class.Has(ClassTraits.Iteration | ClassTraits.Length))
+            return Value.None;
+        bool usesLibraryMake =
+            call.Machine.Members.FindMember(tuple.Class, "_make").Ref
+                is MethodWrapper { Function.Ref: FunctionObject make }
+            && call.Machine.Program.Modules[make.Code.Module].IsLibrary;
+        if (!usesLibraryMake)
             return Value.None;
         call.Work(changes.End * (1 + ArgumentBinder.WorkFor(fields.Items)));
         Value[] items = call.Meter.Copy(tuple.Items);

@@ -74,6 +74,9 @@ internal sealed class DecodedSubject(string text) : LibraryObject(Type)
                 least = index;
         }
         if (!cache.IsEmpty)
-            (cache[least], cache[least + 1]) = (subject, CreditPerUnit * length);
+        {
+            cache[least] = subject;
+            cache[least + 1] = CreditPerUnit * length;
+        }
     }
 }

@@ -63,7 +63,12 @@ internal sealed class MatchState
         Restart(start);
     }
 
-    public void Restart(int start) => (Start, Depth, IsInProgress) = (start, 0, false);
+    public void Restart(int start)
+    {
+        Start = start;
+        Depth = 0;
+        IsInProgress = false;
+    }
 
     /// <summary>
     /// A snapshot omits the capacity of the stack, so a state that is kept gets the capacity that a restored one has.

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
@@ -149,8 +148,11 @@ internal sealed class PatternObject : LibraryObject
     private static bool HasInlineIgnoreCase(ReadOnlySpan<char> text)
     {
         while (text.IndexOf("(?") is >= 0 and var start)
-            if ((text = text[(start + 2)..].TrimStart("aLmsux")) is ['i', ..])
+        {
+            text = text[(start + 2)..].TrimStart("aLmsux");
+            if (text is ['i', ..])
                 return true;
+        }
         return false;
     }
 

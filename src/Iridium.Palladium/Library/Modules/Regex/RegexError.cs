@@ -63,7 +63,8 @@ internal static class RegexError
     private static Value Initialize(ref NativeCall call)
     {
         ExceptionObject self = call.Object<ExceptionObject>(0);
-        (string message, string pattern) = (call[1].String ?? "", call[2].String ?? "");
+        string message = call[1].String ?? "";
+        string pattern = call[2].String ?? "";
         call.Work((message.Length + pattern.Length) / 8);
         if (!call.Memory(600 + 2L * message.Length + 4L * pattern.Length))
             return call.MemoryError();

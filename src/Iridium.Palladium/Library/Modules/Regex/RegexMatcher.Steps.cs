@@ -149,7 +149,8 @@ internal static partial class RegexMatcher
         where T : unmanaged, IBinaryInteger<T>
     {
         int group = code[at + 1];
-        (int start, int end) = (registers[2 * group], registers[2 * group + 1]);
+        int start = registers[2 * group];
+        int end = registers[2 * group + 1];
         int length = end - start;
         if (start < 0 || length < 0 || length > text.Length - position)
             return false;

@@ -94,7 +94,10 @@ internal static partial class RegexMatcher
                 state.Registers[1] = state.Position;
                 return outcome;
             }
-            if (kind != MatchKind.Anywhere || ++state.Start > text.Length)
+            if (kind != MatchKind.Anywhere)
+                return outcome;
+            state.Start++;
+            if (state.Start > text.Length)
                 return outcome;
         }
     }

@@ -142,7 +142,9 @@ internal sealed partial class RegexParser
                     : Error($"missing {terminator}, unterminated name", _position - start);
             _position++;
         }
-        if (start == _position++)
+        bool isEmpty = start == _position;
+        _position++;
+        if (isEmpty)
             throw Error("missing " + what, 1);
         return Written(start, _position - 1);
     }
@@ -207,7 +209,8 @@ internal sealed partial class RegexParser
             _laterGroups.Add((number, _position - name.Length - 1));
         }
         CheckLookbehind(number);
-        if (++_depth > MaxDepth)
+        _depth++;
+        if (_depth > MaxDepth)
             throw new ProgramError(ErrorKind.RecursionError, "maximum recursion depth exceeded");
         RegexNode yes = ParseSequence(ref flags, isFirst: false);
         RegexNode no = Accept('|') ? ParseSequence(ref flags, isFirst: false) : new RegexNode.Sequence([]);

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
-using System.Text;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library.Modules.Regex;
@@ -110,7 +109,8 @@ internal sealed partial class RegexParser
 
     private RegexNode ParseAlternatives(RegexFlags flags, bool isFirst = false)
     {
-        if (++_depth > MaxDepth)
+        _depth++;
+        if (_depth > MaxDepth)
             throw new ProgramError(ErrorKind.RecursionError, "maximum recursion depth exceeded");
         var choices = new List<RegexNode>();
         do

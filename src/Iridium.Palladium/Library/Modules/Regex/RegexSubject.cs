@@ -10,7 +10,11 @@ internal sealed class RegexSubject
     private readonly Value _source;
     private readonly string? _text;
 
-    private RegexSubject(Value source, string? text) => (_source, _text) = (source, text);
+    private RegexSubject(Value source, string? text)
+    {
+        _source = source;
+        _text = text;
+    }
 
     public bool IsString => _text is not null;
 

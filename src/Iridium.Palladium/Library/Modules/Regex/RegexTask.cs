@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Iridium.Palladium.Library.Formatting;
 using Iridium.Vm.Values;
 
@@ -204,7 +203,8 @@ internal sealed class RegexTask : NativeIterator
     private Value Take(Meter meter, RegexProgram program, MatchState state)
     {
         ReadOnlySpan<int> marks = state.Registers.AsSpan(0, program.LastGroupRegister + 1);
-        (int start, int end) = (marks[0], marks[1]);
+        int start = marks[0];
+        int end = marks[1];
         _found++;
         Value result = default;
         switch ((RegexTaskKind)_kind)

@@ -131,7 +131,9 @@ internal sealed class SubstitutionTemplate
                     : Error("missing >, unterminated name", _position - start);
             _position++;
         }
-        if (start == _position++)
+        bool isEmpty = start == _position;
+        _position++;
+        if (isEmpty)
             throw Error("missing group name", 1);
         string name = CodePointText.ToText(_codes.AsSpan(start, _position - 1 - start));
         if (name.All(char.IsAsciiDigit))

@@ -82,14 +82,13 @@ internal static class CsvModule
 
     private static Value Join(ref NativeCall call)
     {
-        if (
-            call[0].Ref is not (ListObject { Class.IsBuiltIn: true } or TupleObject { Class.IsBuiltIn: true })
-            || call.String(1) is not [var delimiter]
-            || call.String(2) is not [var quote]
-            || call.String(3) is not ("\r\n" or "\n")
-            || !Iterables.TryGet(ref call, call[0], out ReadOnlySpan<Value> row)
-            || row is [{ IsNone: true } or { String: "" }]
-        )
+        bool isPlainRow = call[0].Ref is ListObject { Class.IsBuiltIn: true } or TupleObject { Class.IsBuiltIn: true };
+        if (!isPlainRow || call.String(1) is not [var delimiter] || call.String(2) is not [var quote])
+            return Value.None;
+        if (call.String(3) is not ("\r\n" or "\n") || !Iterables.TryGet(ref call, call[0], out ReadOnlySpan<Value> row))
+            return Value.None;
+        bool isOneEmptyField = row is [{ IsNone: true } or { String: "" }];
+        if (isOneEmptyField)
             return Value.None;
         var text = new TextBuffer(call.Meter);
         for (int index = 0; index < row.Length; index++)

@@ -102,11 +102,8 @@ internal static class Normalization
             int code = codes[index];
             int combining = Combining(code);
             // An intervening mark of the same class blocks composition.
-            if (
-                starter >= 0
-                && (last < combining || last == 0 && kept == starter + 1)
-                && TryCompose(codes[starter], code, out int composed)
-            )
+            bool reachesStarter = starter >= 0 && (last < combining || last == 0 && kept == starter + 1);
+            if (reachesStarter && TryCompose(codes[starter], code, out int composed))
             {
                 codes[starter] = composed;
                 continue;

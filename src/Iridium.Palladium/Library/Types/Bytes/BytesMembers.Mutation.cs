@@ -118,7 +118,8 @@ internal static partial class BytesMembers
             return Replace(ref call, range.Start, range.Count, []);
         call.Work(array.Count / 4);
         byte[] kept = call.Meter.Scratch<byte>(array.Count - range.Count);
-        (int low, int high) = (range.Start, range.Start + (range.Count - 1) * range.Step);
+        int low = range.Start;
+        int high = range.Start + (range.Count - 1) * range.Step;
         if (low > high)
             (low, high) = (high, low);
         int count = 0;

@@ -53,7 +53,8 @@ internal static partial class BytesMembers
     private static Value HasCase(ref NativeCall call, bool startsUpper, bool continuesUpper)
     {
         ReadOnlySpan<byte> bytes = Self(ref call);
-        (int count, bool hasLetter) = (0, false);
+        int count = 0;
+        bool hasLetter = false;
         for (bool isWithinWord = false; count < bytes.Length; count++)
         {
             bool isLetter = char.IsAsciiLetter((char)bytes[count]);
@@ -79,7 +80,8 @@ internal static partial class BytesMembers
         isStripped.Clear();
         foreach (byte one in given)
             isStripped[one] = true;
-        (int start, int end) = (0, bytes.Length);
+        int start = 0;
+        int end = bytes.Length;
         while (atStart && start < end && isStripped[bytes[start]])
             start++;
         while (atEnd && end > start && isStripped[bytes[end - 1]])

@@ -1,4 +1,3 @@
-using System.Text;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
@@ -40,14 +39,13 @@ internal static partial class BytesMembers
     private static Value CallStringMethod(ref NativeCall call, NativeFunction method, int[] parts)
     {
         // Padding that adds nothing takes constant time.
-        if (
-            method.Name is "center" or "ljust" or "rjust" or "zfill"
-            && call[0].Ref is BytesObject whole
-            && call[1].IsInteger
-            && call[1].Bits <= whole.Count
-            && (call.Count < 3 || !call.Has(2) || call[2].Ref is BytesObject { Count: 1 })
-        )
-            return whole;
+        if (method.Name is "center" or "ljust" or "rjust" or "zfill" && call[0].Ref is BytesObject whole)
+        {
+            bool isWideEnough = call[1].IsInteger && call[1].Bits <= whole.Count;
+            bool hasValidFill = call.Count < 3 || !call.Has(2) || call[2].Ref is BytesObject { Count: 1 };
+            if (isWideEnough && hasValidFill)
+                return whole;
+        }
         Span<Value> arguments = call.Meter.Scratch<Value>(call.Count);
         for (int index = 0; index < arguments.Length; index++)
             arguments[index] = call[index];

@@ -1,4 +1,5 @@
 using System.Text;
+using Iridium.Palladium.Library.Formatting;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
@@ -130,7 +131,7 @@ internal static partial class BytesMembers
             return hasEncoding
                 ? throw ProgramErrors.Type($"{(call.Has(2) ? "encoding" : "errors")} without a string argument")
                 : true;
-        if (!hasEncoding && call.Machine.FindUserMember(Classes.Of(call[1]), "__bytes__").IsBound)
+        if (!hasEncoding && call.Machine.Members.FindUserMember(Classes.Of(call[1]), "__bytes__").IsBound)
             return false;
         Value source = BytesLike.Unwrap(call.Meter, call[1]);
         if (source.Ref is string text)
@@ -164,7 +165,7 @@ internal static partial class BytesMembers
         }
         if (source.Ref is BigIntegerObject)
             throw new ProgramError(ErrorKind.OverflowError, "cannot fit 'int' into an index-sized integer");
-        if (call.Machine.FindMember(call[1], "__bytes__").IsBound || NeedsIndexes(call.Machine, source))
+        if (call.Machine.Members.FindMember(call[1], "__bytes__").IsBound || NeedsIndexes(call.Machine, source))
             return false;
         if (!Iterables.IsIterable(call.Machine, call[1]))
             throw ProgramErrors.Type($"cannot convert '{Classes.Of(call[1]).FullName}' object to bytes");
@@ -180,7 +181,7 @@ internal static partial class BytesMembers
         foreach (Value item in items)
         {
             if (!item.IsIntegral)
-                return RetriedCalls.NeedsIndex(machine, item) && machine.HasPrelude("as_index");
+                return RetriedCalls.NeedsIndex(machine, item);
         }
         return false;
     }
@@ -251,12 +252,9 @@ internal static partial class BytesMembers
 
     private static Value Format(ref NativeCall call)
     {
-        Formatting.PendingText text = Formatting.PercentFormat.Write(
-            call.Machine,
-            call.Meter.ScratchLatin1(Self(ref call)),
-            call[1],
-            isBytes: true
-        );
+        string format = call.Meter.ScratchLatin1(Self(ref call));
+        if (!PercentFormat.TryWrite(call.Machine, format, call[1], isBytes: true, out PendingText text))
+            return default;
         if (text.HasPlaceholders)
             return call.Defer("fill_percent_bytes", text.Finish());
         return Make(ref call, call.Meter.CopyLatin1(text.Finish().String!));

@@ -94,7 +94,8 @@ internal sealed class MemoryView() : LibraryObject(Type)
         if (!BytesLike.CanRead(buffer))
             return null;
         var view = new MemoryView { _owner = buffer, _format = (buffer.Ref as ArrayObject)?.Code ?? 'B' };
-        (view._stride, view._count) = (view.ItemSize, BytesLike.Read(buffer).Length / view.ItemSize);
+        view._stride = view.ItemSize;
+        view._count = BytesLike.Read(buffer).Length / view.ItemSize;
         view._isReadOnly = view.Storage is null;
         return view;
     }
@@ -155,7 +156,8 @@ internal sealed class MemoryView() : LibraryObject(Type)
         meter.Work(4L * _count);
         for (int index = 0; index < _count; index++)
         {
-            (Value own, Value others) = (Read(meter, index), other.Read(meter, index));
+            Value own = Read(meter, index);
+            Value others = other.Read(meter, index);
             if (
                 own.IsFloat && double.IsNaN(own.Float)
                 || !PlainData.TryEquals(meter, own, others, out bool equal)
@@ -226,7 +228,8 @@ internal sealed class MemoryView() : LibraryObject(Type)
 
     private static Value Hexadecimal(ref NativeCall call)
     {
-        (Value hex, Value bytes) = (BytesMembers.Table.Members["hex"], Self(ref call).ToBytes(call.Meter));
+        Value hex = BytesMembers.Table.Members["hex"];
+        Value bytes = Self(ref call).ToBytes(call.Meter);
         return call.Has(1) ? call.Call(hex, bytes, call[1], call[2]) : call.Call(hex, bytes);
     }
 
@@ -253,7 +256,8 @@ internal sealed class MemoryView() : LibraryObject(Type)
             return call.Raise(ErrorKind.TypeError, "memoryview: cannot cast between two non-byte formats");
         if (source.ByteCount % view.ItemSize != 0)
             return call.Raise(ErrorKind.TypeError, "memoryview: length is not a multiple of itemsize");
-        (view._stride, view._count) = (view.ItemSize, source.ByteCount / view.ItemSize);
+        view._stride = view.ItemSize;
+        view._count = source.ByteCount / view.ItemSize;
         if (call[2].IsNone)
             return view;
         if (

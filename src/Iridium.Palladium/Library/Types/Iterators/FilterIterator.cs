@@ -51,14 +51,10 @@ internal sealed class FilterIterator(Value function, Value source) : NativeItera
     {
         if (!Iterables.IsIterable(call.Machine, call[2]))
             return call.Raise(ErrorKind.TypeError, $"'{Classes.Of(call[2]).FullName}' object is not iterable");
-        if (!call.Machine.HasPrelude("typed_generator"))
-            return call[1].IsNone
-                ? LazyTypes.Generate(ref call, "filter_true", call[2])
-                : LazyTypes.Generate(ref call, "filter_items", call[1], call[2]);
         if (call.Machine.TryIterate(call[2]) is not { IsBound: true } source)
             return LazyTypes.Generate(ref call, "filter_items", call[1], call[2]);
         bool isNative = call[1].IsNone || call[1].Ref is NativeFunction or IPlainGetter;
-        return isNative && source.Ref is IteratorObject && call.Machine.HasPrelude("next_that_passes")
+        return isNative && source.Ref is IteratorObject
             ? new FilterIterator(call[1], source)
             : LazyTypes.GenerateFromOpened(ref call, "filter_items", call[1], source);
     }

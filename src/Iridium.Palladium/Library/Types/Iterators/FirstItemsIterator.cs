@@ -21,7 +21,8 @@ internal sealed class FirstItemsIterator(Value source, long count) : NativeItera
 
     public override Value Next(ref NativeCall call)
     {
-        if (_left-- <= 0)
+        _left--;
+        if (_left < 0)
             return default;
         if (_source.Ref is GeneratorObject generator)
             return call.Machine.ResumeWith(generator, Value.None);

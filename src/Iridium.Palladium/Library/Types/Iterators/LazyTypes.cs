@@ -14,15 +14,13 @@ internal static class LazyTypes
         ref NativeCall call,
         string prelude,
         [Bounded("Each caller lists them.")] params ReadOnlySpan<Value> arguments
-    ) => call.Defer("generator_of_type", call[0], call.Machine.PreludeFunction(prelude), new TupleObject(arguments));
+    ) => call.Defer("generator_of_type", call[0], call.Machine.Prelude.Get(prelude), new TupleObject(arguments));
 
     /// <summary>
     /// Like <see cref="Generate"/>, but much cheaper, for two arguments whose iterable is already an iterator.
     /// </summary>
     public static Value GenerateFromOpened(ref NativeCall call, string prelude, Value first, Value second) =>
-        call.Machine.HasPrelude("typed_generator")
-            ? call.Defer("typed_generator", call[0], call.Machine.PreludeFunction(prelude), first, second)
-            : Generate(ref call, prelude, first, second);
+        call.Defer("typed_generator", call[0], call.Machine.Prelude.Get(prelude), first, second);
 
     private static Value NewReversed(ref NativeCall call)
     {
@@ -31,13 +29,13 @@ internal static class LazyTypes
             return new IteratorObject(IteratorKind.ReversedString, source) { Shape = Reversed.EmptyShape };
         if (source.Ref is TupleObject { Class.IsBuiltIn: true })
             return new IteratorObject(IteratorKind.ReversedTuple, source) { Shape = Reversed.EmptyShape };
-        Value method = call.Machine.FindMember(source, "__reversed__");
+        Value method = call.Machine.Members.FindMember(source, "__reversed__");
         if (method.IsBound && !method.IsNone)
             return call.Call(method, source);
         bool isSequence =
             !method.IsNone
-            && call.Machine.FindMember(source, "__getitem__").IsBound
-            && call.Machine.FindMember(source, "__len__").IsBound
+            && call.Machine.Members.FindMember(source, "__getitem__").IsBound
+            && call.Machine.Members.FindMember(source, "__len__").IsBound
             && source.Ref is not HashTable;
         return isSequence
             ? Generate(ref call, "reversed_items", source)

@@ -16,7 +16,10 @@ internal static class ComplexArithmetic
     /// <summary>Divides by the larger part of the divisor first, so that nothing overflows in between.</summary>
     public static Complex Divide(Complex left, Complex right)
     {
-        (double a, double b, double c, double d) = (left.Real, left.Imaginary, right.Real, right.Imaginary);
+        double a = left.Real;
+        double b = left.Imaginary;
+        double c = right.Real;
+        double d = right.Imaginary;
         if (c == 0 && d == 0)
             throw new ProgramError(ErrorKind.ZeroDivisionError, "complex division by zero");
         if (Math.Abs(c) >= Math.Abs(d))

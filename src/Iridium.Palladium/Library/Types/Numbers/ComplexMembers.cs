@@ -1,5 +1,4 @@
 using System.Numerics;
-using Iridium.Palladium.Library.Formatting;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
@@ -91,7 +90,7 @@ internal static class ComplexMembers
         if (call.Has(1) && !TryComplex(call[1], out number))
         {
             foreach (string method in new[] { "__complex__", "__float__", "__index__" })
-                if (call.Machine.FindMember(call[1], method).IsBound)
+                if (call.Machine.Members.FindMember(call[1], method).IsBound)
                     return Payloads.Give(ref call, type, call.Defer("complex_by_method", call[1], method, call[2]));
             return call.Raise(
                 ErrorKind.TypeError,
@@ -100,7 +99,10 @@ internal static class ComplexMembers
         }
         if (call.Has(2) && !call[2].IsNone)
         {
-            if (!TryComplex(call[2], out Complex second) && call.Machine.FindMember(call[2], "__float__").IsBound)
+            if (
+                !TryComplex(call[2], out Complex second)
+                && call.Machine.Members.FindMember(call[2], "__float__").IsBound
+            )
                 second = call.Float(2);
             else if (RetriedCalls.NeedsIndex(call.Machine, call[2]))
                 second = call.Integer(2);

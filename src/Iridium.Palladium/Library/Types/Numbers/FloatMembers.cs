@@ -125,7 +125,7 @@ internal static class FloatMembers
             return Payloads.Give(ref call, type, parsed);
         Value value = BytesLike.Unwrap(call.Meter, call[1]);
         bool converts =
-            call[1].Ref is InstanceObject own && call.Machine.FindUserMember(own.Class, "__float__").IsBound;
+            call[1].Ref is InstanceObject own && call.Machine.Members.FindUserMember(own.Class, "__float__").IsBound;
         if (value.Ref is string or BytesObject or ByteArrayObject && !converts)
         {
             string text = value.Ref as string ?? call.Meter.ScratchLatin1(PlainData.Bytes(value));
@@ -139,14 +139,14 @@ internal static class FloatMembers
             string literal = value.Ref is string ? Literals.Of(text) : Literals.Of(PlainData.Bytes(value));
             return call.Raise(ErrorKind.ValueError, $"could not convert string to float: {literal}");
         }
-        Value method = call.Machine.FindMember(call[1], "__float__");
+        Value method = call.Machine.Members.FindMember(call[1], "__float__");
         if (PlainData.IsNumber(value) && (value.Ref == call[1].Ref || method.Ref is NativeFunction))
             return Payloads.Give(ref call, type, TryFloat(value, out double number) ? number : default);
         if (value.Ref is LibraryObject && method.Ref is NativeFunction)
             return Payloads.Give(ref call, type, call.Call(method, value));
         if (method.IsBound)
             return Payloads.Give(ref call, type, call.Defer("float_by_method", call[1], "__float__"));
-        return call.Machine.FindMember(call[1], "__index__").IsBound
+        return call.Machine.Members.FindMember(call[1], "__index__").IsBound
             ? Payloads.Give(ref call, type, call.Defer("float_by_method", call[1], "__index__"))
             : call.Raise(
                 ErrorKind.TypeError,
@@ -159,7 +159,7 @@ internal static class FloatMembers
     /// pattern.
     /// </summary>
     private static double NewNotANumber(Meter meter) =>
-        BitConverter.Int64BitsToDouble(0x7FF8_0000_0000_0000 | (long)meter.NewIdentity());
+        BitConverter.Int64BitsToDouble(0x7FF8_0000_0000_0000 | (long)meter.Heap.NewIdentity());
 
     /// <summary>Reads a float as Python writes them, with single underscores between digits.</summary>
     public static bool TryParse(Meter meter, ReadOnlySpan<char> text, out double number)

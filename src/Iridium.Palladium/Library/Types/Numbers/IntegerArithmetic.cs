@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Numerics;
-using Iridium.Palladium.Library.Formatting;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
@@ -201,7 +200,8 @@ internal static class IntegerArithmetic
     /// </summary>
     private static long Cost(long left, long right)
     {
-        (long more, long fewer) = (Math.Max(left, right) / 32 + 1, Math.Min(left, right) / 32 + 1);
+        long more = Math.Max(left, right) / 32 + 1;
+        long fewer = Math.Min(left, right) / 32 + 1;
         return more / fewer * Square(fewer) / 8;
     }
 
@@ -216,7 +216,8 @@ internal static class IntegerArithmetic
     {
         var divisor = (ulong)BigInteger.Abs(modulus);
         BigInteger rest = value % divisor;
-        (ulong factor, ulong result) = ((ulong)(rest.Sign < 0 ? rest + divisor : rest), 1 % divisor);
+        ulong factor = (ulong)(rest.Sign < 0 ? rest + divisor : rest);
+        ulong result = 1 % divisor;
         foreach (byte part in exponent.ToByteArray(isUnsigned: true, isBigEndian: true))
         {
             for (int bit = result == 1 ? BitOperations.Log2(part) : 7; bit >= 0; bit--)
@@ -236,12 +237,15 @@ internal static class IntegerArithmetic
     private static BigInteger Invert(Meter meter, BigInteger value, BigInteger modulus)
     {
         meter.Work(modulus.GetBitLength() * (modulus.GetBitLength() / 256 + 4));
-        (BigInteger a, BigInteger b) = (((value % modulus) + modulus) % modulus, modulus);
-        (BigInteger x, BigInteger y) = (BigInteger.One, BigInteger.Zero);
+        BigInteger a = ((value % modulus) + modulus) % modulus;
+        BigInteger b = modulus;
+        BigInteger x = BigInteger.One;
+        BigInteger y = BigInteger.Zero;
         while (!b.IsZero)
         {
             (BigInteger quotient, BigInteger rest) = BigInteger.DivRem(a, b);
-            (a, b) = (b, rest);
+            a = b;
+            b = rest;
             (x, y) = (y, x - quotient * y);
         }
         if (!a.IsOne && !modulus.IsOne)

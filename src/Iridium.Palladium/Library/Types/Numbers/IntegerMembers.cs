@@ -136,7 +136,8 @@ internal static class IntegerMembers
     {
         if (!IsInteger(call[1]))
             return SingletonObject.NotImplemented;
-        (BigInteger left, BigInteger right) = (Peek(ref call), Integer(call[1]));
+        BigInteger left = Peek(ref call);
+        BigInteger right = Integer(call[1]);
         (left, right) = (Masked(call.Meter, call[0], right), Masked(call.Meter, call[1], left));
         ChargeBitwise(call.Meter, left, right);
         return Value.Of(left & right);
@@ -267,7 +268,7 @@ internal static class IntegerMembers
         bool converts =
             call[1].Ref is InstanceObject own
             && !call.Has(2)
-            && call.Machine.FindUserMember(own.Class, "__int__").IsBound;
+            && call.Machine.Members.FindUserMember(own.Class, "__int__").IsBound;
         if (value.Ref is string or BytesObject or ByteArrayObject && !converts)
             return IntegerText.Parse(call.Meter, value, (int)radix) is { IsBound: true } parsed
                 ? Payloads.Give(ref call, type, parsed)
@@ -277,15 +278,19 @@ internal static class IntegerMembers
                 );
         if (call.Has(2))
             return call.Raise(ErrorKind.TypeError, "int() can't convert non-string with explicit base");
-        bool isOwn = value.Ref == call[1].Ref || call.Machine.FindMember(call[1], "__int__").Ref is NativeFunction;
+        bool isOwn =
+            value.Ref == call[1].Ref || call.Machine.Members.FindMember(call[1], "__int__").Ref is NativeFunction;
         if (isOwn && IsInteger(value))
             return Payloads.Give(ref call, type, value.Ref is BigIntegerObject ? value : Value.Of(Integer(value)));
         if (isOwn && value.IsFloat)
             return Payloads.Give(ref call, type, Value.Of(NumberText.ToInteger(value.Float)));
-        if (value.Ref is LibraryObject && call.Machine.FindMember(value, "__int__").Ref is NativeFunction convert)
+        if (
+            value.Ref is LibraryObject
+            && call.Machine.Members.FindMember(value, "__int__").Ref is NativeFunction convert
+        )
             return Payloads.Give(ref call, type, call.Call(convert, value));
         foreach (string method in new[] { "__int__", "__index__", "__trunc__" })
-            if (call.Machine.FindMember(call[1], method).IsBound)
+            if (call.Machine.Members.FindMember(call[1], method).IsBound)
                 return Payloads.Give(ref call, type, call.Defer("int_by_method", call[1], method));
         return call.Raise(
             ErrorKind.TypeError,

@@ -52,10 +52,7 @@ internal static class ListMembers
             return new ListObject(call.Meter, 0, type);
         if (!call.Has(1))
             return new ListObject(call.Meter);
-        if (
-            call[1].Ref is NativeIterator { RarelyDefers: true, Class.IsBuiltIn: true } source
-            && call.Machine.HasPrelude("collect_after")
-        )
+        if (call[1].Ref is NativeIterator { RarelyDefers: true, Class.IsBuiltIn: true } source)
             return Collect(ref call, source);
         if (Iterables.TryMakeList(ref call, call[1]) is { } list)
             return list;
@@ -332,7 +329,8 @@ internal static class ListMembers
     /// <summary>For the prelude: exchanges the contents of two lists, and returns the second.</summary>
     public static Value SwapItems(ref NativeCall call)
     {
-        (ListObject first, ListObject second) = (Self(ref call), call.Object<ListObject>(1));
+        ListObject first = Self(ref call);
+        ListObject second = call.Object<ListObject>(1);
         (first.Array, first.Length, second.Array, second.Length) = (
             second.Array,
             second.Length,

@@ -37,7 +37,9 @@ internal static class StepwiseSort
         ReadOnlySpan<Value> keys = call.Object<ListObject>(0).Items;
         Span<int> source = Indexes(ref call, 1, keys.Length),
             target = Indexes(ref call, 2, keys.Length);
-        (long width, long start, bool isReversed) = (call.Integer(3), call.Integer(4), call.Truth(5));
+        long width = call.Integer(3);
+        long start = call.Integer(4);
+        bool isReversed = call.Truth(5);
         if ((ulong)start >= (ulong)keys.Length || (ulong)width > (ulong)keys.Length)
             throw ProgramErrors.Value("list modified during sort");
         target = target.Slice((int)start, Math.Min(PartLength, keys.Length - (int)start));

@@ -91,7 +91,7 @@ internal static class TupleMembers
     {
         // Use a plain tuple, or a subclass that builds on this method would recurse.
         var plain = new TupleObject(call.Meter.ScratchCopy(Self(ref call).Items));
-        return PlainData.TryHash(call.Meter, plain, call.Meter.Seed, out long hash)
+        return PlainData.TryHash(call.Meter, plain, call.Meter.Heap.Seed, out long hash)
             ? hash
             : call.Defer("hash_items", call.Meter.TakeObject(plain));
     }

@@ -100,7 +100,7 @@ internal static class DictMembers
         if (source.Ref is ZipIterator zip && zip.TryFill(call.Meter, dict))
             return result;
         if (
-            source.Ref is HeapObject && call.Machine.FindMember(source, "keys").IsBound
+            source.Ref is HeapObject && call.Machine.Members.FindMember(source, "keys").IsBound
             || !Iterables.TryTake(ref call, source, out ReadOnlySpan<Value> pairs)
         )
             return call.Machine.Outcome == NativeOutcome.Nothing
@@ -140,7 +140,7 @@ internal static class DictMembers
     /// <c>__iter__</c>.
     /// </summary>
     private static bool IteratesAsDict(ref NativeCall call, DictObject dict) =>
-        dict.Class.IsBuiltIn || call.Machine.FindMember(dict, "__iter__").Ref is NativeFunction;
+        dict.Class.IsBuiltIn || call.Machine.Members.FindMember(dict, "__iter__").Ref is NativeFunction;
 
     private static Value CopyAsSeen(ref NativeCall call, DictObject dict)
     {
@@ -170,7 +170,10 @@ internal static class DictMembers
             return call.Defer("dict_item", dict, call[1]);
         if (index >= 0)
             return dict.ItemAt(index);
-        if (dict.Class.IsBuiltIn || call.Machine.FindMember(dict, "__missing__") is not { IsBound: true } missing)
+        if (
+            dict.Class.IsBuiltIn
+            || call.Machine.Members.FindMember(dict, "__missing__") is not { IsBound: true } missing
+        )
             return call.Raise(new ExceptionObject(Classes.Of(ErrorKind.KeyError), call[1]));
         if (call.Machine.IsLibraryFunction(missing, "Counter.__missing__"))
             return 0;

@@ -1,4 +1,3 @@
-using Iridium.Palladium.Library.Formatting;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Library;
@@ -109,7 +108,7 @@ internal static class DictViewMembers
                 _ => isPart,
             };
         }
-        if (IsMuchSmaller(ref call, small, large))
+        if (IsMuchSmaller(small, large))
             return call.Defer("has_all_of", large, small);
         return TryMakeSet(ref call, call[0], out SetObject left) && TryMakeSet(ref call, call[1], out SetObject right)
             ? CallMember(ref call, name, left, right)
@@ -143,14 +142,12 @@ internal static class DictViewMembers
     /// <summary>
     /// Whether looking up the items of one collection in the other is cheaper than copying both into sets.
     /// </summary>
-    private static bool IsMuchSmaller(ref NativeCall call, Value small, Value large) =>
-        CountOf(small) < CountOf(large) / 16 && call.Machine.HasPrelude("has_all_of");
+    private static bool IsMuchSmaller(Value small, Value large) => CountOf(small) < CountOf(large) / 16;
 
     private static (Value Large, Value Small)? Lopsided(ref NativeCall call) =>
-        IsMuchSmaller(ref call, call[1], call[0])
-        || CountOf(call[1]) is null && CountOf(call[0]) >= LargeView && call.Machine.HasPrelude("has_all_of")
+        IsMuchSmaller(call[1], call[0]) || CountOf(call[1]) is null && CountOf(call[0]) >= LargeView
             ? (call[0], call[1])
-        : call[1].Ref is DictViewObject && IsMuchSmaller(ref call, call[0], call[1]) ? (call[1], call[0])
+        : call[1].Ref is DictViewObject && IsMuchSmaller(call[0], call[1]) ? (call[1], call[0])
         : null;
 
     private static int? CountOf(Value items) =>

@@ -166,12 +166,7 @@ internal static class SetMembers
         Value result
     )
     {
-        if (
-            adds
-            && sources is [{ Ref: GeneratorObject } generator]
-            && set.Class == Classes.Set
-            && call.Machine.HasPrelude("set_add_all")
-        )
+        if (adds && sources is [{ Ref: GeneratorObject } generator] && set.Class == Classes.Set)
             return call.Defer("set_add_all", set, generator, result);
         foreach (Value source in sources)
         {
@@ -277,13 +272,13 @@ internal static class SetMembers
     private static Value Hash(ref NativeCall call)
     {
         SetObject set = Self(ref call);
-        if (set.CachedHash(call.Meter.Seed) is not 0 and var known)
+        if (set.CachedHash(call.Meter.Heap.Seed) is not 0 and var known)
             return known;
         // Use a plain set, or a subclass that builds on this method would recurse.
         Value plain = set.Class.IsBuiltIn ? set : TableKeys.Copy(call.Meter, set, isFrozen: true);
-        if (!PlainData.TryHash(call.Meter, plain, call.Meter.Seed, out long hash))
+        if (!PlainData.TryHash(call.Meter, plain, call.Meter.Heap.Seed, out long hash))
             return call.Defer("hash_items", plain);
-        set.CacheHash(call.Meter.Seed, hash);
+        set.CacheHash(call.Meter.Heap.Seed, hash);
         return hash;
     }
 
@@ -476,14 +471,9 @@ internal static class SetMembers
         {
             if (other is not null && TryToggleFew(ref call, set, other))
                 return result;
-            if (call.Machine.HasPrelude("set_toggle"))
-                return call.Defer("set_toggle", set, call[1], result);
+            return call.Defer("set_toggle", set, call[1], result);
         }
-        return Replace(
-            ref call,
-            Combine(ref call, set, other is null ? call[1] : other, Combination.SymmetricDifference),
-            result
-        );
+        return Replace(ref call, Combine(ref call, set, other, Combination.SymmetricDifference), result);
     }
 
     private static bool TryToggleFew(ref NativeCall call, SetObject set, SetObject other)

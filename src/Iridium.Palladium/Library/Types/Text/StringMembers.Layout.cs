@@ -144,7 +144,7 @@ internal static partial class StringMembers
     private static Value Translate(ref NativeCall call)
     {
         if (call[1].Ref is not DictObject { Class.IsBuiltIn: true } table)
-            return call.Machine.FindMember(call[1], "__getitem__").IsBound
+            return call.Machine.Members.FindMember(call[1], "__getitem__").IsBound
                 ? call.Defer("translate_by_table", call[0], call[1])
                 : call.Raise(ErrorKind.TypeError, $"'{Classes.Of(call[1]).FullName}' object is not subscriptable");
         string text = call.String(0);
@@ -201,11 +201,12 @@ internal static partial class StringMembers
                 ErrorKind.TypeError,
                 "first maketrans argument must be a string if there is a second argument"
             );
-        (string to, string removed) = (call.String(1), call.Has(2) ? call.String(2) : "");
+        string to = call.String(1);
+        string removed = call.Has(2) ? call.String(2) : "";
         if (call.Meter.CodePoints.Length(from) != call.Meter.CodePoints.Length(to))
             return call.Raise(ErrorKind.ValueError, "the first two maketrans arguments must have equal length");
         call.Work(from.Length + removed.Length);
-        for ((int offset, int other) = (0, 0); offset < from.Length; offset++, other++)
+        for (int offset = 0, other = 0; offset < from.Length; offset++, other++)
         {
             (int code, int replacement) = (Characters.CodeAt(from, offset), Characters.CodeAt(to, other));
             table.TrySet(call.Meter, code, replacement);

@@ -82,14 +82,16 @@ internal static partial class StringMembers
     /// <returns>False if the start is after the end, where not even an empty string is found.</returns>
     private static bool TryRange(ref NativeCall call, string text, int first, out int start, out int end)
     {
-        (start, end) = (0, text.Length);
+        start = 0;
+        end = text.Length;
         if (call[first].IsNone && call[first + 1].IsNone)
             return true;
         CodePoints points = call.Meter.CodePoints;
         (start, end) = SliceIndexes.Bounds(call[first], call[first + 1], points.Length(text));
         if (start > end)
             return false;
-        (start, end) = (points.OffsetOf(text, start), points.OffsetOf(text, end));
+        start = points.OffsetOf(text, start);
+        end = points.OffsetOf(text, end);
         return true;
     }
 

@@ -74,11 +74,12 @@ internal static partial class StringMembers
             if (index == text.Length)
                 return;
             int start = index;
-            if (max-- == 0)
+            if (max == 0)
             {
                 parts.Add(call.Meter, Piece(ref call, text.AsSpan(start)));
                 return;
             }
+            max--;
             while (index < text.Length && !Characters.IsSpace(text[index]))
                 index++;
             parts.Add(call.Meter, known.Get(call.Meter, text.AsSpan(start, index - start)));
@@ -98,11 +99,12 @@ internal static partial class StringMembers
             int start = end;
             while (start > 0 && (max == 0 || !Characters.IsSpace(text[start - 1])))
                 start--;
-            if (max-- == 0)
+            if (max == 0)
             {
                 parts.Add(call.Meter, Piece(ref call, text.AsSpan(0, end)));
                 break;
             }
+            max--;
             parts.Add(call.Meter, Piece(ref call, text.AsSpan(start, end - start)));
             end = start;
         }

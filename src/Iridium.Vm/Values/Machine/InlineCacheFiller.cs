@@ -2,20 +2,27 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
-/// <remarks>Fills the inline caches. A lookup that has a price is never cached.</remarks>
-public sealed unsafe partial class ValueMachine
+/// <summary>
+/// Fills the inline caches in <see cref="ValueMachine.Caches"/>, which the engines read directly. A lookup that has a
+/// price is never cached.
+/// </summary>
+internal sealed unsafe class InlineCacheFiller(ValueMachine machine)
 {
     /// <summary>The number of caches beyond the first of each instruction.</summary>
     private int _successors;
 
+    private Meter Meter => machine.Meter;
+
+    private ProgramCode Program => machine.Program;
+
     /// <summary>Returns an instruction's cache for a receiver, and creates it if necessary.</summary>
-    private InlineCache CacheFor(Op* op, Value target)
+    public InlineCache CacheFor(Op* op, Value target)
     {
-        if (FastPaths.ShapeOf(this, target) is not { } shape)
+        if (FastPaths.ShapeOf(machine, target) is not { } shape)
             return InlineCache.Empty;
-        if (FastPaths.CacheOf(this, op->E).For(shape) is { } known)
+        if (FastPaths.CacheOf(machine, op->E).For(shape) is { } known)
             return known;
-        string name = NameOf(op);
+        string name = machine.NameOf(op);
         InlineCache cache = NewCache(op, shape);
         if (name.Length < 64 && shape.Class.WorkToFind(name) == 0)
             Resolve(cache, target, name, op->Plain == Opcode.Special);
@@ -31,9 +38,9 @@ public sealed unsafe partial class ValueMachine
     /// garbage.
     /// </summary>
     [Bounded("A page has a fixed length.")]
-    private InlineCache NewCache(Op* op, Shape? shape)
+    public InlineCache NewCache(Op* op, Shape? shape)
     {
-        ref InlineCache[] page = ref Caches[op->E >> InlineCache.PageBits];
+        ref InlineCache[] page = ref machine.Caches[op->E >> InlineCache.PageBits];
         if (page == InlineCache.EmptyPage)
             page = [.. page];
         ref InlineCache first = ref page[op->E & (page.Length - 1)];
@@ -53,23 +60,32 @@ public sealed unsafe partial class ValueMachine
     private void Resolve(InlineCache cache, Value target, string name, bool isSpecial)
     {
         ClassObject type = cache.Shape!.Class;
-        ClassMember found = Locate(type, name);
+        MemberLookup.ClassMember found = machine.Members.Locate(type, name);
         Value member = found.Value;
         if (isSpecial)
         {
             if (member.Ref is FunctionObject or NativeFunction)
-                (cache.Place, cache.Member) = (MemberPlace.Method, member);
+            {
+                cache.Place = MemberPlace.Method;
+                cache.Member = member;
+            }
             return;
         }
-        if (!IsCheapToBind(member) || FindMember(type, "__getattribute__").Ref is FunctionObject or InstanceObject)
+        if (
+            !IsCheapToBind(member)
+            || machine.Members.FindMember(type, "__getattribute__").Ref is FunctionObject or InstanceObject
+        )
             return;
         switch (target.Ref)
         {
             case ClassObject @class:
                 if (@class.WorkToFind(name) == 0 && member.Ref is null or FunctionObject or NativeFunction)
-                    ResolveInClass(cache, @class, Locate(@class, name), hasReceiver: false);
+                    ResolveInClass(cache, @class, machine.Members.Locate(@class, name), hasReceiver: false);
                 else if (type.IsBuiltIn && member.Ref is PropertyObject)
-                    (cache.Place, cache.Member) = (MemberPlace.Property, member);
+                {
+                    cache.Place = MemberPlace.Property;
+                    cache.Member = member;
+                }
                 break;
             case ModuleObject module:
                 if (type.IsBuiltIn && name is not ['_', ..])
@@ -81,17 +97,21 @@ public sealed unsafe partial class ValueMachine
         }
     }
 
-    private void ResolveInObject(InlineCache cache, Value target, string name, ClassMember found)
+    private void ResolveInObject(InlineCache cache, Value target, string name, MemberLookup.ClassMember found)
     {
-        (Shape shape, Value member) = (cache.Shape!, found.Value);
-        if (IsData(member))
+        Shape shape = cache.Shape!;
+        Value member = found.Value;
+        if (machine.Members.IsData(member))
         {
             cache.Member = member;
             if (member.Ref is TupleField field)
-                (cache.Place, cache.Slot) = (MemberPlace.TupleField, field.Index);
+            {
+                cache.Place = MemberPlace.TupleField;
+                cache.Slot = field.Index;
+            }
             else if (
                 member.Ref is PropertyObject { Class.IsBuiltIn: true }
-                && !FindMember(shape.Class, "__getattr__").IsBound
+                && !machine.Members.FindMember(shape.Class, "__getattr__").IsBound
             )
                 cache.Place = MemberPlace.Property;
             return;
@@ -99,7 +119,8 @@ public sealed unsafe partial class ValueMachine
         bool hasSlots = target.Ref is InstanceObject && !shape.IsOpen;
         if (hasSlots && shape.Find(name) is >= 0 and var slot)
         {
-            (cache.Place, cache.Slot) = (MemberPlace.Slot, slot);
+            cache.Place = MemberPlace.Slot;
+            cache.Slot = slot;
             return;
         }
         cache.Place = MemberPlace.Own;
@@ -113,33 +134,42 @@ public sealed unsafe partial class ValueMachine
             cache.OwnName = name;
     }
 
-    private void ResolveInClass(InlineCache cache, ClassObject type, ClassMember found, bool hasReceiver)
+    private void ResolveInClass(InlineCache cache, ClassObject type, MemberLookup.ClassMember found, bool hasReceiver)
     {
         Value member = found.Value;
         if (!member.IsBound || !IsCheapToBind(member))
             return;
-        if (member.Object is { Class.IsBuiltIn: false } && FindMember(member, "__get__").IsBound)
+        if (member.Object is { Class.IsBuiltIn: false } && machine.Members.FindMember(member, "__get__").IsBound)
             return;
         switch (member.Ref)
         {
             case FunctionObject or NativeFunction { IsMethod: true } when hasReceiver:
-                (cache.Place, cache.Member) = (MemberPlace.Method, member);
+                cache.Place = MemberPlace.Method;
+                cache.Member = member;
                 break;
             case MethodWrapper { BindsClass: false } wrapper:
-                (cache.Place, cache.Member) = (MemberPlace.Constant, wrapper.Function);
+                cache.Place = MemberPlace.Constant;
+                cache.Member = wrapper.Function;
                 break;
             case MethodWrapper wrapper
                 when wrapper.Function.Ref is FunctionObject || wrapper.Function.Ref is NativeFunction && type.IsBuiltIn:
-                (cache.Place, cache.Member, cache.Owner) = (MemberPlace.ClassMethod, wrapper.Function, type);
+                cache.Place = MemberPlace.ClassMethod;
+                cache.Member = wrapper.Function;
+                cache.Owner = type;
                 break;
             case MethodWrapper or PropertyObject or TupleField or MemberObject:
                 break;
             case var _ when type.IsBuiltIn || InvalidatesCaches(member):
-                (cache.Place, cache.Member) = (MemberPlace.Constant, member);
+                cache.Place = MemberPlace.Constant;
+                cache.Member = member;
                 break;
             default:
                 if (found.Owner is not null)
-                    (cache.Place, cache.Owner, cache.Slot) = (MemberPlace.ClassEntry, found.Owner, found.Entry);
+                {
+                    cache.Place = MemberPlace.ClassEntry;
+                    cache.Owner = found.Owner;
+                    cache.Slot = found.Entry;
+                }
                 break;
         }
     }
@@ -148,15 +178,20 @@ public sealed unsafe partial class ValueMachine
     {
         if (Program.SlotOf(module.Number, name) is >= 0 and var slot)
         {
-            (cache.Place, cache.Slot) = (MemberPlace.Global, slot);
+            cache.Place = MemberPlace.Global;
+            cache.Slot = slot;
             return;
         }
-        (cache.Place, cache.OwnName) = (MemberPlace.Own, name);
+        cache.Place = MemberPlace.Own;
+        cache.OwnName = name;
         if (
             module.IsLibrary
-            && MembersOf(module).GetValueOrDefault(name) is { Ref: not (null or PropertyObject) } member
+            && machine.Modules.MembersOf(module).GetValueOrDefault(name) is { Ref: not (null or PropertyObject) } member
         )
-            (cache.Place, cache.Member) = (MemberPlace.Constant, member);
+        {
+            cache.Place = MemberPlace.Constant;
+            cache.Member = member;
+        }
     }
 
     /// <summary>Whether finding out if a class member is a descriptor is free.</summary>
@@ -165,10 +200,10 @@ public sealed unsafe partial class ValueMachine
     /// <summary>
     /// Whether storing or replacing such a class member drops the caches. Plain data, such as a counter, does not.
     /// </summary>
-    private static bool InvalidatesCaches(Value member) =>
+    public static bool InvalidatesCaches(Value member) =>
         member.Object is { } item && !(item is ListObject or HashTable && item.Class.IsBuiltIn);
 
-    private void InvalidateMembers()
+    public void InvalidateMembers()
     {
         // For the pages that have to be allocated again.
         Meter.Work(17 + (Program.Caches >> InlineCache.PageBits));
@@ -176,31 +211,26 @@ public sealed unsafe partial class ValueMachine
     }
 
     [Bounded("There is one page for every 64 caches of the image and of the code that the memory limit allows.")]
-    private void DropInlineCaches()
+    public void DropInlineCaches()
     {
-        Array.Fill(Caches, InlineCache.EmptyPage);
+        Array.Fill(machine.Caches, InlineCache.EmptyPage);
         _successors = 0;
     }
 
     /// <summary>Lets SETATTR store into the instance's slot, if the class has no say in the assignment.</summary>
     /// <returns>The new cache, or null.</returns>
-    private InlineCache? CacheAssignment(Op* op, Shape shape, string name)
+    public InlineCache? CacheAssignment(Op* op, Shape shape, string name)
     {
         ClassObject type = shape.Class;
-        if (FastPaths.CacheOf(this, op->E).For(shape) is { } known)
+        if (FastPaths.CacheOf(machine, op->E).For(shape) is { } known)
             return known;
         if (shape.IsOpen || type.WorkToFind(name) > 0)
             return null;
-        Value member = Locate(type, name).Value;
-        if (
-            !IsCheapToBind(member)
-            || IsData(member)
-            || FindMember(type, "__getattribute__").Ref is FunctionObject or InstanceObject
-            || !type.Allows(name)
-            || !shape.HasRoomFor(name)
-            || name is "__class__" or "__dict__"
-            || FindOverride(type, "__setattr__").IsBound
-        )
+        Value member = machine.Members.Locate(type, name).Value;
+        if (!IsCheapToBind(member) || machine.Members.IsInterceptedByClass(type, member))
+            return null;
+        bool fitsInSlot = type.Allows(name) && shape.HasRoomFor(name) && name is not ("__class__" or "__dict__");
+        if (!fitsInSlot || machine.Members.FindOverride(type, "__setattr__").IsBound)
             return null;
         int slot = shape.Find(name);
         // No count includes the names in a shape, so they must not be those of a unit that can be released.
@@ -209,16 +239,5 @@ public sealed unsafe partial class ValueMachine
         InlineCache cache = NewCache(op, shape);
         (cache.Slot, cache.After) = slot >= 0 ? (slot, shape) : (shape.Count, shape.With(name, Meter));
         return cache;
-    }
-
-    /// <summary>PRELUDE. What a name refers to never changes.</summary>
-    private bool LoadPrelude(Op* op)
-    {
-        string name = NameOf(op);
-        Value member = HasPrelude(name) ? PreludeFunction(name) : BuiltIn(name);
-        if (FastPaths.CacheOf(this, op->E) == InlineCache.Empty)
-            NewCache(op, null).Member = member;
-        Register(op->A) = member;
-        return true;
     }
 }

@@ -1,12 +1,11 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Iridium.Palladium.Code;
-using Iridium.Palladium.Signatures;
 using Iridium.Palladium.Syntax;
 using Iridium.Vm.Isa;
 using Iridium.Vm.Values;
 
-namespace Iridium.Palladium.Upgrades;
+namespace Iridium.Palladium.Analysis;
 
 /// <summary>How a version's code uses a module variable.</summary>
 [Flags]
@@ -70,7 +69,8 @@ internal sealed class VersionFacts
 
     private VersionFacts(ProgramCode program)
     {
-        (_program, _uses) = (program, new SlotUse[program.Globals.Length]);
+        _program = program;
+        _uses = new SlotUse[program.Globals.Length];
         _sources = Array.ConvertAll(program.Modules, module =>
             module is { IsLibrary: false, Source: not null } ? new ModuleNames(module) : null
         );
@@ -253,7 +253,8 @@ internal sealed class VersionFacts
         if (main.Code.Module != module || !_read.Add(module))
             return;
         RuntimeHelpers.EnsureSufficientExecutionStack();
-        (string imported, EncodedInstruction previous) = ("", default);
+        string imported = "";
+        EncodedInstruction previous = default;
         foreach (EncodedInstruction instruction in EncodedInstruction.AllOf(main))
         {
             if (instruction.KindOfD == OperandKind.Global)
@@ -263,10 +264,9 @@ internal sealed class VersionFacts
                         ? SlotUse.Bound | SlotUse.Used
                         : SlotUse.Used | SlotUse.PassedOn
                 );
-            if (
-                instruction.Opcode == Opcode.Import
-                && _program.ModulesByName.TryGetValue(imported = TextOf(instruction), out int other)
-            )
+            if (instruction.Opcode == Opcode.Import)
+                imported = TextOf(instruction);
+            if (instruction.Opcode == Opcode.Import && _program.ModulesByName.TryGetValue(imported, out int other))
                 ReadModule(other);
             else if (instruction.Opcode == Opcode.Prelude && TextOf(instruction) == "import_all")
                 ReadStarImport(module, imported);

@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Iridium.Palladium.Host;
 
-namespace Iridium.Palladium.Host;
+namespace Iridium.Palladium.Exchange;
 
 /// <summary>
 /// Writes the <c>.pyi</c> stub of a host module. Editors use it for completion and checking, and the compiler builds

@@ -1,9 +1,8 @@
 using System.Reflection;
 using System.Text.Json;
-using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library.Modules.Programs;
 
-namespace Iridium.Palladium.Host;
+namespace Iridium.Palladium.Exchange;
 
 /// <summary>A .NET class whose methods programs can call.</summary>
 internal sealed class HostClass
@@ -16,7 +15,10 @@ internal sealed class HostClass
     /// <exception cref="ArgumentException">Two methods have the same name.</exception>
     public HostClass(string name, Type type, Func<object, object> find, JsonNamingPolicy? naming)
     {
-        (Name, Type, _find, _naming) = (name, type, find, naming);
+        Name = name;
+        Type = type;
+        _find = find;
+        _naming = naming;
         foreach (
             MethodInfo method in type.GetMethods(
                 BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly

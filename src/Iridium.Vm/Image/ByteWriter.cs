@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 
-namespace Iridium.Vm.Values;
+namespace Iridium.Vm.Image;
 
 /// <summary>
 /// Writes images and snapshots. Numbers are LEB128 varints. A string is its length followed by UTF-8, or by UTF-16 if
@@ -95,7 +95,10 @@ internal class ByteWriter(int capacity = 256, int maxBuffered = int.MaxValue)
     private Span<byte> Take(int count)
     {
         if (Length + (long)count > maxBuffered)
-            (_dropped, Length) = (TotalLength, 0);
+        {
+            _dropped = TotalLength;
+            Length = 0;
+        }
         if (Length + count > _bytes.Length)
             Array.Resize(ref _bytes, Math.Max(2 * _bytes.Length, Length + count));
         Length += count;
@@ -108,7 +111,7 @@ internal class ByteWriter(int capacity = 256, int maxBuffered = int.MaxValue)
         {
             if (!char.IsSurrogate(text[index]))
                 continue;
-            if (!CodePoints.IsPair(text, index))
+            if (!char.IsSurrogatePair(text, index))
                 return false;
             index++;
         }

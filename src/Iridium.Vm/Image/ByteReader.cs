@@ -1,8 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
-using Iridium.Vm.Image;
 
-namespace Iridium.Vm.Values;
+namespace Iridium.Vm.Image;
 
 /// <summary>Reads the output of <see cref="ByteWriter"/> from untrusted bytes.</summary>
 internal class ByteReader(ReadOnlyMemory<byte> bytes)

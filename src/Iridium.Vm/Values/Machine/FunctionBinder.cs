@@ -3,14 +3,20 @@ using System.Text;
 
 namespace Iridium.Vm.Values;
 
-/// <remarks>Binds arguments to parameters. The TypeError messages match CPython's.</remarks>
-public sealed unsafe partial class ValueMachine
+/// <summary>Binds arguments to the parameters of a Python function. The TypeError messages match CPython's.</summary>
+internal sealed class FunctionBinder(ValueMachine machine)
 {
     private Value[] _given = new Value[16];
+
     private int _givenCount;
 
+    private Meter Meter => machine.Meter;
+
+    /// <summary>Whether <see cref="ReleaseArguments"/> has anything to clear.</summary>
+    public bool HoldsArguments => _givenCount != 0;
+
     /// <summary>Moves the arguments of a call into the function's parameter registers.</summary>
-    private bool Bind(FunctionObject function, int window, int count, TupleObject names)
+    public bool Bind(FunctionObject function, int window, int count, TupleObject names)
     {
         FunctionCode code = function.Body.Code;
         // No instruction has paid for the parameters that take their defaults.
@@ -30,7 +36,7 @@ public sealed unsafe partial class ValueMachine
         if (function.Body.KeywordFuel is > 0 and var fuel)
             Meter.Work(fuel * (names.Count + (function.KeywordDefaults is null ? 0L : 16)));
         Span<Value> given = CopyArguments(window, count, code.Parameters.Length);
-        Span<Value> parameters = Stack.AsSpan(window, code.Parameters.Length);
+        Span<Value> parameters = machine.Stack.AsSpan(window, code.Parameters.Length);
         parameters.Clear();
         int positional = count - names.Count;
         FastPaths.CopyAll(given[..Math.Min(positional, code.Positional)], parameters);
@@ -69,12 +75,12 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     private bool CollectRest(FunctionCode code, int window, int count)
     {
-        HoldArguments(window, Math.Max(count, code.Parameters.Length));
-        ReadOnlySpan<Value> rest = Stack.AsSpan(window + code.Positional, count - code.Positional);
+        machine.HoldArguments(window, Math.Max(count, code.Parameters.Length));
+        ReadOnlySpan<Value> rest = machine.Stack.AsSpan(window + code.Positional, count - code.Positional);
         Meter.Take(TupleObject.BytesFor(rest.Length));
-        Stack[window + code.Positional] = rest.IsEmpty ? TupleObject.Empty : new TupleObject(rest);
+        machine.Stack[window + code.Positional] = rest.IsEmpty ? TupleObject.Empty : new TupleObject(rest);
         if (code.TakesKeywords)
-            Stack[window + code.Positional + 1] = new DictObject(Meter);
+            machine.Stack[window + code.Positional + 1] = new DictObject(Meter);
         return true;
     }
 
@@ -85,14 +91,14 @@ public sealed unsafe partial class ValueMachine
     /// </param>
     /// <param name="count">The number of arguments.</param>
     /// <param name="parameters">The number of parameters.</param>
-    internal Span<Value> CopyArguments(int window, int count, int parameters)
+    public Span<Value> CopyArguments(int window, int count, int parameters)
     {
-        HoldArguments(window, parameters);
-        if (_given.Length < count && count <= Margin)
-            _given = new Value[Margin];
-        Span<Value> given = count > Margin ? Meter.Scratch<Value>(count) : _given.AsSpan(0, count);
-        _givenCount = count > Margin ? 0 : count;
-        FastPaths.CopyAll(Stack.AsSpan(window, count), given);
+        machine.HoldArguments(window, parameters);
+        if (_given.Length < count && count <= ValueMachine.Margin)
+            _given = new Value[ValueMachine.Margin];
+        Span<Value> given = count > ValueMachine.Margin ? Meter.Scratch<Value>(count) : _given.AsSpan(0, count);
+        _givenCount = count > ValueMachine.Margin ? 0 : count;
+        FastPaths.CopyAll(machine.Stack.AsSpan(window, count), given);
         return given;
     }
 
@@ -100,11 +106,15 @@ public sealed unsafe partial class ValueMachine
     /// Clears what <see cref="CopyArguments"/> has copied, however the binding has ended. No recount sees the copies.
     /// </summary>
     [Bounded("There are at most Margin copies.")]
-    internal void ReleaseArguments()
+    public void ReleaseArguments()
     {
         _given.AsSpan(0, _givenCount).Clear();
         _givenCount = 0;
     }
+
+    /// <summary>Clears the whole buffer of <see cref="CopyArguments"/>.</summary>
+    [Bounded("The buffer has at most Margin entries.")]
+    public void ClearArguments() => Array.Clear(_given);
 
     /// <summary>Returns the register of a parameter that can be passed by keyword, or -1.</summary>
     [Bounded("A function has at most 255 parameters, and Bind charges for a long signature.")]
@@ -132,7 +142,7 @@ public sealed unsafe partial class ValueMachine
         bool isWhole = true;
         for (int place = 0; place < code.Positional; place++)
         {
-            ref Value parameter = ref Stack[window + place];
+            ref Value parameter = ref machine.Stack[window + place];
             if (place < given && parameter.IsBound)
                 continue;
             parameter = place >= first ? function.Defaults[place - first] : default;
@@ -169,7 +179,7 @@ public sealed unsafe partial class ValueMachine
     {
         var names = new List<string>();
         for (int place = first; place < end; place++)
-            if (!Stack[window + place].IsBound)
+            if (!machine.Stack[window + place].IsBound)
                 names.Add(function.Body.Code.Parameters[place]);
         return Missing(function, kind, names);
     }
@@ -181,7 +191,7 @@ public sealed unsafe partial class ValueMachine
                 ? (ErrorText)$"'{names[0]}'"
                 : (ErrorText)
                     $"{Quote(CollectionsMarshal.AsSpan(names)[..^1])}{(names.Count > 2 ? "," : "")} and '{names[^1]}'";
-        return Throw(
+        return machine.Throw(
             ErrorKind.TypeError,
             $"{function.QualifiedName}() missing {names.Count} required {kind} "
                 + $"argument{(names.Count == 1 ? "" : "s")}: {list}"
@@ -190,7 +200,7 @@ public sealed unsafe partial class ValueMachine
 
     /// <summary>Lists names for an error message.</summary>
     [Bounded("It stops after MaxLength characters.")]
-    private static string Quote(ReadOnlySpan<string> names)
+    public static string Quote(ReadOnlySpan<string> names)
     {
         const int MaxLength = 2000;
         var list = new StringBuilder();
@@ -204,7 +214,7 @@ public sealed unsafe partial class ValueMachine
     }
 
     private bool Duplicate(FunctionObject function, string name) =>
-        Throw(ErrorKind.TypeError, $"{function.QualifiedName}() got multiple values for argument '{name}'");
+        machine.Throw(ErrorKind.TypeError, $"{function.QualifiedName}() got multiple values for argument '{name}'");
 
     private bool TooMany(FunctionObject function, int given, int named)
     {
@@ -218,7 +228,7 @@ public sealed unsafe partial class ValueMachine
                 ? $"{given} positional argument{(given == 1 ? "" : "s")} (and {named} keyword-only "
                     + $"argument{(named == 1 ? "" : "s")}) were given"
                 : $"{given} {(given == 1 ? "was" : "were")} given";
-        return Throw(
+        return machine.Throw(
             ErrorKind.TypeError,
             $"{function.QualifiedName}() takes {takes} positional argument{plural} but {were}"
         );
@@ -232,7 +242,7 @@ public sealed unsafe partial class ValueMachine
         Meter.Work(Suggestion.WorkFor(name, code.Parameters.Length) + 16 * function.Body.KeywordFuel);
         string misplaced = string.Join(", ", code.Parameters.Take(code.PositionalOnly).Where(IsGiven));
         if (misplaced.Length > 0)
-            return Throw(
+            return machine.Throw(
                 ErrorKind.TypeError,
                 $"{function.QualifiedName}() got some positional-only arguments passed as keyword arguments: "
                     + $"'{misplaced}'"
@@ -241,8 +251,8 @@ public sealed unsafe partial class ValueMachine
             name,
             code.Parameters.Where((_, place) => place >= code.PositionalOnly && !Collects(code, place))
         );
-        hint = Library.NoteOnKeyword(function.QualifiedName, name) ?? hint;
-        return Throw(
+        hint = machine.Library.NoteOnKeyword(function.QualifiedName, name) ?? hint;
+        return machine.Throw(
             ErrorKind.TypeError,
             $"{function.QualifiedName}() got an unexpected keyword argument '{name}'{hint}"
         );

@@ -1,7 +1,6 @@
-using Iridium.Palladium.Code;
 using Iridium.Vm.Values;
 
-namespace Iridium.Palladium.Library;
+namespace Iridium.Palladium.Code;
 
 /// <summary><c>compile</c>, <c>exec</c> and <c>eval</c>. The prelude's <c>code.py</c> checks their arguments.</summary>
 internal static class CodeFunctions
@@ -44,14 +43,14 @@ internal static class CodeFunctions
         };
         call.Meter.Scan<char>(text.Length);
         byte[] image = RuntimeCompiler.CompileCode(call.Machine, text, file, mode);
-        return new CodeObject(call.Machine.AddCode(image));
+        return new CodeObject(call.Machine.Loader.AddCode(image));
     }
 
     private static Value CompileCell(ref NativeCall call)
     {
         call.Meter.Scan<char>(call.String(0).Length);
         (byte[] image, Value facts) = RuntimeCompiler.CompileCell(call.Machine, call.String(0), FileAt(ref call));
-        var code = call.Meter.TakeObject(new CodeObject(call.Machine.AddCode(image)));
+        var code = call.Meter.TakeObject(new CodeObject(call.Machine.Loader.AddCode(image)));
         return new TupleObject(code, facts);
     }
 

@@ -1,6 +1,4 @@
-using Iridium.Vm.Image;
-
-namespace Iridium.Vm.Values;
+namespace Iridium.Vm.Image;
 
 /// <summary>A version 2 image is invalid.</summary>
 internal sealed class ImageException(ImageErrorKind reason, int offset, string text) : Exception(text)

@@ -3,10 +3,10 @@ using System.ComponentModel;
 using System.Reflection;
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Host;
 using Iridium.Vm.Values;
 
-namespace Iridium.Palladium.Host;
+namespace Iridium.Palladium.Exchange;
 
 /// <summary>Performs a host call. The arguments correspond to <see cref="HostFunction.Parameters"/>.</summary>
 internal delegate Task<object?> HostCall(

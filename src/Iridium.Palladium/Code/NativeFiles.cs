@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Iridium.Vm.Image;
 
-namespace Iridium.Palladium.Packages;
+namespace Iridium.Palladium.Code;
 
 /// <summary>
 /// Native code cannot run, so an extension module is carried as an empty file. It only explains why its import fails.

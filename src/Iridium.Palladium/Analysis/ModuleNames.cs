@@ -3,7 +3,7 @@ using Iridium.Palladium.Errors;
 using Iridium.Palladium.Syntax;
 using Iridium.Vm.Values;
 
-namespace Iridium.Palladium.Signatures;
+namespace Iridium.Palladium.Analysis;
 
 /// <summary>What a name or a dotted name refers to.</summary>
 internal abstract record Symbol

@@ -1,13 +1,20 @@
 using System.Collections.Frozen;
+using Iridium.Palladium.Code;
+using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Library;
 using Iridium.Palladium.Library.Modules;
 using Iridium.Palladium.Library.Modules.Collections;
 using Iridium.Palladium.Library.Modules.Iterators;
 using Iridium.Palladium.Library.Modules.Regex;
+using Iridium.Vm.Image;
 using Iridium.Vm.Values;
 
-namespace Iridium.Palladium.Library;
+namespace Iridium.Palladium;
 
 /// <summary>Palladium's built-in functions, types and native modules. Built once and shared by all programs.</summary>
+/// <remarks>
+/// It joins the library to the compiler, which programs call through <c>compile</c> and <c>import</c>.
+/// </remarks>
 public sealed class StandardLibrary : ILibrary
 {
     /// <summary>Lookups in the unsupported API table are not metered, so longer names are skipped.</summary>
@@ -71,10 +78,9 @@ public sealed class StandardLibrary : ILibrary
 
     IReadOnlyDictionary<string, IReadOnlyDictionary<string, Value>> ILibrary.Modules => Modules;
 
-    ModuleKind ILibrary.FindSource(Vm.Image.ProgramFiles files, string name) => Code.ModuleFiles.KindOf(files, name);
+    ModuleKind ILibrary.FindSource(ProgramFiles files, string name) => ModuleFiles.KindOf(files, name);
 
-    byte[] ILibrary.CompileModule(ValueMachine machine, string name) =>
-        Code.RuntimeCompiler.CompileModule(machine, name);
+    byte[] ILibrary.CompileModule(ValueMachine machine, string name) => RuntimeCompiler.CompileModule(machine, name);
 
     bool ILibrary.IsInternalModule(string name) => IsInternalModule(name);
 
@@ -85,18 +91,16 @@ public sealed class StandardLibrary : ILibrary
                 and not ("_ast" or "_collections" or "_heapq" or "_notebook" or "_operator" or "_string" or "_thread");
 
     /// <remarks>
-    /// Of a program's time zone, only a part of bounded size is copied; see <see cref="Exchange.ZoneData"/>.
+    /// Of a program's time zone, only a part of bounded size is copied; see <see cref="ZoneData"/>.
     /// </remarks>
     bool ILibrary.IsData(ClassObject type) =>
-        Exchange.DataTypes.NameOf(type) is not null && type != Library.Modules.Dates.ProgramZone.Type;
+        DataTypes.NameOf(type) is not null && type != Library.Modules.Dates.ProgramZone.Type;
 
     string? ILibrary.NoteOnAttribute(Value target, string name) =>
         name.Length < MaxNameLength && UnsupportedApis.HasAttribute(target, name) ? UnsupportedApis.Note : null;
 
-    string? ILibrary.NoteOnModule(Vm.Image.ProgramFiles files, string name) =>
-        name.Length < MaxNameLength && Packages.NativeFiles.HasExtension(files, name)
-            ? Packages.NativeFiles.Note
-            : null;
+    string? ILibrary.NoteOnModule(ProgramFiles files, string name) =>
+        name.Length < MaxNameLength && NativeFiles.HasExtension(files, name) ? NativeFiles.Note : null;
 
     string? ILibrary.NoteOnKeyword(string qualifiedName, string keyword) =>
         qualifiedName.Length + keyword.Length < MaxNameLength && UnsupportedApis.HasKeyword(qualifiedName, keyword)
@@ -110,7 +114,7 @@ public sealed class StandardLibrary : ILibrary
             .. CoreMembers.Tables.Select(table => (table.Key, table.Value)),
             (Classes.Object, ObjectFormatting.Table),
             (Classes.Of(ErrorKind.BaseException), ObjectFormatting.Table),
-            (Classes.Type, TypeMembers.Table),
+            (Classes.Type, Library.TypeMembers.Table),
             (MappingProxy.Type, MappingProxy.Table),
             (UnionType.Type, UnionType.Table),
             (Classes.Str, StringMembers.Table),

@@ -1,39 +1,70 @@
-using Iridium.Vm.Execution;
-using Iridium.Vm.Isa;
-
 namespace Iridium.Vm.Values;
 
-/// <remarks>
-/// Exceptions. Raising one searches the handler tables of the active functions and throws no .NET exception. Exceeding
-/// a limit is not an exception: it stops the machine without running handlers.
-/// </remarks>
-public sealed unsafe partial class ValueMachine
+/// <summary>
+/// Raises and handles a program's exceptions. It searches the handler tables of the active functions, and throws no
+/// .NET exception. Exceeding a limit is not an exception: it stops the machine without running handlers.
+/// </summary>
+internal sealed unsafe class Unwinder(ValueMachine machine)
 {
+    /// <summary>
+    /// The prelude function that receives the uncaught exception before the program ends. Its result becomes
+    /// <see cref="Report"/>.
+    /// </summary>
+    private const string ReportFunction = "report_uncaught";
+
+    /// <summary>Extra call depth for the report function, because the exception might be a RecursionError.</summary>
+    public const int ReportDepth = 50;
+
     /// <summary>
     /// The number of frames that are handling an exception. If it is zero, there is no context to find.
     /// </summary>
-    private int _handling;
+    public int HandlingFrames;
 
-    /// <summary>The exception that ended the program, if <see cref="Stopped"/> is Raised.</summary>
-    internal ExceptionObject? Uncaught { get; private set; }
+    private Meter Meter => machine.Meter;
 
-    /// <summary>The highest recursion limit that a program can set.</summary>
-    internal const int MaxRecursion = 100_000;
+    private ProgramCode Program => machine.Program;
 
-    internal int RecursionLimit { get; private set; } = 1000;
+    /// <summary>The exception that ended the program, if <see cref="ValueMachine.Stopped"/> is Raised.</summary>
+    public ExceptionObject? Uncaught { get; set; }
+
+    /// <summary>The exception being handled in this frame or a caller.</summary>
+    public ExceptionObject? Handled
+    {
+        get
+        {
+            if (HandlingFrames == 0)
+                return null;
+            int depth = machine.Depth;
+            while (machine.Frames[depth].Handled is null)
+            {
+                depth--;
+                if ((machine.Depth - depth) % 16 == 0)
+                    Meter.Work(1);
+            }
+            return machine.Frames[depth].Handled;
+        }
+    }
+
+    /// <summary>The code that the program exited with, or 0.</summary>
+    public int ExitCode { get; set; }
+
+    /// <summary>The program's own description of its uncaught exception, or an unbound value.</summary>
+    public Value Report { get; set; }
+
+    [Bounded("Only the host asks, and the depth is at most twice MaxRecursion.")]
+    public bool IsReporting =>
+        Array.FindIndex(machine.Frames, 0, machine.Depth + 1, static frame => frame.Kind == ReturnKind.Report) >= 0;
 
     /// <summary>
-    /// The last unexpected .NET exception from native code, for diagnostics. The program sees a SystemError.
+    /// The class name of the latest exception that was raised for the first time. It is for debuggers, and is not part
+    /// of a snapshot.
     /// </summary>
-    internal Exception? NativeFault { get; set; }
+    /// <remarks>The class itself would keep its members alive without being counted.</remarks>
+    public string? LastRaised { get; set; }
 
-    private bool Throw(ErrorKind kind, ErrorText message) => Throw(NewError(kind, message.ToString()));
-
-    private bool ThrowMemory() => Throw(ExceptionObject.OutOfMemory());
-
-    /// <summary>Raises an exception at <see cref="Next"/>.</summary>
+    /// <summary>Raises an exception at <see cref="ValueMachine.Next"/>.</summary>
     /// <returns>Always false: the machine continues at a handler or stops.</returns>
-    internal bool Throw(ExceptionObject exception)
+    public bool Throw(ExceptionObject exception)
     {
         if (exception.Traceback.Count == 0)
             LastRaised = exception.Class.Name;
@@ -56,68 +87,35 @@ public sealed unsafe partial class ValueMachine
         return Unwind(exception);
     }
 
-    /// <summary>Whether the program has ended with a MemoryError that came from its memory limit.</summary>
-    public bool IsOutOfMemory => Uncaught is { IsMemoryLimit: true };
-
-    /// <summary>Whether an uncaught KeyboardInterrupt ended the program.</summary>
-    public bool WasInterrupted => Uncaught?.Class == Classes.Of(ErrorKind.KeyboardInterrupt);
-
-    /// <summary>
-    /// Whether the program's own <c>sys.excepthook</c> has already reported the exception that ended it.
-    /// </summary>
-    public bool WasReportedByExceptHook =>
-        Report.IsBound
-        && ModuleOf("sys") is { } sys
-        && FindInModule(sys, "excepthook") is { IsBound: true, IsNone: false } hook
-        && !(hook.Ref is FunctionObject function && Program.Modules[function.Code.Module].IsLibrary);
-
-    internal void Interrupt()
-    {
-        (Request, HasPending, Stopped) = (default, false, Execution.Stop.OutOfFuel);
-        Throw(new ExceptionObject(Classes.Of(ErrorKind.KeyboardInterrupt)));
-    }
-
-    /// <summary>The exception being handled in this frame or a caller.</summary>
-    internal ExceptionObject? Handled
-    {
-        get
-        {
-            if (_handling == 0)
-                return null;
-            int depth = Depth;
-            while (Frames[depth].Handled is null)
-                if ((Depth - --depth) % 16 == 0)
-                    Meter.Work(1);
-            return Frames[depth].Handled;
-        }
-    }
-
     /// <summary>Pops frames until one has a handler for its current instruction.</summary>
     /// <param name="isAgain">Whether this is a re-raise, so the traceback already contains the current frame.</param>
-    private bool Unwind(ExceptionObject exception, bool isAgain = false)
+    public bool Unwind(ExceptionObject exception, bool isAgain = false)
     {
-        if (_givenCount != 0)
-            ReleaseArguments();
+        if (machine.Binder.HoldsArguments)
+            machine.Binder.ReleaseArguments();
         if (!MayBeCaught(exception))
             return EndWithUncaught(exception, isAgain);
-        while (Depth > 0)
+        while (machine.Depth > 0)
         {
             Meter.Work(1);
-            FunctionBody body = Function;
-            int instruction = (int)(Next - body.Start);
+            FunctionBody body = machine.Function;
+            int instruction = (int)(machine.Next - body.Start);
             if (!isAgain)
                 Trace(exception, body, instruction);
             isAgain = false;
             if (HandlerAt(body, instruction) is { } range)
             {
-                Frames[Depth].FirstMoved = 0;
-                RegisterOf(Depth, range.Register) = exception;
-                GoTo(body.Start + range.Handler);
+                machine.Frames[machine.Depth].FirstMoved = 0;
+                machine.RegisterOf(machine.Depth, range.Register) = exception;
+                machine.GoTo(body.Start + range.Handler);
                 return false;
             }
-            if (Frames[Depth].Generator is { } lasting && IsResumable(lasting))
-                (lasting.IsRunning, lasting.HasStarted) = (false, lasting.Instruction > 0);
-            else if (Frames[Depth].Generator is { } generator)
+            if (machine.Frames[machine.Depth].Generator is { } lasting && machine.IsResumable(lasting))
+            {
+                lasting.IsRunning = false;
+                lasting.HasStarted = lasting.Instruction > 0;
+            }
+            else if (machine.Frames[machine.Depth].Generator is { } generator)
             {
                 generator.End();
                 ErrorKind end =
@@ -135,13 +133,16 @@ public sealed unsafe partial class ValueMachine
                     };
                 }
             }
-            if (IsEnding(Depth))
+            if (IsEnding(machine.Depth))
                 return EndWithUncaught(exception, isAgain: true);
             // A failed import can be retried.
-            if (Frames[Depth].Kind == ReturnKind.Module && Program.Modules[body.Code.Module].Main == body.Number)
-                Modules[body.Code.Module] = null;
-            if (IsExpected(Pop(), exception, out bool done))
-                return Continue(done);
+            if (
+                machine.Frames[machine.Depth].Kind == ReturnKind.Module
+                && Program.Modules[body.Code.Module].Main == body.Number
+            )
+                machine.Modules.All[body.Code.Module] = null;
+            if (IsExpected(machine.Pop(), exception, out bool done))
+                return machine.Continue(done);
         }
         return EndWithUncaught(exception);
     }
@@ -157,7 +158,7 @@ public sealed unsafe partial class ValueMachine
         exception.Traceback.Add(new TracebackEntry(body.Number, instruction));
     }
 
-    private HandlerRange? HandlerAt(FunctionBody body, int instruction)
+    public HandlerRange? HandlerAt(FunctionBody body, int instruction)
     {
         Meter.Work(body.Code.Handlers.Length / 32);
         foreach (HandlerRange range in body.Code.Handlers)
@@ -172,11 +173,11 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     private bool MayBeCaught(ExceptionObject exception)
     {
-        Op* at = Next;
+        Op* at = machine.Next;
         bool isEnd =
             exception.Class.IsSubclassOf(Classes.Of(ErrorKind.StopIteration))
             || exception.Class == Classes.Of(ErrorKind.GeneratorExit);
-        for (int depth = Depth; depth > 0; at = Frames[depth--].Call)
+        for (int depth = machine.Depth; depth > 0; at = machine.Frames[depth--].Call)
         {
             Meter.Work(1);
             FunctionBody body = Program.FunctionAt(at);
@@ -185,9 +186,9 @@ public sealed unsafe partial class ValueMachine
             if (IsEnding(depth))
                 return false;
             if (
-                isEnd && Frames[depth].Kind is ReturnKind.Next or ReturnKind.Delegate or ReturnKind.Close
-                || Frames[depth].Generator is not null
-                || Frames[depth].Kind == ReturnKind.Module
+                isEnd && machine.Frames[depth].Kind is ReturnKind.Next or ReturnKind.Delegate or ReturnKind.Close
+                || machine.Frames[depth].Generator is not null
+                || machine.Frames[depth].Kind == ReturnKind.Module
             )
                 return true;
         }
@@ -198,14 +199,14 @@ public sealed unsafe partial class ValueMachine
     /// Whether a frame describes the program's end. The frames below it are kept only for their values, and catch
     /// nothing.
     /// </summary>
-    private bool IsEnding(int depth) => Frames[depth].Kind is ReturnKind.Report or ReturnKind.Exit;
+    public bool IsEnding(int depth) => machine.Frames[depth].Kind is ReturnKind.Report or ReturnKind.Exit;
 
     /// <summary>Ends the program with an uncaught exception, after letting the program describe it.</summary>
     private bool EndWithUncaught(ExceptionObject exception, bool isAgain = false)
     {
-        Meter.Work(Depth);
-        Op* at = Next;
-        for (int depth = Depth; depth > 0; at = Frames[depth--].Call)
+        Meter.Work(machine.Depth);
+        Op* at = machine.Next;
+        for (int depth = machine.Depth; depth > 0; at = machine.Frames[depth--].Call)
         {
             FunctionBody body = Program.FunctionAt(at);
             if (!isAgain)
@@ -214,22 +215,22 @@ public sealed unsafe partial class ValueMachine
         }
         if (exception.Class.IsSubclassOf(Classes.Of(ErrorKind.SystemExit)))
             return Exit(exception);
-        if (Uncaught is null && HasPrelude(ReportFunction))
+        if (Uncaught is null && machine.Prelude.Has(ReportFunction))
         {
             Uncaught = exception;
-            LimitRecursion(RecursionLimit + ReportDepth);
-            return Invoke(ReturnKind.Report, PreludeFunction(ReportFunction), [exception]);
+            machine.LimitRecursion(machine.RecursionLimit + ReportDepth);
+            return machine.Invoke(ReturnKind.Report, machine.Prelude.Get(ReportFunction), [exception]);
         }
         Uncaught ??= exception;
         return FinishReport(default);
     }
 
-    private bool FinishReport(Value report)
+    public bool FinishReport(Value report)
     {
-        if (HasPrelude(ReportFunction))
-            LimitRecursion(RecursionLimit - ReportDepth);
+        if (machine.Prelude.Has(ReportFunction))
+            machine.LimitRecursion(machine.RecursionLimit - ReportDepth);
         Report = report;
-        Stopped = Execution.Stop.Raised;
+        machine.Stopped = Execution.Stop.Raised;
         return false;
     }
 
@@ -239,48 +240,36 @@ public sealed unsafe partial class ValueMachine
     private bool Exit(ExceptionObject exception)
     {
         // This is how a host tells an exit from a return, and it must not see the result of an earlier call.
-        Result = default;
+        machine.Result = default;
         Value code = exception.Arguments.Count > 0 ? PlainData.Unwrap(exception.Arguments[0]) : Value.None;
         if (!code.IsNone && !code.IsIntegral)
-            return Invoke(ReturnKind.Exit, BuiltIn("str"), [code]);
+            return machine.Invoke(ReturnKind.Exit, machine.BuiltIn("str"), [code]);
         ExitCode = (int)code.Bits;
-        Stopped = Execution.Stop.Halted;
+        machine.Stopped = Execution.Stop.Halted;
         return false;
     }
-
-    /// <summary>The code that the program exited with, or 0.</summary>
-    internal int ExitCode { get; private set; }
-
-    /// <summary>
-    /// The prelude function that receives the uncaught exception before the program ends. Its result becomes
-    /// <see cref="Report"/>.
-    /// </summary>
-    private const string ReportFunction = "report_uncaught";
-
-    /// <summary>Extra call depth for the report function, because the exception might be a RecursionError.</summary>
-    private const int ReportDepth = 50;
-
-    /// <summary>The program's own description of its uncaught exception, or an unbound value.</summary>
-    internal Value Report { get; private set; }
 
     /// <summary>
     /// Whether the calling instruction treats the exception as a normal result, such as the end of an iterator.
     /// </summary>
-    private bool IsExpected(ReturnKind kind, ExceptionObject exception, out bool done)
+    public bool IsExpected(ReturnKind kind, ExceptionObject exception, out bool done)
     {
         done = false;
         switch (kind)
         {
             case ReturnKind.Next when exception.Class.IsSubclassOf(Classes.Of(ErrorKind.StopIteration)):
-                done = JumpFrom(Next);
+                done = machine.JumpFrom(machine.Next);
                 return true;
             case ReturnKind.Delegate when exception.Class.IsSubclassOf(Classes.Of(ErrorKind.StopIteration)):
-                Register(Next->A) = exception.Arguments.Count > 0 ? exception.Arguments[0] : Value.None;
+                machine.Register(machine.Next->A) = exception.Arguments.Count > 0 ? exception.Arguments[0] : Value.None;
                 return done = true;
             case ReturnKind.Close
                 when exception.Class == Classes.Of(ErrorKind.GeneratorExit)
                     || exception.Class == Classes.Of(ErrorKind.StopIteration):
-                done = Finish(ReturnKind.Store, exception.Arguments.Count > 0 ? exception.Arguments[0] : Value.None);
+                done = machine.Finish(
+                    ReturnKind.Store,
+                    exception.Arguments.Count > 0 ? exception.Arguments[0] : Value.None
+                );
                 return true;
             default:
                 return false;
@@ -288,88 +277,94 @@ public sealed unsafe partial class ValueMachine
     }
 
     /// <summary>RAISE.</summary>
-    private bool Raise(Op* op)
+    public bool Raise(Op* op)
     {
-        Value what = Register(op->A);
+        Value what = machine.Register(op->A);
         return what.Ref is ClassObject type && type.IsSubclassOf(Classes.Of(ErrorKind.BaseException))
-            ? Invoke(ReturnKind.Raise, what, [])
+            ? machine.Invoke(ReturnKind.Raise, what, [])
             : ThrowFrom(op, what);
     }
 
-    private bool ThrowFrom(Op* op, Value what)
+    public bool ThrowFrom(Op* op, Value what)
     {
         if (what.Ref is not ExceptionObject exception)
-            return Throw(ErrorKind.TypeError, "exceptions must derive from BaseException");
+            return machine.Throw(ErrorKind.TypeError, "exceptions must derive from BaseException");
         // The limit is not checked while frames are unwound, and a loop might allocate nothing else.
         Meter.TakeWithoutFuel(ExceptionObject.EntryBytes);
         if (op->C == 1)
-            (exception.Cause, exception.SuppressContext) = (null, true);
+        {
+            exception.Cause = null;
+            exception.SuppressContext = true;
+        }
         if (op->B == Op.NoRegister)
             return Throw(exception);
-        Value cause = Register(op->B);
+        Value cause = machine.Register(op->B);
         if (cause.Ref is ClassObject type && type.IsSubclassOf(Classes.Of(ErrorKind.BaseException)))
         {
-            if (!type.IsBuiltIn && HasPrelude("raise_from_new"))
-                return Invoke(ReturnKind.Discard, PreludeFunction("raise_from_new"), [exception, type]);
+            if (!type.IsBuiltIn && machine.Prelude.Has("raise_from_new"))
+                return machine.Invoke(ReturnKind.Discard, machine.Prelude.Get("raise_from_new"), [exception, type]);
             cause = Meter.TakeObject(new ExceptionObject(type));
         }
         if (!cause.IsNone && cause.Ref is not ExceptionObject)
-            return Throw(ErrorKind.TypeError, "exception causes must derive from BaseException");
+            return machine.Throw(ErrorKind.TypeError, "exception causes must derive from BaseException");
         exception.Cause = cause.Ref as ExceptionObject;
         exception.SuppressContext = true;
         return Throw(exception);
     }
 
     /// <summary>RERAISE: continues propagating an exception as if it had not been caught.</summary>
-    private bool Reraise(Op* op)
+    public bool Reraise(Op* op)
     {
         // None means that the `finally` block was entered without an exception.
-        if (op->A != Op.NoRegister && Register(op->A).IsNone)
+        if (op->A != Op.NoRegister && machine.Register(op->A).IsNone)
             return true;
-        ExceptionObject? exception = op->A == Op.NoRegister ? Handled : Register(op->A).Ref as ExceptionObject;
+        ExceptionObject? exception = op->A == Op.NoRegister ? Handled : machine.Register(op->A).Ref as ExceptionObject;
         return exception is null
-            ? Throw(ErrorKind.RuntimeError, "No active exception to reraise")
+            ? machine.Throw(ErrorKind.RuntimeError, "No active exception to reraise")
             : Unwind(exception, isAgain: true);
     }
 
     /// <summary>HANDLE: starts handling an exception and saves the previous one in a register.</summary>
-    private bool Handle(Op* op)
+    public bool Handle(Op* op)
     {
         // Only a caught exception can be retained. Its message can quote anything and was not charged when it was
         // raised.
-        if (Register(op->A).Ref is ExceptionObject caught)
+        if (machine.Register(op->A).Ref is ExceptionObject caught)
         {
             int length = caught.Arguments.Items is [{ String: { } text }, ..] ? text.Length : 0;
             Meter.Work(length / 64);
             Meter.Take(
-                ExceptionObject.Bytes + ExceptionObject.EntryBytes * caught.TakeUnchargedEntries() + StringBytes(length)
+                ExceptionObject.Bytes
+                    + ExceptionObject.EntryBytes * caught.TakeUnchargedEntries()
+                    + ValueMachine.StringBytes(length)
             );
             Meter.TakeWithoutFuel(
-                TupleObject.BytesFor(Math.Min(caught.Arguments.Count, FreeArguments)) + (caught.Details?.Size ?? 0)
+                TupleObject.BytesFor(Math.Min(caught.Arguments.Count, ValueMachine.FreeArguments))
+                    + (caught.Details?.Size ?? 0)
             );
         }
-        ref Frame frame = ref Frames[Depth];
-        Register(op->B) = frame.Handled is { } before ? before : Value.None;
-        if (Register(op->A).Ref is ExceptionObject exception)
+        ref Frame frame = ref machine.Frames[machine.Depth];
+        machine.Register(op->B) = frame.Handled is { } before ? before : Value.None;
+        if (machine.Register(op->A).Ref is ExceptionObject exception)
             SetHandled(ref frame, exception);
         return true;
     }
 
-    private void SetHandled(ref Frame frame, ExceptionObject? exception)
+    public void SetHandled(ref Frame frame, ExceptionObject? exception)
     {
         if (frame.Handled is null && exception is not null)
-            _handling++;
+            HandlingFrames++;
         if (frame.Handled is not null && exception is null)
-            _handling--;
+            HandlingFrames--;
         frame.Handled = exception;
         frame.IsSpecial = frame.Handled is not null || frame.Generator is not null;
     }
 
     /// <summary>MATCHES: tests an <c>except</c> clause.</summary>
-    private bool Matches(Op* op)
+    public bool Matches(Op* op)
     {
-        ClassObject type = Classes.Of(Register(op->B));
-        Value wanted = Register(op->C);
+        ClassObject type = Classes.Of(machine.Register(op->B));
+        Value wanted = machine.Register(op->C);
         ReadOnlySpan<Value> classes = wanted.Ref is TupleObject tuple
             ? tuple.Items
             : new ReadOnlySpan<Value>(in wanted);
@@ -378,14 +373,14 @@ public sealed unsafe partial class ValueMachine
         foreach (Value one in classes)
         {
             if (one.Ref is not ClassObject @class || !@class.IsSubclassOf(Classes.Of(ErrorKind.BaseException)))
-                return Throw(
+                return machine.Throw(
                     ErrorKind.TypeError,
                     "catching classes that do not inherit from BaseException is not allowed"
                 );
             Meter.Work((type.Mro.Length + @class.Mro.Length) / 32);
             matches |= type.IsSubclassOf(@class);
         }
-        Register(op->A) = matches;
+        machine.Register(op->A) = matches;
         return true;
     }
 }

@@ -1,8 +1,8 @@
-using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Errors;
 using Iridium.Vm.Isa;
 using Iridium.Vm.Values;
 
-namespace Iridium.Palladium.Upgrades;
+namespace Iridium.Palladium.Analysis;
 
 /// <summary>A call of <c>send</c> or <c>schedule</c> in a function of the program.</summary>
 /// <param name="Target">The name of the function that the timer calls.</param>
@@ -23,7 +23,8 @@ internal sealed record TimerSite(string Target, string Code, ArraySegment<int> R
                 .Where(one => one.Item.Opcode == Opcode.Getglobal)
                 .DistinctBy(one => one.Item.D)
                 .ToArray();
-            (int[] places, int[] slots) = ([.. reads.Select(one => one.Index)], [.. reads.Select(one => one.Item.D)]);
+            int[] places = [.. reads.Select(one => one.Index)];
+            int[] slots = [.. reads.Select(one => one.Item.D)];
             for (int start = 0; start + 1 < code.Length; start++)
             {
                 if (
@@ -56,7 +57,7 @@ internal sealed record TimerSite(string Target, string Code, ArraySegment<int> R
         {
             OperandKind.Global => program.Globals[instruction.D].Name,
             OperandKind.Constant => program.Constants[instruction.D] is var constant && constant.String is { } text
-                ? WaitingTasks.Shorten(text)
+                ? Excerpt.Of(text)
                 : $"{constant.Bits}",
             _ => instruction.Opcode is Opcode.Int or Opcode.Addiv ? $"{instruction.D}" : "",
         };

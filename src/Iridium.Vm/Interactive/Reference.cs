@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Text;
 using Iridium.Vm.Execution;
+using Iridium.Vm.Isa;
 
-namespace Iridium.Vm.Isa;
+namespace Iridium.Vm.Interactive;
 
 /// <summary>Formats the instruction table for docs/assembly.md and for REPL help.</summary>
 internal static class Reference

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Iridium.Vm.Image;
 using Iridium.Vm.Values;
 
-namespace Iridium.Palladium.Exchange;
+namespace Iridium.Palladium.Linkage;
 
 /// <summary>Finds the host functions that a program needs.</summary>
 internal static class HostImports

@@ -2,26 +2,90 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
-/// <remarks>Introspection of objects and frames for programs, debuggers and tracebacks.</remarks>
-public sealed unsafe partial class ValueMachine
+/// <summary>Describes objects and frames for programs, debuggers and tracebacks.</summary>
+internal sealed unsafe class Introspector(ValueMachine machine)
 {
-    /// <summary>
-    /// The class name of the latest exception that was raised for the first time. It is for debuggers, and is not part
-    /// of a snapshot.
-    /// </summary>
-    /// <remarks>The class itself would keep its members alive without being counted.</remarks>
-    internal string? LastRaised { get; set; }
+    /// <summary>Whether the host is running native code on the program's values.</summary>
+    public bool IsInspected;
+
+    private Meter Meter => machine.Meter;
+
+    private ProgramCode Program => machine.Program;
+
+    /// <summary>The depth of the innermost frame that is not the library's, or 0.</summary>
+    public int UserDepth
+    {
+        get
+        {
+            int depth = machine.Depth;
+            while (depth > 0 && Program.Modules[machine.FrameAt(depth).Body.Code.Module].IsLibrary)
+            {
+                Meter.Work(1);
+                depth--;
+            }
+            return depth;
+        }
+    }
+
+    /// <summary>Whether the next instruction is an unconditional jump.</summary>
+    public bool IsAtJump => machine.Next->Plain == Opcode.Jump;
+
+    /// <summary>The name of the user module that called the library.</summary>
+    public string CallerModule
+    {
+        get
+        {
+            int depth = UserDepth;
+            if (depth == 0)
+                return Program.Modules[0].Name;
+            FunctionCode code = machine.FrameAt(depth).Body.Code;
+            return code.FindsGlobalsByName
+                ? ModuleNameIn(NamespaceOf(depth)).String ?? "builtins"
+                : Program.Modules[code.Module].Name;
+        }
+    }
+
+    /// <summary>Returns the global namespace of an active frame: its module, or what <c>exec</c> was given.</summary>
+    public Value NamespaceOf(int depth)
+    {
+        if (depth == 0)
+            return machine.Modules.Main;
+        FunctionBody body = machine.FrameAt(depth).Body;
+        if (!body.Code.FindsGlobalsByName)
+            return machine.Modules.At(body.Code.Module);
+        int register = body.Code.IsTopLevel ? 0 : body.FirstCell;
+        // Before its first instruction, top-level code has not put its parameter into a cell.
+        return machine.RegisterOf(depth, register) is var variable && variable.Ref is CellObject cell
+            ? cell.Content
+            : variable;
+    }
+
+    /// <summary>Returns the local namespace of top-level code, or an unbound value for any other frame.</summary>
+    public Value TopLevelNamespaceOf(int depth) =>
+        depth == 0 ? machine.Modules.Main
+        : machine.FrameAt(depth).Body.Code is not { IsTopLevel: true } code ? default
+        : code.FindsGlobalsByName ? machine.RegisterOf(depth, 1)
+        : machine.Modules.At(code.Module);
+
+    /// <summary>Returns the <c>__name__</c> in a global namespace.</summary>
+    public Value ModuleNameIn(Value space) =>
+        Namespaces.Unwrap(space).Ref switch
+        {
+            ModuleObject module => module.Name,
+            DictObject names when names.Get("__name__") is { IsBound: true } name => name,
+            _ => "builtins",
+        };
 
     /// <summary>Implements <c>id()</c>. Objects are numbered on first use.</summary>
-    internal long IdentityOf(Value value)
+    public long IdentityOf(Value value)
     {
-        if (_isInspected)
+        if (IsInspected)
             return 0;
         if (value.Ref is HeapObject item and not (TupleObject { IsPlainEmpty: true } or BytesObject { Count: 0 }))
             return (PlainData.HashIdentity(Meter, item) << 4) + (1L << 32);
         long content = value.Ref is HeapObject ? 0 : value.Bits;
         if (value.Ref is string)
-            PlainData.TryHash(Meter, value, Meter.Seed, out content);
+            PlainData.TryHash(Meter, value, Meter.Heap.Seed, out content);
         // 1, 1.0 and True have the same hash but are distinct objects.
         return PlainData.Combine(PlainData.HashString(Classes.Of(value).Name, 0), content, isOrdered: true)
             & long.MaxValue;
@@ -31,26 +95,26 @@ public sealed unsafe partial class ValueMachine
     /// Implements <c>type()</c>. A bound native method appears as a built-in function. A library type that has the name
     /// of its base, such as the type of very long ranges, is only another representation and appears as the base.
     /// </summary>
-    internal ClassObject TypeOf(Value value) =>
+    public ClassObject TypeOf(Value value) =>
         value.Ref switch
         {
-            BoundMethod { Function.Ref: NativeFunction } when !IsFirstReleaseImage => Classes.NativeFunction,
-            LibraryObject { Class: { IsBuiltIn: true, Bases: [var parent] } own }
-                when own.Name == parent.Name && !IsFirstReleaseImage => parent,
+            BoundMethod { Function.Ref: NativeFunction } => Classes.NativeFunction,
+            LibraryObject { Class: { IsBuiltIn: true, Bases: [var parent] } own } when own.Name == parent.Name =>
+                parent,
             _ => Classes.Of(value),
         };
 
-    internal bool IsCallable(Value value) =>
+    public bool IsCallable(Value value) =>
         value.Ref
             is FunctionObject
                 or NativeFunction
                 or ClassObject
                 or BoundMethod
                 or MethodWrapper { BindsClass: false }
-        || FindMember(value, "__call__").IsBound;
+        || machine.Members.FindMember(value, "__call__").IsBound;
 
     /// <summary>Returns the sorted names for <c>dir()</c>.</summary>
-    internal ListObject ListNames(Value value)
+    public ListObject ListNames(Value value)
     {
         Value[] names = CollectNames(value, Meter);
         Meter.Work(4L * names.Length);
@@ -60,18 +124,18 @@ public sealed unsafe partial class ValueMachine
     /// <summary>
     /// Returns candidate names for a suggestion. This is not metered, so a very long list is truncated.
     /// </summary>
-    internal Value[] NamesOf(Value value) => CollectNames(value, payer: null);
+    public Value[] NamesOf(Value value) => CollectNames(value, payer: null);
 
     /// <summary>
     /// Returns the names of a user module's variables that are short enough to be suggested. Unlike their values, they
     /// need no copy.
     /// </summary>
     [Bounded("Only the host calls it, for a suggestion, and it copies nothing.")]
-    internal IEnumerable<string> VariableNamesOf(ModuleObject module)
+    public IEnumerable<string> VariableNamesOf(ModuleObject module)
     {
         IEnumerable<string?> declared =
             from variable in Program.Modules[module.Number].Globals
-            where Globals[variable.Slot].IsBound
+            where machine.Globals[variable.Slot].IsBound
             select variable.Name;
         IEnumerable<string?> added =
             from index in Enumerable.Range(0, module.Attributes?.End ?? 0)
@@ -95,14 +159,14 @@ public sealed unsafe partial class ValueMachine
         else if (payer is null && value.Ref is ModuleObject native)
             AddNativeNames(names, native);
         else if (value.Ref is ModuleObject module)
-            AddKeys(names, payer, GlobalsOf(module, payer));
+            AddKeys(names, payer, machine.Modules.GlobalsOf(module, payer));
         else if (value.Ref is DictObject record && record.Class == Classes.Record)
             AddKeys(names, payer, record);
         else if (value.Ref is HeapObject { Attributes: { } attributes })
             AddKeys(names, payer, attributes);
         else if (value.Ref is BoundMethod { Function.Ref: FunctionObject { Attributes: { } marks } })
             AddKeys(names, payer, marks);
-        bool listsAll = Array.TrueForAll(OptionalAttributes.OfAllObjects, HasOptional);
+        bool listsAll = Array.TrueForAll(OptionalAttributes.OfAllObjects, machine.Attributes.HasOptional);
         foreach (ClassObject type in order)
         {
             if (type == Classes.Object)
@@ -114,9 +178,9 @@ public sealed unsafe partial class ValueMachine
             if (type is { IsBuiltIn: false, Slots: null } || type == Classes.Function)
                 names.Add("__dict__");
             if (type.IsBuiltIn)
-                payer?.Work(_index.Of(type).Count);
+                payer?.Work(machine.LibraryIndex.Of(type).Count);
             if (type.IsBuiltIn)
-                names.UnionWith(_index.Of(type).Keys);
+                names.UnionWith(machine.LibraryIndex.Of(type).Keys);
             else
                 AddKeys(names, payer, type.Attributes!);
         }
@@ -129,7 +193,12 @@ public sealed unsafe partial class ValueMachine
     [Bounded("The library decides the members, and AddKeys takes at most MaxCandidates short names.")]
     private void AddNativeNames(SortedSet<string> names, ModuleObject module)
     {
-        names.UnionWith(MembersOf(module).Keys.Where(name => !IsIntrinsic(module, name)).Append("__name__"));
+        names.UnionWith(
+            machine
+                .Modules.MembersOf(module)
+                .Keys.Where(name => !ModuleTable.IsIntrinsic(module, name))
+                .Append("__name__")
+        );
         if (module.Attributes is { } attributes)
             AddKeys(names, payer: null, attributes);
     }
@@ -152,7 +221,7 @@ public sealed unsafe partial class ValueMachine
 
     /// <summary>Returns an exception's traceback, outermost first, without library frames.</summary>
     [ChargedByCaller("The entries of the traceback.")]
-    internal IEnumerable<TraceLine> TraceOf(ExceptionObject exception)
+    public IEnumerable<TraceLine> TraceOf(ExceptionObject exception)
     {
         for (int index = exception.Traceback.Count - 1; index >= 0; index--)
         {
@@ -164,12 +233,12 @@ public sealed unsafe partial class ValueMachine
 
     /// <summary>Returns the active calls, outermost first, without library frames.</summary>
     [ChargedByCaller("The depth.")]
-    internal List<TraceLine> TraceCalls()
+    public List<TraceLine> TraceCalls()
     {
         var lines = new List<TraceLine>();
-        for (int depth = 1; depth <= Depth; depth++)
+        for (int depth = 1; depth <= machine.Depth; depth++)
         {
-            Op* at = depth == Depth ? Next : Frames[depth + 1].Call;
+            Op* at = depth == machine.Depth ? machine.Next : machine.Frames[depth + 1].Call;
             FunctionBody body = Program.FunctionAt(at);
             if (LineAt(body, (int)(at - body.Start)) is { } line)
                 lines.Add(line);
@@ -179,43 +248,21 @@ public sealed unsafe partial class ValueMachine
 
     /// <summary>Returns the frames of a traceback or generator, or else the active frames, innermost first.</summary>
     [ChargedByCaller("The depth, for the active frames.")]
-    internal List<TracebackEntry> CallsOf(Value source)
+    public List<TracebackEntry> CallsOf(Value source)
     {
         if (source.Ref is TracebackObject traceback)
             return traceback.Exception.Traceback;
         if (source.Ref is GeneratorObject generator)
             return generator.IsCompleted ? [] : [new TracebackEntry(generator.Body.Number, generator.Instruction)];
         var calls = new List<TracebackEntry>();
-        Op* at = Next;
-        for (int depth = Depth; depth > 0; at = Frames[depth--].Call)
+        Op* at = machine.Next;
+        for (int depth = machine.Depth; depth > 0; at = machine.Frames[depth--].Call)
         {
             FunctionBody body = Program.FunctionAt(at);
             calls.Add(new TracebackEntry(body.Number, (int)(at - body.Start)));
         }
         return calls;
     }
-
-    /// <summary>
-    /// Returns the function that an active frame runs, the index in it of its current instruction, and its generator if
-    /// it has one.
-    /// </summary>
-    internal (FunctionBody Body, int Instruction, GeneratorObject? Generator) FrameAt(int depth)
-    {
-        Op* at = depth == Depth ? Next : Frames[depth + 1].Call;
-        FunctionBody body = Program.FunctionAt(at);
-        return (body, (int)(at - body.Start), Frames[depth].Generator);
-    }
-
-    /// <summary>The index in the image of the next instruction. Code that was loaded later counts as its end.</summary>
-    internal int Instruction => Function.Code.Unit is null ? Program.IndexOf(Next) : Program.Length;
-
-    /// <summary>A copy of the registers of the current frame.</summary>
-    [Bounded("A frame has at most 255 registers.")]
-    internal Value[] CurrentRegisters =>
-        [.. Enumerable.Range(0, CountRegisters(Depth)).Select(register => RegisterOf(Depth, register))];
-
-    /// <summary>Whether the next instruction is an unconditional jump.</summary>
-    internal bool IsAtJump => Next->Plain == Opcode.Jump;
 
     /// <summary>Returns the traceback line for an instruction, or null for library code.</summary>
     private TraceLine? LineAt(FunctionBody body, int instruction)
@@ -227,47 +274,52 @@ public sealed unsafe partial class ValueMachine
         return new TraceLine(module.File, position, body.Code.QualifiedName, module.LineOf(position.Line));
     }
 
-    /// <summary>The name of the user module that called the library.</summary>
-    internal string CallerModule
-    {
-        get
-        {
-            int depth = UserDepth;
-            if (depth == 0)
-                return Program.Modules[0].Name;
-            FunctionCode code = FrameAt(depth).Body.Code;
-            return code.FindsGlobalsByName
-                ? ModuleNameIn(NamespaceOf(depth)).String ?? "builtins"
-                : Program.Modules[code.Module].Name;
-        }
-    }
-
     /// <summary>Returns the bound variables of an active frame by name.</summary>
-    internal DictObject LocalsOf(int depth, Meter? payer = null)
+    public DictObject LocalsOf(int depth, Meter? payer = null)
     {
-        Op* at = depth == Depth ? Next : Frames[depth + 1].Call;
+        Op* at = depth == machine.Depth ? machine.Next : machine.Frames[depth + 1].Call;
         FunctionBody body = Program.FunctionAt(at);
         if ((body.Code.Kind & FunctionKind.Module) != 0)
         {
             return Namespaces.Unwrap(TopLevelNamespaceOf(depth)).Ref switch
             {
-                ModuleObject module => GlobalsOf(module, payer),
+                ModuleObject module => machine.Modules.GlobalsOf(module, payer),
                 DictObject names => names,
                 _ => new DictObject(payer ?? Meter),
             };
         }
-        if ((body.Code.Kind & FunctionKind.ClassBody) != 0 && RegisterOf(depth, 0).Ref is DictObject space)
+        if ((body.Code.Kind & FunctionKind.ClassBody) != 0 && machine.RegisterOf(depth, 0).Ref is DictObject space)
             return space;
         (payer ?? Meter).Work(body.Code.Variables.Length / 16);
         var locals = new DictObject(payer ?? Meter);
         foreach ((string name, byte register) in body.Code.Variables)
         {
-            Value value = Read(ref RegisterOf(depth, register), payer ?? Meter);
+            Value value = machine.Modules.Read(ref machine.RegisterOf(depth, register), payer ?? Meter);
             if (value.Ref is CellObject cell)
                 value = cell.Content;
-            if (value.IsBound && name != GlobalsVariable)
+            if (value.IsBound && name != ValueMachine.GlobalsVariable)
                 locals.Set(payer ?? Meter, name, value);
         }
         return locals;
+    }
+
+    /// <summary>
+    /// Whether an outer call of a prelude function is already processing an object. This lets <c>repr</c> detect a list
+    /// that contains itself without extra state in snapshots.
+    /// </summary>
+    public bool IsInProgress(string prelude, HeapObject first)
+    {
+        if (Program.FindPrelude(prelude) is not { } body)
+            return false;
+        Meter.Work(machine.Depth / 4);
+        for (int depth = machine.Depth; depth > 0; depth--)
+        {
+            if (
+                Program.FunctionAt(machine.Frames[depth].Call) == body
+                && ReferenceEquals(machine.RegisterOf(depth - 1, 0).Ref, first)
+            )
+                return true;
+        }
+        return false;
     }
 }
