@@ -11,7 +11,9 @@ namespace Iridium.AI;
 /// A node in this process that keeps its notebooks in a SQLite file, for an application that has no host of its own. An
 /// application that has one calls <c>AddIridium()</c> and <c>AddNotebookTools()</c> instead.
 /// </summary>
-/// <remarks>Unless you add a logger, Iridium's warnings, such as the exceptions of tools, go to standard error.</remarks>
+/// <remarks>
+/// Unless you add a logger, Iridium's warnings, such as the exceptions of tools, go to standard error.
+/// </remarks>
 public sealed class CodeModeHost : IAsyncDisposable
 {
     private readonly IHost _host;

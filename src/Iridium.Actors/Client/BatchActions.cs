@@ -14,8 +14,14 @@ namespace Iridium.Actors.Client;
 /// <list type="bullet">
 /// <item>
 /// A program that can run gets a <see cref="BatchRequest"/>. It checks the filter itself, and commits a receipt with
-/// the action. </item> <item> Any other program is checked on a copy, and its row is changed only if it has not run
-/// since. The change is committed with a receipt, or with the outcome; see <see cref="BatchTable"/>. </item> </list>
+/// the action.
+/// </item>
+/// <item>
+/// Any other program is checked on a copy, and its row is changed only if it has not run since. The change is committed
+/// with a receipt, or with the outcome; see <see cref="BatchTable"/>.
+/// </item>
+/// <item>A <see cref="Retrier"/> checks the filter on the history that it retries, and journals the job's key.</item>
+/// </list>
 /// </remarks>
 internal sealed class BatchActions(
     JobRecord job,
@@ -62,7 +68,7 @@ internal sealed class BatchActions(
         List<ListedProgram> listed = await selector.ReadAgainAsync(instances).ConfigureAwait(false);
         ILookup<bool, ListedProgram> byChecksItself = listed
             .Where(program => rows.ContainsKey(program.Record.Instance))
-            .ToLookup(program => ChecksItself(rows[program.Record.Instance]));
+            .ToLookup(program => batch.Action == JobAction.Retry || ChecksItself(rows[program.Record.Instance]));
         List<ListedProgram> onCopies = await selector
             .FilterAsync(byChecksItself[false], CancellationToken.None)
             .ConfigureAwait(false);
@@ -77,11 +83,45 @@ internal sealed class BatchActions(
         return await Task.WhenAll(
                 programs.Select(program =>
                     rows.TryGetValue(program.Instance, out ProgramRecord? row)
-                        ? DecideAsync(program, row, matching.Contains(program.Instance))
+                        ? ActAsync(program, row, matching.Contains(program.Instance))
                         : Task.FromResult(new BatchDecision(program, JobOutcomeStatus.Skipped, "It was deleted."))
                 )
             )
             .ConfigureAwait(false);
+
+        Task<BatchDecision> ActAsync(SelectedProgram program, ProgramRecord row, bool matches) =>
+            batch.Action == JobAction.Retry
+                ? RetryAsync(program, row, matches, selector)
+                : DecideAsync(program, row, matches);
+    }
+
+    /// <summary>Returns the outcome of a retry, or of its dry run.</summary>
+    /// <param name="retry">Gives null for a program that does not match.</param>
+    public static async Task<(JobOutcomeStatus Status, string Detail)> OutcomeOfAsync(Task<RetryResult?> retry)
+    {
+        try
+        {
+            return await retry.ConfigureAwait(false) switch
+            {
+                null => (JobOutcomeStatus.Skipped, BatchReceipt.NoMatch.Detail),
+                { FailsAgain: true } result => (JobOutcomeStatus.Failed, $"It fails again: {result.Outcome}"),
+                { Outcome: { } value } result => (JobOutcomeStatus.Succeeded, $"{result.Function}() returns {value}"),
+                { Next: [var step, ..] } result => (
+                    JobOutcomeStatus.Succeeded,
+                    $"{result.Function}() goes on with {step}"
+                ),
+                var result => (JobOutcomeStatus.Succeeded, $"{result.Function}() goes on"),
+            };
+        }
+        catch (Exception nothing)
+            when (nothing is ProgramNotFoundException or RetryRejectedException { Reason: RetryRejection.NoFailure })
+        {
+            return (JobOutcomeStatus.Skipped, nothing.Message);
+        }
+        catch (Exception rejected) when (rejected is RetryRejectedException or ProgramRejectedException)
+        {
+            return (JobOutcomeStatus.Failed, rejected.Message);
+        }
     }
 
     private static BatchDecision Decided(SelectedProgram program, JobOutcomeStatus status, string detail = "") =>
@@ -126,6 +166,29 @@ internal sealed class BatchActions(
         return matches
             ? await ChangeRowAsync(program, row).ConfigureAwait(false)
             : Decided(program, JobOutcomeStatus.Skipped, BatchReceipt.NoMatch.Detail);
+    }
+
+    private async Task<BatchDecision> RetryAsync(
+        SelectedProgram program,
+        ProgramRecord row,
+        bool matches,
+        BatchSelector selector
+    )
+    {
+        if (BatchDefinition.HasEnded(row))
+            return Decided(program, JobOutcomeStatus.Skipped, BatchReceipt.Ended.Detail);
+        if (tenant.CallRate?.TryTake() == false)
+            return new BatchDecision(program, Status: null);
+        var retrier = new Retrier(node, store) { Matches = MatchesAgainAsync };
+        var options = new RetryOptions { IdempotencyKey = $"job {job.Description.Id}" };
+        // A program that no longer matches is still searched for the key, because this job may have retried it.
+        string? where = matches ? batch.Where : Retrier.NoProgram;
+        Task<RetryResult?> retry = retrier.RetryAsync(row, options, where, CancellationToken.None);
+        (JobOutcomeStatus status, string detail) = await OutcomeOfAsync(retry).ConfigureAwait(false);
+        return Decided(program, status, detail);
+
+        async Task<bool> MatchesAgainAsync() =>
+            (await selector.ReadAgainAsync([program.Instance]).ConfigureAwait(false)).Count > 0;
     }
 
     private async Task<BatchDecision> AskAsync(SelectedProgram program, ProgramRecord row, bool matches)

@@ -59,6 +59,7 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
         return Action switch
         {
             JobAction.Call => isLiveService,
+            JobAction.Retry => isLiveService && (Instances is not null || !HasClosedItsFailures(row)),
             JobAction.Dismiss => isLiveService && row.OpenFailures > 0,
             JobAction.Cancel => isLiveService && MayBeInCall(program, now),
             JobAction.Resume => row.State.Status == ProgramStatus.Faulted || row.Suspension is not null,
@@ -114,6 +115,10 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
 
         static string Format(DateTimeOffset time) => time.UtcDateTime.ToString("u", CultureInfo.InvariantCulture);
     }
+
+    /// <summary>Returns whether a program's failures have all been retried or dismissed.</summary>
+    private static bool HasClosedItsFailures(ProgramRecord program) =>
+        program is { State.UnobservedFailures: > 0, OpenFailures: 0 };
 
     /// <summary>A program that was passivated in the middle of a call either waits at a line, or is due.</summary>
     private static bool MayBeInCall(ListedProgram program, DateTimeOffset now) =>

@@ -187,6 +187,16 @@ internal sealed class BatchStarter(string tenant, ClientContext context)
         CancellationToken cancellationToken
     )
     {
+        if (definition.Action == JobAction.Retry)
+        {
+            (NodeServices node, IProgramStore store) = await context
+                .GetStoreAsync(cancellationToken)
+                .ConfigureAwait(false);
+            var options = new RetryOptions { DryRun = true };
+            Task<RetryResult?> retry = new Retrier(node, store).RetryAsync(program, options, null, cancellationToken);
+            (JobOutcomeStatus status, string detail) = await BatchActions.OutcomeOfAsync(retry).ConfigureAwait(false);
+            return Outcome(status, detail);
+        }
         try
         {
             CallTried tried = await TryCallAsync(definition, program, cancellationToken).ConfigureAwait(false);

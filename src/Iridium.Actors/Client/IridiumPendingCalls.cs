@@ -17,7 +17,10 @@ internal sealed class IridiumPendingCalls(IIridiumClient client, ClientContext c
     private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan MaxPollInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How long <see cref="WaitAsync"/> lets a program that is still running add further calls.</summary>
+    /// <summary>
+    /// How long <see cref="WaitAsync(string, CancellationToken)"/> lets a program that is still running add further
+    /// calls.
+    /// </summary>
     private static readonly TimeSpan RestTimeout = TimeSpan.FromSeconds(5);
 
     private string Tenant => client.Tenant;

@@ -70,7 +70,9 @@ internal sealed class NotebookCode(NotebookOptions options)
     /// <summary>Returns how to create a notebook, if that is known without compiling or storing anything.</summary>
     public Creation? Find(NodeServices node, string tenant) => _stored.Find(KeyOf(node, tenant));
 
-    /// <summary>Compiles the code ahead of the first cell. If that fails, the cell tries again and reports why.</summary>
+    /// <summary>
+    /// Compiles the code ahead of the first cell. If that fails, the cell tries again and reports why.
+    /// </summary>
     public async Task PrepareAsync(NodeAccessor accessor)
     {
         await Task.Run(CompileOnceAsync).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -20,6 +20,9 @@ namespace Iridium.Actors.Node;
 /// </remarks>
 internal sealed class Retrier(NodeServices node, IProgramStore store)
 {
+    /// <summary>The filter by which a retry only finds an earlier one with the same idempotency key.</summary>
+    public const string NoProgram = "False";
+
     /// <summary>The most programs that one retry examines.</summary>
     private const int MaxPrograms = 100;
 
@@ -29,7 +32,7 @@ internal sealed class Retrier(NodeServices node, IProgramStore store)
     private static readonly TimeSpan HostCallWait = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Decides whether a program is still to be retried, after its row has changed.</summary>
-    public Func<ProgramRecord, bool>? Matches { get; init; }
+    public Func<Task<bool>>? Matches { get; init; }
 
     /// <param name="where">A Python expression that the program's variables must satisfy; null for none.</param>
     /// <returns>Null if the program does not satisfy it, or <see cref="Matches"/>.</returns>
@@ -60,8 +63,8 @@ internal sealed class Retrier(NodeServices node, IProgramStore store)
             if (current?.Instance != program.Instance)
                 throw new ProgramNotFoundException($"'{program.Id}' was deleted meanwhile.");
             program = current;
-            if (Matches?.Invoke(program) == false)
-                return null;
+            if (Matches is not null && !await Matches().ConfigureAwait(false))
+                order = order with { Filter = NoProgram };
         }
         throw RetryRules.Reject(program.Id, RetryRejection.ProgramContinued, "it keeps changing");
     }

@@ -160,7 +160,8 @@ internal static class BatchPage
             return H(
                 $"""<section class="card">{Empty(H($"No program matches."))}</section><div class="row">{back}</div>"""
             );
-        Html rows = Each(preview.Sample, program => H(
+        Html rows = Each(preview.Sample, program =>
+            H(
                 $"""
                 <tr><td>{ProgramLink(visit, program.Id.Name)}</td><td>{Status(program.Status)}</td>
                   <td class="wide grow muted">{(
@@ -169,7 +170,8 @@ internal static class BatchPage
                         : program.WaitingAt?.ToString()
                 )}</td></tr>
                 """
-            ));
+            )
+        );
         string address = visit.Context.Request.QueryString.ToUriComponent();
         Html trial = When(
             batch.Action is JobAction.Call or JobAction.Retry,

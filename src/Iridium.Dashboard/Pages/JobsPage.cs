@@ -99,7 +99,8 @@ internal static class JobsPage
 
     public static Html OutcomeTable(Visit visit, IEnumerable<JobOutcome> outcomes)
     {
-        Html rows = Each(outcomes, outcome => H(
+        Html rows = Each(outcomes, outcome =>
+            H(
                 $"""
                 <tr><td class="name">{ProgramLink(visit, outcome.Program)}</td><td>{Badge(
                     $"{outcome.Status}",
@@ -107,7 +108,8 @@ internal static class JobsPage
                 )}</td>
                   <td class="detail">{outcome.Detail}</td></tr>
                 """
-            ));
+            )
+        );
         return Table(rows, H($"There are no such outcomes."), "Program", "Outcome", "Detail");
     }
 

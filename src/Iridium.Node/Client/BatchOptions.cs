@@ -34,16 +34,19 @@ internal sealed class BatchOptions(string action, string done)
 
     public Option<bool> All { get; } = new("--all") { Description = "Act on all programs of the deployment" };
 
+    public bool IsDryRun(ParseResult words) => words.GetValue(_dryRun);
+
+    public bool IsConfirmed(ParseResult words) => words.GetValue(_yes);
+
     public Option[] Options => [.. _filters.All, All, _yes, _dryRun, _rate, _noWait];
 
     /// <summary>Returns whether the command line asks for a batch, which can also be of one program.</summary>
     public bool AreGiven(ParseResult words) => words.GetValue(All) || AreGivenBesideAll(words);
 
-    public bool AreGivenBesideAll(ParseResult words) =>
-        _filters.AreGiven(words)
-        || words.GetValue(_dryRun)
-        || words.GetValue(_noWait)
-        || words.GetValue(_rate) is not null;
+    public bool AreGivenBesideAll(ParseResult words) => IsDryRun(words) || HasFilterOrPace(words);
+
+    /// <summary>Returns whether it asks for a batch, for a command that has a dry run of its own.</summary>
+    public bool AreGivenBesideDryRun(ParseResult words) => words.GetValue(All) || HasFilterOrPace(words);
 
     /// <summary>Shows what a batch would act on, asks, and runs it.</summary>
     /// <param name="target">A deployment, or one program.</param>
@@ -115,6 +118,9 @@ internal sealed class BatchOptions(string action, string done)
             )
         );
     }
+
+    private bool HasFilterOrPace(ParseResult words) =>
+        _filters.AreGiven(words) || words.GetValue(_noWait) || words.GetValue(_rate) is not null;
 
     private string BodyOf(ParseResult words, string target, bool isOne, JsonObject details)
     {

@@ -13,28 +13,34 @@ internal static class RetryCommand
     {
         var target = new Argument<string>("call")
         {
-            Description = "The id of a failed call, or a program for its latest failure",
+            Description =
+                "A failed call's id, or a program for its latest failure; with a filter or --all, a deployment",
         };
         var again = new Option<bool>("--again")
         {
             Description = "Send the same call anew, on today's variables, which repeats its effects",
         };
-        var dryRun = new Option<bool>("--dry-run") { Description = "Try it on a copy, and change nothing" };
-        var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask before effects are repeated" };
+        var batch = new BatchOptions("retry", "Retried");
         return commands.Define(
             "retry",
             "Resume a failed call on the current version, without repeating its effects",
-            [target, again, dryRun, yes],
-            (words, session) =>
-                words.GetValue(again)
-                    ? SendAgainAsync(
-                        session,
-                        words.GetRequiredValue(target),
-                        words.GetValue(dryRun),
-                        words.GetValue(yes)
-                    )
-                    : ResumeAsync(session, words.GetRequiredValue(target), words.GetValue(dryRun))
+            [target, again, .. batch.Options],
+            RunAsync
         );
+
+        Task RunAsync(ParseResult words, ClientSession session)
+        {
+            string name = words.GetRequiredValue(target);
+            return (batch.AreGivenBesideDryRun(words), words.GetValue(again)) switch
+            {
+                (true, true) => throw new UserErrorException(
+                    new("--again takes one call", "iridium retry", "to call many programs anew, use `iridium call`")
+                ),
+                (true, false) => batch.RunAsync(words, session, name),
+                (false, true) => SendAgainAsync(session, name, batch.IsDryRun(words), batch.IsConfirmed(words)),
+                (false, false) => ResumeAsync(session, name, batch.IsDryRun(words)),
+            };
+        }
     }
 
     /// <summary>Returns what to do after a retry has been rejected for a reason of the API.</summary>
@@ -85,7 +91,7 @@ internal static class RetryCommand
         if (isDryRun)
             return;
         if (!isConfirmed && attempt.Texts("changes").Length + attempt.Texts("effects").Length > 0)
-            Confirm(session);
+            await Confirmation.RequireAsync(session, "Send the call again, and repeat all of that");
         // The program may have failed again since, and only the call that was shown is sent.
         JsonElement sent = await PostAsync(
             session,
@@ -94,20 +100,6 @@ internal static class RetryCommand
             isDryRun: false
         );
         session.Print(sent, string.Join('\n', [$"Sent {NameOf(sent)} again.", .. WaitHint(sent)]));
-    }
-
-    private static void Confirm(ClientSession session)
-    {
-        if (!Console.IsInputRedirected)
-        {
-            session.Errors.Write("All of that can happen a second time. Send the call again? [y/N] ");
-            session.Errors.Flush();
-            if (Console.ReadLine()?.Trim().ToLowerInvariant() is "y" or "yes")
-                return;
-        }
-        throw new UserErrorException(
-            new("the call was not sent again", "retry", "add --yes to repeat what the failed attempt has done")
-        );
     }
 
     private static Task<JsonElement> PostAsync(ClientSession session, string target, bool isAgain, bool isDryRun)

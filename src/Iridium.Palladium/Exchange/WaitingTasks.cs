@@ -25,7 +25,7 @@ internal sealed record WaitingTask(
 /// <param name="Describe">
 /// Returns its line in the program's own code, or null if the task has none or waits for a host call or another task.
 /// </param>
-internal sealed record TaskWait(object Future, string Task, long Call, Func<string?> Describe);
+internal sealed record TaskWait(object Future, string TaskName, long Call, Func<string?> Describe);
 
 /// <summary>Describes the suspended tasks of a program without running or changing it.</summary>
 internal sealed class WaitingTasks(PythonMachine machine, ProgramLoop loop)

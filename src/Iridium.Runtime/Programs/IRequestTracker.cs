@@ -124,7 +124,7 @@ internal sealed record OutsideRequest(string Program, string Function, ByteStrin
         string arguments =
             IsCancellation ? ""
             : Pending is null ? preview.Arguments(Arguments.Memory)
-            : preview.HostCall(program.Machine.PendingRequest!.Value.Call!).Arguments;
+            : preview.HostCall(program.Python.PendingCall!).Arguments;
         return $"{Name}({arguments})";
     }
 }

@@ -204,7 +204,7 @@ internal sealed class ProgramRuntime
     /// <summary>The waits of the oldest tasks, each with the call that it belongs to.</summary>
     public IEnumerable<(TaskWait Wait, Call? Call)> Waits =>
         _executor.Current is { Calls.Loop: { TaskCount: > 0 } loop } current
-            ? new WaitingTasks(current.Machine, loop)
+            ? new WaitingTasks(current.Python, loop)
                 .ReadWaits(MaxDescribedTasks)
                 .Select(wait => (wait, _inbox.FindTask(wait.Call)))
             : [];

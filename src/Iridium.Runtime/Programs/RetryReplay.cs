@@ -80,7 +80,7 @@ internal sealed class RetryReplay : IRequestTracker
 
     private IEnumerable<ProgramEvent> Inputs => _attempt.Items.OfType<Happening.Input>().Select(input => input.Event);
 
-    private DataDifference Difference => new(_copy.Execution.Current!.Machine.Values!);
+    private DataDifference Difference => new(_copy.Execution.Current!.Python.Values);
 
     /// <param name="reads">How often the failed attempt read its first time.</param>
     /// <param name="hostFunctions">Those that the new code can call.</param>

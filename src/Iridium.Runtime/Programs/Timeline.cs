@@ -22,8 +22,8 @@ internal sealed class Timeline(
 {
     private const int Slice = 1_000_000;
 
-    /// <summary>How many earlier segments are searched for the start of an entry.</summary>
-    private const int MaxLookBack = 3;
+    /// <summary>The search for the start of an entry ends after earlier segments with this many commits.</summary>
+    private const int MaxLookBack = 1000;
 
     private readonly List<Mark>?[] _marks = new List<Mark>?[segments.Count];
     private readonly int?[] _versions = new int?[segments.Count];
@@ -124,8 +124,10 @@ internal sealed class Timeline(
         Mark last = _marks[segment]![before];
         if (last.Key is Recorder.Unpaired)
             return null;
-        for (int earlier = segment; earlier >= Math.Max(0, segment - MaxLookBack); earlier--)
+        int commits = -segments[segment].Entries.Count;
+        for (int earlier = segment; earlier >= 0 && commits < MaxLookBack; earlier--)
         {
+            commits += segments[earlier].Entries.Count;
             List<Mark> marks = MarksOf(earlier, cancellationToken);
             for (int index = (earlier == segment ? before : marks.Count) - 1; index >= 0; index--)
             {
@@ -397,7 +399,7 @@ internal sealed class Timeline(
             Dictionary<(object Future, object Key), TimelineEntry?> waits = [];
             foreach ((TaskWait wait, Call? call) in _runtime.Waits)
             {
-                (object Future, object Key) id = (wait.Future, ("wait", wait.Call, wait.Task));
+                (object Future, object Key) id = (wait.Future, ("wait", wait.Call, wait.TaskName));
                 waits[id] =
                     _waits.TryGetValue(id, out TimelineEntry? known) ? known
                     : wait.Describe() is { } line

@@ -2,6 +2,7 @@ using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Runtime.Programs;
 using Iridium.Runtime.Protocol;
 using Iridium.Vm.Execution;
+using Iridium.Vm.Values;
 
 namespace Iridium.Runtime.Workers;
 
@@ -52,7 +53,7 @@ internal sealed class BatchRunner(ProgramRuntime runtime, ProgramKind kind, Imag
             (!batch.MustBeIdle || status == ProgramStatus.Idle)
             && (!batch.MustBeWaiting || status == ProgramStatus.Waiting)
             && (batch.WaitingAt is null || place == batch.WaitingAt);
-        string[] labels = ProgramLabels.Of(runtime.Execution.Current?.Machine.Values).Split('\n');
+        string[] labels = ProgramLabels.Of((runtime.Execution.Current?.Machine as PythonMachine)?.Values).Split('\n');
         if (!hasStatus || batch.Labels.Except(labels).Any())
             return BatchReceipt.NoMatch;
         return batch.Filter is null ? null : Evaluate(batch.Filter, now);

@@ -475,6 +475,57 @@ public sealed class RetryTests : IAsyncLifetime
         return await Order.SendAsync("place", []);
     }
 
+    [Fact]
+    public async Task A_batch_retries_the_matching_programs_once_and_keeps_each_outcome()
+    {
+        const string Source = """
+            number = 0
+            async def place(n):
+                global number
+                number = n
+                await call(host.step, f"charge {n}")
+                raise KeyError("sku")  # bug
+                if n == 3: raise ValueError("still wrong")
+                await call(host.step, f"ship {n}")
+            """;
+        IIridiumClient client = await DeployManyAsync(Source, count: 6);
+        await client.GetProgram("order", "2").CallAsync<string>("state", []);
+        await client.GetProgram("order", "4").DismissFailuresAsync();
+        await FixAsync(Source);
+        var batch = new Batch(JobAction.Retry, new ProgramQuery { Deployment = "order" }) { Where = "number != 5" };
+
+        BatchPreview preview = await client.Jobs.PreviewAsync(batch, dryRun: true);
+        Assert.Equal(6, _shop.Effects().Length);
+        JobDescription job = await client.Jobs.StartAsync(batch);
+        await _shop.CrashAsync();
+        job = await _shop.Client.Jobs.WaitAsync(job.Id).WaitAsync(TestNode.Patience);
+
+        string[] expected = ["order/0 Succeeded", "order/1 Succeeded", "order/2 Failed", "order/3 Failed"];
+        List<JobOutcome> outcomes = await _shop.Client.Jobs.ListOutcomesAsync(job.Id).ToListAsync();
+        Assert.Equal(expected, preview.Trials.Select(trial => $"{trial.Program} {trial.Status}"));
+        Assert.Equal(expected, outcomes.Select(outcome => $"{outcome.Program} {outcome.Status}"));
+        Assert.Contains("accepted a call", outcomes[2].Detail);
+        Assert.Contains("still wrong", outcomes[3].Detail);
+        foreach (string key in (string[])["0", "1"])
+            await TestNode.Until(_shop.Client.GetProgram("order", key), _ => _shop.Effects().Contains($"ship {key}"));
+        Assert.Equal(6, _shop.Effects().Count(effect => effect.StartsWith("charge", StringComparison.Ordinal)));
+        _shop.AssertKeysAreStable();
+    }
+
+    /// <summary>Deploys a workflow, and waits until it has failed in a number of instances.</summary>
+    private async Task<IIridiumClient> DeployManyAsync(string source, int count)
+    {
+        await _shop.StartAsync();
+        await _shop.DeployAsync("order", Header + source);
+        for (int key = 0; key < count; key++)
+        {
+            IProgramHandle order = _shop.Client.GetProgram("order", $"{key}");
+            await order.SendAsync("place", [key]);
+            await TestNode.Until(order, failed => failed.OpenFailures == 1);
+        }
+        return _shop.Client;
+    }
+
     private async Task<CallId> FailAsync(string source)
     {
         CallId call = await SendAsync(source);

@@ -72,7 +72,7 @@ internal sealed class DashboardBenchmark : IBenchmark
         site.Call("bad", "fill", 1);
         store.CopyCatalogRow("shop/good", count - count / 10);
         store.CopyCatalogRow("shop/bad", count / 10, first: count - count / 10 + 1);
-        string group = site.Client.Failures.SubscribeAsync(after: 0).FirstAsync().AsTask().Result.Id;
+        string group = site.Client.Failures.SubscribeAsync(after: 0).ToBlockingEnumerable().First().Id;
         SpreadFailures(store, count);
         string middle = $"shop/{10_000_000 + count / 2}";
         string[] pages =

@@ -38,7 +38,7 @@ public sealed class FleetCommandTests(Daemon node) : IClassFixture<Daemon>
     [Fact]
     public async Task A_failed_call_is_retried_or_sent_again()
     {
-        await PlaceAsync("retry", -1, -2);
+        await PlaceAsync("retry", -1, -2, -3, -4);
         Assert.Contains("Fails again:  ValueError", (await node.RunAsync("retry", "retry/0", "--dry-run")).Output);
         await PlaceFixAsync();
 
@@ -55,6 +55,10 @@ public sealed class FleetCommandTests(Daemon node) : IClassFixture<Daemon>
             "(?s)Had changed:  cents: 0 -> 3.*Sent place",
             await RunAsync("retry", "retry/1", "--again", "--yes")
         );
+
+        Assert.Contains("2 succeeded and 0 failed", await RunAsync("retry", "retry", "--all", "--dry-run"));
+        Assert.Contains("--yes", (await node.RunAsync("retry", "retry", "--all")).Errors);
+        Assert.Contains("Retried 2 programs", await RunAsync("retry", "retry", "--status", "failed", "--yes"));
         Assert.Empty(await IdsAsync("ps", "retry", "--status", "failed"));
 
         Task PlaceFixAsync() =>

@@ -89,6 +89,8 @@ internal sealed class FixWorkload(Simulation world, Clients clients) : Workload(
     {
         try
         {
+            if (Random.Next(2) == 0)
+                return await TryBatchAsync(order, item);
             await Clients.RepeatAsync(order.Name, "the retry", node =>
                 Clients.HandleOf(node, order).RetryAsync(new RetryOptions { IdempotencyKey = item })
             );
@@ -99,5 +101,23 @@ internal sealed class FixWorkload(Simulation world, Clients clients) : Workload(
             Check(IsGivenUp(item), order, $"Nothing forbids its retry, but: {refused.Message}");
             return false;
         }
+    }
+
+    private async Task<bool> TryBatchAsync(ProgramId order, string item)
+    {
+        var failed = new ProgramQuery { Deployment = order.Name, Status = ProgramStatus.Failed };
+        var batch = new Batch(JobAction.Retry, failed) { Where = "'placed' in log", IdempotencyKey = item };
+        JobDescription job = await Clients.RetryAsync(null, $"the retry of all {order.Name}", node =>
+            node.Client.ForTenant(Tenant).Jobs.StartAsync(batch)
+        );
+        await World.UntilAsync($"job {job.Id} has ended", () => IsGivenUp(item) || Count("status = 0") == 0);
+        bool isRetried = Count("succeeded = 1 AND failed = 0 AND skipped = 0") == 1;
+        Check(isRetried || IsGivenUp(item), order, "A batch retries a failed program, and counts it once.");
+        return isRetried;
+
+        long Count(string condition) =>
+            World.Store.Read(
+                $"SELECT COUNT(*) FROM iridium_job WHERE id = {Convert.ToInt64(job.Id, 16)} AND {condition}"
+            );
     }
 }

@@ -110,7 +110,7 @@ internal static class StoreMigrations
             waits_at {bytes}, labels {bytes}, crashes {bytes}, detail {bytes}, last_failure {bytes}, rejection {bytes});
         CREATE UNIQUE INDEX iridium_program_name ON iridium_program (tenant, name);
         CREATE INDEX iridium_program_origin ON iridium_program (origin, status, name);
-        CREATE INDEX iridium_program_created ON iridium_program (tenant, created_at, name, origin);
+        CREATE INDEX iridium_program_created ON iridium_program (tenant, created_at, origin);
         CREATE INDEX iridium_program_status ON iridium_program (tenant, status, name) WHERE status <> 6;
         CREATE INDEX iridium_program_waiting ON iridium_program (tenant, waits_at, name, origin, status)
             WHERE waits_at IS NOT NULL;
