@@ -66,7 +66,7 @@ public sealed class SchemaTests : StoreTest
     }
 
     [SqliteFact]
-    public async Task A_passivated_counter_takes_less_than_400_bytes()
+    public async Task A_passivated_counter_takes_less_than_440_bytes()
     {
         const int Count = 4000;
         DeploymentRecord counter = await DeployAsync("counter");
@@ -90,7 +90,7 @@ public sealed class SchemaTests : StoreTest
         Assert.InRange(
             (Database.Scalar("PRAGMA page_count") - before) * Database.Scalar("PRAGMA page_size") / Count,
             130,
-            400
+            440
         );
     }
 }

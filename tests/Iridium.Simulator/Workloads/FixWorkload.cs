@@ -110,14 +110,15 @@ internal sealed class FixWorkload(Simulation world, Clients clients) : Workload(
         JobDescription job = await Clients.RetryAsync(null, $"the retry of all {order.Name}", node =>
             node.Client.ForTenant(Tenant).Jobs.StartAsync(batch)
         );
-        await World.UntilAsync($"job {job.Id} has ended", () => IsGivenUp(item) || Count("status = 0") == 0);
-        bool isRetried = Count("succeeded = 1 AND failed = 0 AND skipped = 0") == 1;
-        Check(isRetried || IsGivenUp(item), order, "A batch retries a failed program, and counts it once.");
+        string isRunning = $"{StoreChecks.RunningJobs} AND id = {Convert.ToInt64(job.Id, 16)}";
+        await World.UntilAsync($"job {job.Id} has ended", () => IsGivenUp(item) || World.Store.Read(isRunning) == 0);
+        if (IsGivenUp(item))
+            return false;
+        List<JobOutcome> outcomes = await Clients.RetryAsync(null, "the outcomes", node =>
+            node.Client.ForTenant(Tenant).Jobs.ListOutcomesAsync(job.Id).ToListAsync().AsTask()
+        );
+        bool isRetried = outcomes is [{ Status: JobOutcomeStatus.Succeeded }];
+        Check(isRetried || IsGivenUp(item), order, $"A batch retries it once, but: {string.Join(", ", outcomes)}");
         return isRetried;
-
-        long Count(string condition) =>
-            World.Store.Read(
-                $"SELECT COUNT(*) FROM iridium_job WHERE id = {Convert.ToInt64(job.Id, 16)} AND {condition}"
-            );
     }
 }

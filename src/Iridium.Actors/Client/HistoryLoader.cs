@@ -1,7 +1,8 @@
 using Google.Protobuf;
+using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 
-namespace Iridium.Actors.Node;
+namespace Iridium.Actors.Client;
 
 /// <summary>
 /// Gathers a program's retained history and the code of every version that it ran on, for a worker to replay.

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
+using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 
-namespace Iridium.Actors.Node;
+namespace Iridium.Actors.Client;
 
 /// <summary>The decisions of a <see cref="Retrier"/> that need no store and no worker.</summary>
 internal static class RetryRules

@@ -1,7 +1,8 @@
+using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
 
-namespace Iridium.Actors.Node;
+namespace Iridium.Actors.Client;
 
 /// <summary>
 /// Resumes failed calls. It works on the store and on copies in the tenant's worker. It is thread-safe.
