@@ -3,9 +3,14 @@ using Iridium.Actors.Node;
 namespace Iridium.Actors.Client;
 
 /// <summary>Finds the programs of a batch, a page at a time. It activates nothing.</summary>
-internal sealed class BatchSelector(string tenant, ClientContext context, BatchDefinition batch)
+/// <param name="isExact">Whether it fails rather than miss a program whose status only a silent node knows.</param>
+internal sealed class BatchSelector(string tenant, ClientContext context, BatchDefinition batch, bool isExact = false)
 {
-    private readonly ProgramLister _lister = new(tenant, context);
+    private readonly ProgramLister _lister = new(
+        tenant,
+        context,
+        requiresAnswers: isExact && ProgramLister.NeedsNodes(batch.Candidates)
+    );
 
     private readonly ProgramSearch? _search = batch.Where is { } filter
         ? new ProgramSearch(tenant, context, filter, new SearchOptions())

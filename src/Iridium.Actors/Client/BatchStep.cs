@@ -60,7 +60,7 @@ internal sealed class BatchStep(JobRecord job, ClientContext context, NodeServic
             CallAdmission.Check(tenant);
         if (batch.Action == JobAction.Delete)
             await Deletions.PurgeTenantAsync(store.Database, job.TenantId).ConfigureAwait(false);
-        var selector = new BatchSelector(Tenant, context, batch);
+        var selector = new BatchSelector(Tenant, context, batch, isExact: true);
         IReadOnlyList<SelectedProgram> selected = await store.Batches.ListSelectedAsync(job).ConfigureAwait(false);
         // A program that does not answer must not keep the others from their turn.
         SelectedProgram[] due = [.. selected.OrderBy(program => program.Attempts).Take(maxPrograms)];

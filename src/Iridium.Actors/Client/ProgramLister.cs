@@ -11,7 +11,11 @@ internal sealed record ListedProgram(ProgramRecord Record, ProgramDescription De
 /// <summary>
 /// Describes programs from the catalog, and the active ones among them as their nodes see them. It activates nothing.
 /// </summary>
-internal sealed class ProgramLister(string tenant, ClientContext context)
+/// <param name="requiresAnswers">
+/// Whether a <see cref="NodeUnavailableException"/> is thrown for an active program whose node does not answer.
+/// Otherwise it is described from its row, and a filter by status can miss it.
+/// </param>
+internal sealed class ProgramLister(string tenant, ClientContext context, bool requiresAnswers = false)
 {
     private const string NodeFailed =
         "its node has failed or is unreachable; its counts are out of date until it is recovered";
@@ -111,6 +115,10 @@ internal sealed class ProgramLister(string tenant, ClientContext context)
                 )
             )
             .ToLookup(one => one.Id);
+        HashSet<long?> answered =
+        [
+            .. responses.Where(one => one.Response is Descriptions).Select(one => one.Node.Profile.Id),
+        ];
         var descriptions = new ProgramDescription[records.Count];
         for (int index = 0; index < records.Count; index++)
         {
@@ -120,6 +128,8 @@ internal sealed class ProgramLister(string tenant, ClientContext context)
                 record,
                 await node.Catalog.GetTemplateAsync(tenant, record.Origin.Template.Hex).ConfigureAwait(false)
             );
+            if (requiresAnswers && stored.Status == ProgramStatus.Running && !answered.Contains(record.State.Owner))
+                throw new NodeUnavailableException($"The node of '{record.Id}' does not answer.");
             ProgramDescription current = (
                 stored.Status is ProgramStatus.Faulted or ProgramStatus.Suspended
                     ? null
@@ -136,7 +146,7 @@ internal sealed class ProgramLister(string tenant, ClientContext context)
     }
 
     /// <summary>Whether a query asks what programs are doing. The row of an active program does not say.</summary>
-    private static bool NeedsNodes(ProgramQuery query) =>
+    public static bool NeedsNodes(ProgramQuery query) =>
         query.Status is < ProgramStatus.Faulted or ProgramStatus.Failed
         || query is { Status: null, WaitingAt: not null };
 

@@ -42,9 +42,11 @@ internal sealed class JobSteps(
         }
     }
 
-    /// <summary>The store's session reports outages.</summary>
+    /// <summary>The store's session and the cluster's membership report outages.</summary>
     private bool IsOutage(Exception failure) =>
-        session.IsClosed || failure is StoreUnavailableException or { InnerException: StoreUnavailableException };
+        session.IsClosed
+        || failure is NodeUnavailableException
+        || failure is StoreUnavailableException or { InnerException: StoreUnavailableException };
 
     private async Task<int> RunAsync(JobQueue.Step step, JobRecord job, IProgramStore store)
     {

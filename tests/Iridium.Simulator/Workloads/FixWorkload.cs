@@ -101,6 +101,10 @@ internal sealed class FixWorkload(Simulation world, Clients clients) : Workload(
             Check(IsGivenUp(item), order, $"Nothing forbids its retry, but: {refused.Message}");
             return false;
         }
+        catch (JobNotFoundException) when (IsGivenUp(item))
+        {
+            return false;
+        }
     }
 
     private async Task<bool> TryBatchAsync(ProgramId order, string item)
