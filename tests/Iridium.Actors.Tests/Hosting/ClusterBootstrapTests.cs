@@ -88,30 +88,42 @@ public sealed class ClusterBootstrapTests
             while (true)
             {
                 using TcpClient probe = await _listener.AcceptTcpClientAsync();
-                using var request = new StreamReader(probe.GetStream());
-                while (await request.ReadLineAsync() is { Length: > 0 })
-                    continue;
-                string body = JsonConvert.SerializeObject(
-                    new
-                    {
-                        selfNode = cluster.SelfAddress,
-                        nodes = cluster.State.Members.Select(member => new
-                        {
-                            node = member.Address,
-                            nodeUid = member.UniqueAddress.Uid,
-                            status = member.Status,
-                            roles = member.Roles,
-                        }),
-                    }
-                );
-                await probe
-                    .GetStream()
-                    .WriteAsync(
-                        Encoding.ASCII.GetBytes(
-                            $"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: {body.Length}\r\n\r\n{body}"
-                        )
-                    );
+                try
+                {
+                    await AnswerAsync(probe, cluster);
+                }
+                catch (IOException)
+                {
+                    // The prober has given up on a slow answer, and will try again.
+                }
             }
+        }
+
+        private static async Task AnswerAsync(TcpClient probe, Akka.Cluster.Cluster cluster)
+        {
+            using var request = new StreamReader(probe.GetStream());
+            while (await request.ReadLineAsync() is { Length: > 0 })
+                continue;
+            string body = JsonConvert.SerializeObject(
+                new
+                {
+                    selfNode = cluster.SelfAddress,
+                    nodes = cluster.State.Members.Select(member => new
+                    {
+                        node = member.Address,
+                        nodeUid = member.UniqueAddress.Uid,
+                        status = member.Status,
+                        roles = member.Roles,
+                    }),
+                }
+            );
+            await probe
+                .GetStream()
+                .WriteAsync(
+                    Encoding.ASCII.GetBytes(
+                        $"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: {body.Length}\r\n\r\n{body}"
+                    )
+                );
         }
     }
 }

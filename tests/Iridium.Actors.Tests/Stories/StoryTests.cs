@@ -1,4 +1,5 @@
 using Iridium.Actors.Tests.Runtime;
+using Iridium.Palladium.Exchange;
 using Iridium.Vm.Execution;
 using Xunit.Abstractions;
 
@@ -32,7 +33,9 @@ public sealed class StoryTests(ITestOutputHelper output)
 
     public static TheoryData<string> Titles => new(ByTitle.Keys);
 
-    public static TheoryData<string> AllTitles => new(Programs.Keys);
+    /// <summary>Every upgrade wakes the tasks of the excepted story, so it rests only once the upgrades stop.</summary>
+    public static TheoryData<string> AllTitles =>
+        new(Programs.Keys.Except(["Conditions that exceed the limit only together do not keep the program busy"]));
 
     [Theory, MemberData(nameof(Titles))]
     public void A_story_goes_as_told(string title) => new StoryRunner(ByTitle[title]).Run();
@@ -47,12 +50,10 @@ public sealed class StoryTests(ITestOutputHelper output)
             long fuel = -1;
             program.Observer = runtime =>
             {
-                if (
-                    !runtime.IsLive
-                    || !runtime.Upgrades.IsPossible
-                    || runtime.Upgrades.IsPending
-                    || runtime.Execution.Fuel == fuel
-                )
+                if (!runtime.IsLive || !runtime.Upgrades.IsPossible || runtime.Upgrades.IsPending)
+                    return;
+                // An upgrade has the conditions of until() checked, so one after each check would go on for ever.
+                if (runtime.Execution.Fuel == fuel || runtime.Execution.Current!.Step == LoopStep.Check)
                     return;
                 outcomes.Add(UpgradeInPlace(runner, program, runtime));
                 fuel = runtime.Execution.Fuel;

@@ -273,11 +273,13 @@ internal static class ServiceScenarios
     {
         ScenarioProgram ledger = await run.StartAsync("ledger", Ledger);
         string first = await ledger.CallAsync("add", "a");
-        CallId poison = await run.Clients.RetryAsync("ledger", "the poison", node =>
+        // Every node may crash before it has acknowledged the call, so the answer can follow the skip.
+        Task<CallId> poison = run.Clients.RetryAsync("ledger", "the poison", node =>
             node.Client.GetProgram("ledger").SendAsync("charge", [Payments.Poison], new() { IdempotencyKey = "poison" })
         );
         await run.SkipPoisonAsync(ledger);
         string next = await ledger.CallAsync("charge", "b");
-        return [first, await ledger.ResultAsync(poison), next, await ledger.CallAsync("state"), run.Payments.InOrder];
+        string skipped = await ledger.ResultAsync(await poison);
+        return [first, skipped, next, await ledger.CallAsync("state"), run.Payments.InOrder];
     }
 }
