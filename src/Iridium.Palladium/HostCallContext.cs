@@ -46,6 +46,11 @@ public sealed record HostCallContext(IdempotencyKey IdempotencyKey)
     /// <summary>Receives the function's own task, which can outlast the program's wait for it.</summary>
     internal Action<Task>? Started { get; init; }
 
+    /// <summary>
+    /// Measures the conversions of the arguments and the result, which the program causes. Null if nobody pays.
+    /// </summary>
+    internal (TimeProvider Clock, Action<TimeSpan> Charge)? Meter { get; init; }
+
     /// <summary>Null for a program that does not run on a node.</summary>
     internal IHostCallLedger? Ledger { get; init; }
 

@@ -73,7 +73,7 @@ internal sealed class Simulation : IDisposable
     public bool HasClockJumped { get; set; }
 
     /// <summary>Whether crashes have had a program quarantined, whose callers then get errors.</summary>
-    public bool HasQuarantined { get; private set; }
+    public bool HasQuarantined => Store.HasQuarantined;
 
     public TimeSpan MailboxDelay() =>
         Random.Chance(SlowActorRate) ? Random.Between(0.001, 0.2) : TimeSpan.FromTicks(Random.Next(1000));
@@ -116,14 +116,13 @@ internal sealed class Simulation : IDisposable
     }
 
     /// <summary>Checks that a program was quarantined only for crashes.</summary>
-    public void NoteQuarantine(string? program, string reason)
+    public void CheckQuarantine(string? program, string reason)
     {
         // An activation that fails unexpectedly has already failed the run, unless a fault has caused that.
         bool isForCrashes =
             reason.Contains("running alone", StringComparison.Ordinal)
             || reason.Contains("failed unexpectedly", StringComparison.Ordinal);
         Log.Check(isForCrashes, program, $"Faults never damage a program, but: {reason}");
-        HasQuarantined = true;
     }
 
     public void StartNodes()

@@ -12,8 +12,8 @@ internal sealed record ListedProgram(ProgramRecord Record, ProgramDescription De
 /// Describes programs from the catalog, and the active ones among them as their nodes see them. It activates nothing.
 /// </summary>
 /// <param name="requiresAnswers">
-/// Whether a <see cref="NodeUnavailableException"/> is thrown for an active program whose node does not answer.
-/// Otherwise it is described from its row, and a filter by status can miss it.
+/// Whether a <see cref="NodeUnavailableException"/> is thrown for an active program whose node is silent or has
+/// an outage. Otherwise a filter by status can miss that program.
 /// </param>
 internal sealed class ProgramLister(string tenant, ClientContext context, bool requiresAnswers = false)
 {
@@ -32,20 +32,10 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
     /// </summary>
     private static readonly TimeSpan BystanderTimeout = TimeSpan.FromMilliseconds(250);
 
-    public IAsyncEnumerable<ListedProgram> ListAsync(ProgramQuery query, CancellationToken cancellationToken)
-    {
-        if (!NeedsNodes(query))
-            return ReadAsync(query, query, cancellationToken);
-        IAsyncEnumerable<ListedProgram> active = ReadActiveAsync(query, cancellationToken);
-        return query.Status == ProgramStatus.Running
-            ? active
-            : MergeAsync(
-                active,
-                ReadAsync(query, query, cancellationToken),
-                CatalogQueries.ComparerOf(query.Order),
-                cancellationToken
-            );
-    }
+    public IAsyncEnumerable<ListedProgram> ListAsync(ProgramQuery query, CancellationToken cancellationToken) =>
+        query.Status == ProgramStatus.Running ? ReadActiveAsync(query, cancellationToken)
+        : NeedsNodes(query) ? ReadAsync(query, [ActiveRows(query), query], cancellationToken)
+        : ReadAsync(query, [query], cancellationToken);
 
     public async Task<long> CountAsync(ProgramQuery query, CancellationToken cancellationToken)
     {
@@ -128,8 +118,6 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
                 record,
                 await node.Catalog.GetTemplateAsync(tenant, record.Origin.Template.Hex).ConfigureAwait(false)
             );
-            if (requiresAnswers && stored.Status == ProgramStatus.Running && !answered.Contains(record.State.Owner))
-                throw new NodeUnavailableException($"The node of '{record.Id}' does not answer.");
             ProgramDescription current = (
                 stored.Status is ProgramStatus.Faulted or ProgramStatus.Suspended
                     ? null
@@ -140,6 +128,9 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
                     : owner is { IsReachable: true } ? stored with { Node = owner.Profile.Alias }
                     : stored with { Status = ProgramStatus.Stalled, Node = owner?.Profile.Alias, Detail = NodeFailed }
                 );
+            bool isKnown = answered.Contains(record.State.Owner) && current.Status != ProgramStatus.Stalled;
+            if (requiresAnswers && stored.Status == ProgramStatus.Running && !isKnown)
+                throw new NodeUnavailableException($"The node of '{record.Id}' does not answer, or cannot run it.");
             descriptions[index] = StoredStatus.WithFailures(current, record) with { LabelText = record.State.Labels };
         }
         return descriptions;
@@ -155,21 +146,28 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
         && (query.WaitingAt is null || program.WaitingAt == query.WaitingAt);
 
     private IAsyncEnumerable<ListedProgram> ReadActiveAsync(ProgramQuery query, CancellationToken cancellationToken) =>
-        ReadAsync(query, query with { Status = ProgramStatus.Running, WaitingAt = null }, cancellationToken);
+        ReadAsync(query, [ActiveRows(query)], cancellationToken);
 
-    /// <param name="stored">Finds the rows that may match the query.</param>
+    private static ProgramQuery ActiveRows(ProgramQuery query) =>
+        query with
+        {
+            Status = ProgramStatus.Running,
+            WaitingAt = null,
+        };
+
+    /// <param name="stored">Together they find the rows that may match the query.</param>
     private async IAsyncEnumerable<ListedProgram> ReadAsync(
         ProgramQuery query,
-        ProgramQuery stored,
+        ProgramQuery[] stored,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
         (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        ProgramQuery next = stored;
+        ProgramQuery[] next = stored;
         for (int limit = FirstPage; ; limit = Page)
         {
             IReadOnlyList<ProgramRecord> page = await store
-                .ListProgramsAsync(tenant, next, limit)
+                .Database.ReadAsync(transaction => CatalogQueries.ListUnionAsync(transaction, tenant, next, limit))
                 .WaitAsync(cancellationToken)
                 .ConfigureAwait(false);
             if (page.Count == 0)
@@ -182,32 +180,8 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
             }
             if (page.Count < limit)
                 yield break;
-            next = next with { After = query.PositionOf(page[^1].Origin.CreatedAt, page[^1].Id.Name) };
+            string after = query.PositionOf(page[^1].Origin.CreatedAt, page[^1].Id.Name);
+            next = [.. stored.Select(part => part with { After = after })];
         }
-    }
-
-    /// <summary>Merges two ordered lists. A program that has moved from one to the other is returned once.</summary>
-    private static async IAsyncEnumerable<ListedProgram> MergeAsync(
-        IAsyncEnumerable<ListedProgram> active,
-        IAsyncEnumerable<ListedProgram> stored,
-        Comparer<ProgramRecord> order,
-        [EnumeratorCancellation] CancellationToken cancellationToken
-    )
-    {
-        IAsyncEnumerator<ListedProgram> others = active.GetAsyncEnumerator(cancellationToken);
-        await using ConfiguredAsyncDisposable disposal = others.ConfigureAwait(false);
-        bool hasOther = await others.MoveNextAsync().ConfigureAwait(false);
-        await foreach (ListedProgram next in stored.ConfigureAwait(false))
-        {
-            while (hasOther && order.Compare(others.Current.Record, next.Record) <= 0)
-            {
-                if (others.Current.Record.Id != next.Record.Id)
-                    yield return others.Current;
-                hasOther = await others.MoveNextAsync().ConfigureAwait(false);
-            }
-            yield return next;
-        }
-        for (; hasOther; hasOther = await others.MoveNextAsync().ConfigureAwait(false))
-            yield return others.Current;
     }
 }

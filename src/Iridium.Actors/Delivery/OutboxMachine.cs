@@ -282,6 +282,10 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
 
     public void OnTick()
     {
+        // The next tick is scheduled first, so that a violated invariant does not end the retransmissions.
+        _isTicking = false;
+        if (_pending.Count > 0)
+            ScheduleTick();
         long now = Now;
         PendingRequest[] timedOut =
         [
@@ -296,9 +300,6 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
             request.Timeouts++;
         }
         Retransmit(timedOut);
-        _isTicking = false;
-        if (_pending.Count > 0)
-            ScheduleTick();
     }
 
     public void OnClusterChanged(ClusterView view)

@@ -38,6 +38,7 @@ internal sealed class HostFunctionCaller(
             Caller = activation.Grants,
             IsFromSharedWorker = activation.IsInSharedWorker,
             Started = call => running = call,
+            Meter = activation.Tenant.CpuRate is { } cpu ? (time, used => cpu.Spend(used.TotalSeconds)) : null,
         };
         long began = Stopwatch.GetTimestamp();
         using Activity? span = Telemetry.StartHostCall(program, function.Name, effect.TraceParent);

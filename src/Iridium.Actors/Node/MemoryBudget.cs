@@ -60,6 +60,9 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         /// <summary>A tenant's admitted programs.</summary>
         internal int Programs { get; set; }
 
+        /// <summary>Those of them that were admitted beyond the node's number because they had been called.</summary>
+        internal int ExtraCallees { get; set; }
+
         internal long InMemory { get; set; }
 
         /// <summary>A tenant's programs that cannot be passivated.</summary>
@@ -114,6 +117,9 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
 
         /// <summary>Whether another program has called it while it waited for admission.</summary>
         internal bool IsCallee { get; set; }
+
+        /// <summary>Whether it counts toward <see cref="Account.ExtraCallees"/>.</summary>
+        internal bool IsExtraCallee { get; set; }
     }
 
     public long BudgetBytes => budgetBytes;
@@ -251,6 +257,7 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
             if (_admitted.Remove(reservation))
             {
                 reservation.Tenant.Programs--;
+                reservation.Tenant.ExtraCallees -= reservation.IsExtraCallee ? 1 : 0;
                 if (!reservation.IsCopy)
                     Telemetry.ActivePrograms.Add(-1);
             }
@@ -321,6 +328,8 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         }
         if (!isNew)
             return true;
+        reservation.IsExtraCallee = reservation.IsCallee && _admitted.Count >= maxPrograms;
+        reservation.Tenant.ExtraCallees += reservation.IsExtraCallee ? 1 : 0;
         _admitted.Add(reservation);
         reservation.Tenant.Programs++;
         if (!reservation.IsCopy)
@@ -335,7 +344,8 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
 
     /// <remarks>
     /// One tenant's programs can hold every place, by being pinned or slow to leave. A tenant with few active programs
-    /// may therefore exceed the number. So may a callee, by half as much, because its callers can hold every place.
+    /// may therefore exceed the number. So may a callee, because its callers and such tenants can hold every place. One
+    /// tenant's callees take only half of what is kept for those tenants.
     /// </remarks>
     private bool HasPlaceFor(Reservation reservation)
     {
@@ -343,8 +353,9 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         if (excess < 0)
             return true;
         bool isOfSmallTenant = reservation.Tenant.Programs <= maxPrograms / 100;
+        bool isExtraCallee = reservation.IsCallee && reservation.Tenant.ExtraCallees <= maxPrograms / 8;
         return reservation.IsDurable
-            && ((isOfSmallTenant && excess <= maxPrograms / 4) || (reservation.IsCallee && excess <= maxPrograms / 8));
+            && ((isOfSmallTenant && excess <= maxPrograms / 4) || (isExtraCallee && excess <= maxPrograms / 2));
     }
 
     /// <summary>Returns what an admission would add to the node's account; see <see cref="ChargeNode"/>.</summary>

@@ -41,7 +41,7 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
         // An earlier placement may still be waiting for the store, and must not hold up the forwarding.
         else if (host.Store is { IsCutOff: true, IsStandalone: false } store)
         {
-            Pass(PlacementPolicy.WithoutStore(request, host.View, store), entity);
+            Pass(PlacementPolicy.WithoutStore(request, host.View, store), request, entity);
         }
         else if (program?.Activation.Published is { Status: ProgramStatus.Stalled, Detail: { } reason })
         {
@@ -71,9 +71,9 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
             return;
         }
         _attempts.Remove(id);
-        object entity = attempt.Entities.GetAt(0).Key;
+        (object entity, Activate decided) = attempt.Entities.GetAt(0);
         if (placement is not Placement.Here here)
-            Pass(placement, entity);
+            Pass(placement, decided, entity);
         else if (IsStopping || !host.View.Self.Profile.AcceptsNamedPrograms)
             host.Tell(entity, new NotActivated(new Resend()));
         else
@@ -257,12 +257,12 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
     }
 
     /// <summary>Carries out a decision that the program is not activated on this node.</summary>
-    private void Pass(Placement placement, object entity)
+    private void Pass(Placement placement, Activate request, object entity)
     {
         if (placement is Placement.Redirect redirect)
             host.Redirect(redirect.Node, redirect.Request, entity);
         else
-            host.Tell(entity, new NotActivated(((Placement.Refuse)placement).Response));
+            host.Tell(entity, new NotActivated(((Placement.Refuse)placement).Response, request.Creation));
     }
 
     private void End(IEnumerable<ActiveProgram> ending, Func<ActiveProgram, object> command, Acknowledgement? done)

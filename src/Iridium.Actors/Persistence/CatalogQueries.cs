@@ -12,6 +12,23 @@ internal static class CatalogQueries
         (left, right) => left.AsSpan().SequenceCompareTo(right)
     );
 
+    /// <summary>Reads one page of the rows that any of several queries finds.</summary>
+    /// <remarks>All read one snapshot, so a program that is activated or passivated meanwhile is not missed.</remarks>
+    public static async ValueTask<IReadOnlyList<ProgramRecord>> ListUnionAsync(
+        SqlTransaction transaction,
+        string tenant,
+        ProgramQuery[] queries,
+        int limit
+    )
+    {
+        if (queries is [var only])
+            return await ListAsync(transaction, tenant, only, limit).ConfigureAwait(false);
+        List<ProgramRecord> all = [];
+        foreach (ProgramQuery query in queries)
+            all.AddRange(await ListAsync(transaction, tenant, query, limit).ConfigureAwait(false));
+        return [.. all.DistinctBy(row => row.Id).Order(ComparerOf(queries[0].Order)).Take(limit)];
+    }
+
     /// <remarks>
     /// The status <see cref="ProgramStatus.Running"/> finds every active program, and no other status does.
     /// </remarks>
@@ -145,7 +162,7 @@ internal static class CatalogQueries
         ByteOrder.Compare(Encoding.UTF8.GetBytes(left), Encoding.UTF8.GetBytes(right));
 
     /// <summary>Compares programs as the catalog does for an order.</summary>
-    public static Comparer<ProgramRecord> ComparerOf(ProgramOrder order) =>
+    private static Comparer<ProgramRecord> ComparerOf(ProgramOrder order) =>
         Comparer<ProgramRecord>.Create(
             (left, right) =>
             {

@@ -70,7 +70,10 @@ internal sealed record Activate(ProgramId Program, Creation? Creation, int Hops 
 internal sealed record Activated : IIridiumMessage;
 
 /// <param name="Response">A <see cref="Failed"/> or <see cref="Busy"/>, for the requests that wait.</param>
-internal sealed record NotActivated(IResponse Response) : IIridiumMessage;
+/// <param name="Creation">
+/// That of the request which has failed. It can be an earlier one than the request that the entity waits for.
+/// </param>
+internal sealed record NotActivated(IResponse Response, Creation? Creation = null) : IIridiumMessage;
 
 /// <summary>A VmActor tells those who address it directly that it no longer runs the program.</summary>
 internal sealed record Deactivated(ProgramId Program) : IIridiumMessage;

@@ -46,7 +46,7 @@ internal sealed class ProgramEntity : UntypedActor
                 OnActivated();
                 break;
             case NotActivated rejected:
-                OnNotActivated(rejected.Response);
+                OnNotActivated(rejected.Response, rejected.Creation);
                 break;
             case Deactivated:
                 OnLost(Sender);
@@ -104,7 +104,7 @@ internal sealed class ProgramEntity : UntypedActor
         _buffer.Clear();
     }
 
-    private void OnNotActivated(IResponse response)
+    private void OnNotActivated(IResponse response, Creation? tried)
     {
         if (_activating is not { } attempt)
             return;
@@ -112,7 +112,7 @@ internal sealed class ProgramEntity : UntypedActor
         _buffer.RemoveAll(one =>
         {
             // A request that can create more than the one that failed gets its own attempt.
-            if (response is Failed && RankOf(one.Request.Creation) > RankOf(attempt.Creation))
+            if (response is Failed && RankOf(one.Request.Creation) > RankOf(tried))
                 return false;
             one.Sender.Tell(
                 one.Request.ReplyWith(

@@ -101,19 +101,28 @@ internal sealed class HostCalls(
         CancellationToken cancellationToken
     )
     {
-        Task<object?> call = Prepare(functions, request.Name, () => Decode(request), context, mayBlock: false)(
-            cancellationToken
+        var start = Charged(context, () =>
+            Prepare(functions, request.Name, () => Decode(request), context, mayBlock: false)
         );
+        Task<object?> call = start(cancellationToken);
         await ((Task)call).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        // The program pays when it receives the result, which a replay does too, and not for this copy.
+        // The program's fuel pays when it receives the result, which a replay does too, and not for this copy.
         if (call is { IsCompletedSuccessfully: true, Result: CallData data })
             return new HostResultData(data.Bytes, "", "");
-        HostReply reply = ReplyFrom(
-            call,
-            result => functions.Reader.Read(new Meter(heapBytes, seed: 0), result),
-            out _
+        HostResultData converted = Charged(context, () =>
+            DataOf(ReplyFrom(call, result => functions.Reader.Read(new Meter(heapBytes, seed: 0), result), out _))
         );
-        return DataOf(reply) with { Retry = (call.Exception?.InnerException as HostException)?.Retry };
+        return converted with { Retry = (call.Exception?.InnerException as HostException)?.Retry };
+    }
+
+    private static T Charged<T>(HostCallContext context, Func<T> convert)
+    {
+        if (context.Meter is not var (clock, charge))
+            return convert();
+        long began = clock.GetTimestamp();
+        T converted = convert();
+        charge(clock.GetElapsedTime(began));
+        return converted;
     }
 
     /// <summary>Converts the result of a callback as if the function had returned it.</summary>

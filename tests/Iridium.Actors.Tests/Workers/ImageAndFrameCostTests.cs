@@ -3,6 +3,7 @@ using Iridium.Actors.Tests.Programs;
 using Iridium.Actors.Workers;
 using Iridium.Palladium;
 using Iridium.Vm.Image;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Workers;
 
@@ -49,6 +50,22 @@ public sealed class ImageAndFrameCostTests
         async Task SendAsync(Answer answer) => await answers.Writer.WriteAsync(WorkerNode.Encode(answer));
     }
 
+    [Fact]
+    public async Task The_time_for_converting_the_result_of_a_host_function_is_charged_to_the_tenant()
+    {
+        using var store = new TestStore();
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        await using TestNode node = await TestNode.StartAsync(store.Location, time: time, build: iridium =>
+            iridium.AddHostFunctions(host => host.Add("read", () => new SlowToConvert(time)))
+        );
+        await node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxFuelPerSecond = 1_000_000 });
+        IProgramHandle reader = await node.DeployAsync("reader", "import host\ndef go(): host.read()", tenant: "acme");
+
+        await reader.Call("go").WaitAsync(TimeSpan.FromSeconds(20));
+
+        Assert.True(node.Services.Tenants["acme"].CpuRate!.Delay > TimeSpan.Zero);
+    }
+
     /// <remarks>A shared worker's own CPU time is not reported, so the time can only be the node's.</remarks>
     [Fact]
     [Trait("Category", "Long")]
@@ -67,5 +84,18 @@ public sealed class ImageAndFrameCostTests
             await program.Call<string>("text");
             return node.Services.Workers.TakeCpuTime().Exists(time => time.Tenant == WorkerNode.Tenant);
         });
+    }
+
+    private sealed class SlowToConvert(FakeTimeProvider time)
+    {
+        /// <summary>Takes longer than the burst that a tenant is allowed.</summary>
+        public int Value
+        {
+            get
+            {
+                time.Advance(TimeSpan.FromSeconds(12));
+                return 1;
+            }
+        }
     }
 }

@@ -118,11 +118,20 @@ public sealed class DemoBrowserTests
     {
         await tab.Page.GoToAsync($"{address}program?name=order/1003");
         await tab.ShowsAsync("main", "approved.wait()");
-        await tab.ClickAsync("button", "Move");
-        await tab.ClickAsync("dialog button", "Confirm");
+        // The order may be passivated, and the first node that is offered may be the one that it last ran on.
+        await MoveAsync(tab);
+        await tab.Page.ReloadAsync();
+        await MoveAsync(tab);
         await tab.ShowsAsync(".timeline", "moved to node");
         await tab.ClickAsync("[data-function=approve] button");
         await tab.ShowsAsync("[data-path=status]", "'shipped'");
+    }
+
+    private static async Task MoveAsync(DashboardTab tab)
+    {
+        await tab.ClickAsync("button", "Move");
+        await tab.ClickAsync("dialog button", "Confirm");
+        await tab.ShowsAsync("#result", "The program runs on");
     }
 
     private static Task<int> CountCallsAsync(DashboardTab tab) =>

@@ -34,14 +34,21 @@ internal sealed class EndingWorkload(Simulation world, Clients clients) : Worklo
     private async Task TakeAsync()
     {
         string item = World.Items.Next();
-        try
+        var options = new CallOptions { IdempotencyKey = item, Timeout = Random.Between(2, 15) };
+        string? result = await Clients.RetryAsync(Session.Name, $"take({item})", AttemptAsync);
+        Check(result is null || result == item, Session, $"A call gets its own result, but {item} has got {result}.");
+
+        async Task<string?> AttemptAsync(SimulatedNode node)
         {
-            string result = await Clients.CallOnceAsync<string>(Session, "take", item);
-            Check(result == item, Session, $"A call gets its own result, but {item} has got {result}.");
-        }
-        catch (ProgramEndedException)
-        {
-            // The instance was ending. The item is not used again, because another attempt may still be on its way.
+            try
+            {
+                return await Clients.HandleOf(node, Session).CallAsync<string>("take", [item], options);
+            }
+            catch (ProgramEndedException)
+            {
+                // The instance was ending. That is the outcome of this key for good, so it is not tried again.
+                return null;
+            }
         }
     }
 }

@@ -39,6 +39,8 @@ internal sealed class InMemoryWorkload(Simulation world, Clients clients) : Work
         string item = World.Items.Next();
         bool? isNew = await Clients.RetryAsync<bool?>(cache.Name, $"add({item})", async node =>
         {
+            if (IsLostUnnoticed(cache))
+                return null;
             try
             {
                 return await Clients
@@ -62,10 +64,21 @@ internal sealed class InMemoryWorkload(Simulation world, Clients clients) : Work
         );
         if (isNew is null)
             _keys[index] = Math.Max(_keys[index], key + 1);
-        long owner = World.Store.Read("SELECT owner FROM iridium_program WHERE name = $1", cache.Name);
-        if (isNew is not null && World.AllNodes.Find(node => node.Id == owner) is { } home)
+        if (isNew is not null && OwnerOf(cache) is { } home)
             _homes.TryAdd(cache, home);
     }
+
+    private SimulatedNode? OwnerOf(ProgramId cache)
+    {
+        long owner = World.Store.Read("SELECT owner FROM iridium_program WHERE name = $1", cache.Name);
+        return World.AllNodes.Find(node => node.Id == owner);
+    }
+
+    /// <summary>Callers learn of a loss from the store, which one node may never reach again.</summary>
+    private bool IsLostUnnoticed(ProgramId cache) =>
+        !World.IsBusy
+        && OwnerOf(cache) is { StoreOutage: not SimulatedStore.Outage.None } home
+        && (home.MayHaveLostMemory || World.Store.MayHaveLost(TimeSpan.Zero));
 
     private void CheckLoss(ProgramId cache)
     {

@@ -176,6 +176,11 @@ internal sealed class LedgerWorkload(Simulation world, Clients clients) : Worklo
         {
             World.Log.Write("client", $"spin({entry.Item}) has reached its limit", entry.Program.Name);
         }
+        catch (CallNotFoundException) when (World.HasQuarantined)
+        {
+            // The call timed out on its way, and its program then did not accept it.
+            World.Log.Write($"{node}", $"finds no result of {entry.Item}", entry.Program.Name);
+        }
         catch (Exception failure) when (Clients.IsTransient(failure, entry.BeganAt))
         {
             World.Log.Write($"{node}", $"does not know of {entry.Item}: {failure.GetType().Name}", entry.Program.Name);

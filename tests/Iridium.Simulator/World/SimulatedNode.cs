@@ -167,7 +167,7 @@ internal sealed class SimulatedNode : ILogger
         var program = fields.FirstOrDefault(field => field.Key == "Program").Value as string;
         _world.Log.Write(_name, $"logs: {text}", program);
         if (eventId.Name == "ProgramFaulted")
-            _world.NoteQuarantine(program, text);
+            _world.CheckQuarantine(program, text);
         else if (logLevel >= LogLevel.Error && !ExpectedErrors.Contains(eventId.Name) && !IsInjected(exception))
             _world.Log.Fail(program, $"{this} has logged an error: {text} {exception}");
     }

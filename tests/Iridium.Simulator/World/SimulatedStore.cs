@@ -143,6 +143,9 @@ internal sealed class SimulatedStore : IDisposable
             )
             .Rows;
 
+    /// <summary>Whether any program has been stored as faulted. Its node can crash before it logs that.</summary>
+    public bool HasQuarantined { get; private set; }
+
     public void BackUp()
     {
         _backupAt = _timeline.Now;
@@ -179,6 +182,7 @@ internal sealed class SimulatedStore : IDisposable
     private bool NoteChanged(string program, long? owner, long status)
     {
         _changes.Add((program, $"{(owner is null ? "releases" : "claims")} it as {(ProgramStatus)status}"));
+        HasQuarantined |= status == (long)ProgramStatus.Faulted;
         return true;
     }
 
