@@ -21,8 +21,8 @@ public sealed record RetryOptions
     public bool DryRun { get; init; }
 
     /// <summary>
-    /// If a call of the program has been resumed with this key, nothing happens, and the result names that call. It has
-    /// no effect with <see cref="Again"/>.
+    /// If a call of the program has been resumed with this key, nothing happens, and the result names that call. With
+    /// <see cref="Again"/>, it requires <see cref="Call"/>, and that call is sent again at most once.
     /// </summary>
     public string? IdempotencyKey { get; init; }
 }

@@ -37,11 +37,22 @@ internal sealed class BatchActions(
     /// <summary>A larger result is not converted for its outcome.</summary>
     private const int MaxShownResultBytes = 4096;
 
+    /// <summary>
+    /// A retry is admitted by its tenant's fuel before it has used any, and then waits in line with the tenant's
+    /// deploys and searches. So only a few may be in progress.
+    /// </summary>
+    private const int MaxConcurrentRetries = 16;
+
     /// <summary>How long one step waits for a program's receipt.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>How long a batch keeps trying a program that does not answer.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+
+    /// <summary>
+    /// A step begins no further retry after this time, so that its outcomes are recorded and a cancellation is noticed.
+    /// </summary>
+    private static readonly TimeSpan RetryPeriod = TimeSpan.FromSeconds(5);
 
     public static string Shorten(string detail) =>
         detail.Length <= MaxDetailLength ? detail : $"{detail[..(MaxDetailLength - 1)]}…";
@@ -66,6 +77,9 @@ internal sealed class BatchActions(
             await store.Jobs.ReadProgramsAsync(tenant.Name, instances).ConfigureAwait(false)
         ).ToDictionary(row => row.Instance);
         List<ListedProgram> listed = await selector.ReadAgainAsync(instances).ConfigureAwait(false);
+        // Someone may have dismissed a failure since it was selected.
+        if (batch.Action == JobAction.Retry)
+            listed.RemoveAll(program => !batch.AppliesTo(program, node.Clock.Now));
         ILookup<bool, ListedProgram> byChecksItself = listed
             .Where(program => rows.ContainsKey(program.Record.Instance))
             .ToLookup(program => batch.Action == JobAction.Retry || ChecksItself(rows[program.Record.Instance]));
@@ -80,6 +94,8 @@ internal sealed class BatchActions(
             await new ArchiveClient(tenant.Name, context)
                 .ResumeDeploymentsAsync(store, batch.Query.Deployment, import: null)
                 .ConfigureAwait(false);
+        using var retries = new SemaphoreSlim(MaxConcurrentRetries);
+        DateTimeOffset lastRetry = node.Clock.Now + RetryPeriod;
         return await Task.WhenAll(
                 programs.Select(program =>
                     rows.TryGetValue(program.Instance, out ProgramRecord? row)
@@ -91,8 +107,23 @@ internal sealed class BatchActions(
 
         Task<BatchDecision> ActAsync(SelectedProgram program, ProgramRecord row, bool matches) =>
             batch.Action == JobAction.Retry
-                ? RetryAsync(program, row, matches, selector)
+                ? RetryInTurnAsync(program, row, matches)
                 : DecideAsync(program, row, matches);
+
+        async Task<BatchDecision> RetryInTurnAsync(SelectedProgram program, ProgramRecord row, bool matches)
+        {
+            await retries.WaitAsync().ConfigureAwait(false);
+            try
+            {
+                return node.Clock.Now > lastRetry
+                    ? new BatchDecision(program, Status: null)
+                    : await RetryAsync(program, row, matches, selector).ConfigureAwait(false);
+            }
+            finally
+            {
+                retries.Release();
+            }
+        }
     }
 
     /// <summary>Returns the outcome of a retry, or of its dry run.</summary>
@@ -118,7 +149,8 @@ internal sealed class BatchActions(
         {
             return (JobOutcomeStatus.Skipped, nothing.Message);
         }
-        catch (Exception rejected) when (rejected is RetryRejectedException or ProgramRejectedException)
+        catch (Exception rejected)
+            when (rejected is RetryRejectedException or ProgramRejectedException or InsufficientMemoryException)
         {
             return (JobOutcomeStatus.Failed, rejected.Message);
         }
@@ -188,7 +220,9 @@ internal sealed class BatchActions(
         return Decided(program, status, detail);
 
         async Task<bool> MatchesAgainAsync() =>
-            (await selector.ReadAgainAsync([program.Instance]).ConfigureAwait(false)).Count > 0;
+            (await selector.ReadAgainAsync([program.Instance]).ConfigureAwait(false)).Exists(current =>
+                batch.AppliesTo(current, node.Clock.Now)
+            );
     }
 
     private async Task<BatchDecision> AskAsync(SelectedProgram program, ProgramRecord row, bool matches)

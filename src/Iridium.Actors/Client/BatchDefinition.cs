@@ -51,6 +51,27 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
 
     public byte[] ToStored() => JsonSerializer.SerializeToUtf8Bytes(this);
 
+    /// <summary>Returns a text that is the same for each repetition of the request for a batch.</summary>
+    /// <remarks>
+    /// It has no times, which a request can give as durations, and no instances, which the batch itself can delete.
+    /// </remarks>
+    /// <param name="names">The programs that were named; null for any.</param>
+    public string Identify(IEnumerable<string>? names)
+    {
+        ProgramQuery timeless = Query with { CreatedSince = null, CreatedBefore = null, Labels = null };
+        object?[] parts =
+        [
+            this with
+            {
+                Query = timeless,
+                Instances = null,
+            },
+            LabelTexts().Order(StringComparer.Ordinal).ToArray(),
+            names?.Distinct().Order(StringComparer.Ordinal).ToArray(),
+        ];
+        return JsonSerializer.Serialize(parts);
+    }
+
     /// <summary>Returns whether the action has anything to do for a program.</summary>
     public bool AppliesTo(ListedProgram program, DateTimeOffset now)
     {

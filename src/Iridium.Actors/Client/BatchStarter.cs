@@ -43,9 +43,7 @@ internal sealed class BatchStarter(string tenant, ClientContext context)
         if (node.Session is { IsStandalone: true, HasLease: false })
             await node.Session.DemandAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         string? key = batch.IdempotencyKey is { } given ? HashOf(given) : null;
-        string fingerprint = HashOf(
-            $"{batch.Action} {deployment} {definition.Function} {Convert.ToBase64String(definition.Arguments)} {batch.Where}"
-        );
+        string fingerprint = HashOf(definition.Identify(batch.Programs));
         JobRecord? started = await store
             .Batches.StartAsync(job, definition.ToStored(), key, fingerprint, owner.Limits.MaxConcurrentJobs)
             .WaitAsync(cancellationToken)

@@ -37,8 +37,7 @@ internal sealed class CallAdmission(string name, ClientContext context)
     /// <exception cref="QuotaExceededException">The tenant has too much stored.</exception>
     public static void Check(Tenant tenant)
     {
-        if (tenant.IsSuspended)
-            throw new TenantSuspendedException($"Tenant {tenant.Name} is suspended. Resume it to run its programs.");
+        ThrowIfSuspended(tenant);
         if (tenant.StoredBytes > tenant.Limits.MaxStoredBytes)
         {
             throw new QuotaExceededException(
@@ -46,6 +45,12 @@ internal sealed class CallAdmission(string name, ClientContext context)
                     + $"{tenant.Limits.MaxStoredBytes:N0} (MaxStoredBytes). Delete programs, or raise the limit."
             );
         }
+    }
+
+    public static void ThrowIfSuspended(Tenant tenant)
+    {
+        if (tenant.IsSuspended)
+            throw new TenantSuspendedException($"Tenant {tenant.Name} is suspended. Resume it to run its programs.");
     }
 
     /// <summary>Admits a request and submits it to the outbox.</summary>

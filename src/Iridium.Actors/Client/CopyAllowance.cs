@@ -22,10 +22,11 @@ internal sealed class CopyAllowance : IDisposable
 
     /// <param name="bytes">The memory to reserve; null for none.</param>
     /// <returns>False if the memory was not granted within the timeout of a call.</returns>
-    /// <exception cref="IridiumException">The tenant is suspended, or over a limit.</exception>
+    /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
     public async Task<bool> TryWaitAsync(long? bytes, ClientContext context, CancellationToken cancellationToken)
     {
-        CallAdmission.Check(_tenant);
+        // Copies store nothing, and a tenant that stores too much needs them to find what it can delete.
+        CallAdmission.ThrowIfSuspended(_tenant);
         if (_tenant.FuelDelay is { Ticks: > 0 } delay)
             await Task.Delay(delay, context.Time, cancellationToken).ConfigureAwait(false);
         if (bytes is not { } wanted || _budget.TryAdmit(_memory, wanted))

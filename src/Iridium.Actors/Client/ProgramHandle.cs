@@ -248,6 +248,12 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             throw new ArgumentException($"The call belongs to '{call.Program}', and not to '{id}'.", nameof(options));
         if (options.IdempotencyKey is { } key)
             Names.ValidateNonEmpty(key, nameof(options), "idempotency key");
+        if (options is { Again: true, Call: null, IdempotencyKey: not null })
+            throw new ArgumentException(
+                "An idempotency key does not apply to sending the latest failure again. Name the failed call instead, "
+                    + "which is sent again at most once.",
+                nameof(options)
+            );
         if (id.Node is not null)
             throw RetryRules.Reject(id, RetryRejection.NotRetryable, "it is an unnamed script, and has no calls");
         ProgramRecord record = await FindAsync(cancellationToken).ConfigureAwait(false);

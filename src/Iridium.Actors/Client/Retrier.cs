@@ -14,9 +14,8 @@ namespace Iridium.Actors.Client;
 /// and a program that has done anything meanwhile is examined again.
 /// </para>
 /// <para>
-/// If the failed step was a call to another program, all programs are prepared first, and callees commit before their
-/// callers. After a crash in between, the caller is still failed, and its next retry finds the callee's call in
-/// progress or completed.
+/// If the failed step was a call to another program, all programs are prepared first, and commit in one transaction.
+/// So a callee never continues for a caller that has acted on the failure meanwhile.
 /// </para>
 /// </remarks>
 internal sealed class Retrier(NodeServices node, IProgramStore store)
@@ -49,7 +48,7 @@ internal sealed class Retrier(NodeServices node, IProgramStore store)
         DateTimeOffset patience = node.Clock.Now + node.Options.Limits.CallTimeout / 2;
         for (int attempts = 0; attempts < MaxAttempts; )
         {
-            var plan = new Plan(cancellationToken);
+            var plan = new Plan(options.IdempotencyKey, cancellationToken);
             RetryResult? result = await PlanAsync(plan, program, order).ConfigureAwait(false);
             if (result is null || options.DryRun)
                 return result;
@@ -96,12 +95,12 @@ internal sealed class Retrier(NodeServices node, IProgramStore store)
         Trial trial = await TryAsync(program, order, plan.Cancellation).ConfigureAwait(false);
         switch (trial.Verdict)
         {
-            case RetryVerdict.Unmatched:
+            case RetryVerdict.Unmatched when order.Filter is not null:
                 return null;
             case RetryVerdict.Repeated repeated:
                 return RetryRules.ResultOf(program.Id, repeated.Summary, program.Origin.Version);
             case RetryVerdict.HasCaller caller when plan.Callers++ < MaxPrograms:
-                return await PlanCallerAsync(plan, program.Id, caller, order.Key).ConfigureAwait(false);
+                return await PlanCallerAsync(plan, program.Id, caller).ConfigureAwait(false);
             case RetryVerdict.Prepared:
                 Change change = await AddAsync(plan, trial).ConfigureAwait(false);
                 RetryResult result = RetryRules.ResultOf(
@@ -116,12 +115,7 @@ internal sealed class Retrier(NodeServices node, IProgramStore store)
     }
 
     /// <summary>Retries the caller of a failed call, provided that it has only failed with it.</summary>
-    private async Task<RetryResult> PlanCallerAsync(
-        Plan plan,
-        ProgramId callee,
-        RetryVerdict.HasCaller has,
-        string? key
-    )
+    private async Task<RetryResult> PlanCallerAsync(Plan plan, ProgramId callee, RetryVerdict.HasCaller has)
     {
         string why = $"its caller '{has.Program}' has already acted on the failure";
         string? difference = null;
@@ -129,7 +123,7 @@ internal sealed class Retrier(NodeServices node, IProgramStore store)
         {
             if (await FindAsync(callee.Tenant, has.Program).ConfigureAwait(false) is { } caller)
             {
-                var order = new Order(RetryMode.Resume, Call: null) { Key = key };
+                var order = new Order(RetryMode.Resume, Call: null) { Key = plan.Key };
                 RetryResult? result = await PlanAsync(plan, caller, order).ConfigureAwait(false);
                 if (plan.Calls.Contains((callee.Name, has.Message)))
                     return result!;
@@ -183,27 +177,30 @@ internal sealed class Retrier(NodeServices node, IProgramStore store)
     private async Task<CallResult?> PlanCalleeAsync(Plan plan, ProgramRecord caller, ReopenedCall call)
     {
         if (await FindAsync(caller.Id.Tenant, call.Program).ConfigureAwait(false) is not { } callee)
-        {
-            return call.MayBeUnknown
-                ? null
-                : throw RetryRules.Reject(caller.Id, RetryRejection.HistoryGone, $"'{call.Program}' has been deleted");
-        }
-        var order = new Order(RetryMode.ResumeForCaller, CallKey.Of(caller.Sender, call.Message, null).ToString());
+            return call.WasRefused ? null : throw Unknown();
+        string key = CallKey.Of(caller.Sender, call.Message, null).ToString();
+        var order = new Order(RetryMode.ResumeForCaller, key) { Key = plan.Key };
         Trial trial = await TryAsync(callee, order, plan.Cancellation).ConfigureAwait(false);
         switch (trial.Verdict)
         {
             case RetryVerdict.NotFailed settled:
                 return settled.Result;
-            case RetryVerdict.Rejected { Reason: RetryRejection.NoFailure } when call.MayBeUnknown:
-                return null;
             case RetryVerdict.Rejected { Reason: RetryRejection.NoFailure }:
-                throw RetryRules.Reject(caller.Id, RetryRejection.HistoryGone, $"'{call.Program}' has been replaced");
+                return call.WasRefused ? null : throw Unknown();
             case RetryVerdict.Prepared:
                 await AddAsync(plan, trial).ConfigureAwait(false);
                 return null;
             default:
                 throw FailureOf(trial);
         }
+
+        // A program that has been deleted may have run the call, and its successor would run it again.
+        RetryRejectedException Unknown() =>
+            RetryRules.Reject(
+                caller.Id,
+                RetryRejection.HistoryGone,
+                $"'{call.Program}' has no record of its call, because it has been deleted or has yet to receive it"
+            );
     }
 
     private async Task<ProgramRecord?> FindAsync(string tenant, string name)
@@ -228,7 +225,7 @@ internal sealed class Retrier(NodeServices node, IProgramStore store)
             OfferedVersion? target = await FindTargetAsync(program).ConfigureAwait(false);
             return await AskAsync(program, () => PrepareAsync(target), cancellationToken).ConfigureAwait(false);
         }
-        catch (InvalidDataException damaged)
+        catch (Exception damaged) when (damaged is InvalidDataException or StoreDamagedException)
         {
             throw RetryRules.Reject(program.Id, RetryRejection.HistoryGone, "its history is damaged", damaged.Message);
         }
@@ -348,14 +345,24 @@ internal sealed class Retrier(NodeServices node, IProgramStore store)
     /// <returns>False if a program has changed since it was examined.</returns>
     private async Task<bool> TryCommitAsync(Plan plan)
     {
+        // A retry that has been made already changes nothing.
+        if (plan.Changes.Count == 0)
+            return true;
+        // A caller that woke before the callee's old activation has ended would get the failure from it once more.
+        DateTimeOffset released = node.Clock.Now + node.Options.Node.ListTimeout;
+        ProgramCommit[] commits =
+        [
+            plan.Changes[0].Commit,
+            .. plan
+                .Changes.Skip(1)
+                .Select(one => one.Commit with { State = one.Commit.State! with { WakeAt = released } }),
+        ];
+        if (!await store.TryCommitTogetherAsync(commits).ConfigureAwait(false))
+            return false;
+        await Task.WhenAll(plan.Changes.Select(change => ReleaseAsync(change.Before))).ConfigureAwait(false);
+        // The scheduler does this too, if this node fails first.
         foreach (Change change in plan.Changes)
-        {
-            if (await store.CommitAsync(change.Commit).ConfigureAwait(false) != CommitOutcome.Committed)
-                return false;
-            await ReleaseAsync(change.Before).ConfigureAwait(false);
-            // The scheduler does this too, if this node fails first.
             await node.Outbox.WakeAsync(change.Before.Id).ConfigureAwait(false);
-        }
         return true;
     }
 
@@ -401,7 +408,8 @@ internal sealed class Retrier(NodeServices node, IProgramStore store)
     );
 
     /// <summary>The commits of one retry, and what it has examined.</summary>
-    private sealed record Plan(CancellationToken Cancellation)
+    /// <param name="Key">The idempotency key, which each of its programs records.</param>
+    private sealed record Plan(string? Key, CancellationToken Cancellation)
     {
         /// <summary>Callees come before their callers.</summary>
         public List<Change> Changes { get; } = [];

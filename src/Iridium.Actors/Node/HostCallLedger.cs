@@ -74,6 +74,8 @@ internal sealed class HostCallLedger(
                     await node.Notifier.NotifyAsync(pending.Call).ConfigureAwait(false);
                 result = await OutcomeOfAsync(pending, host, heapBytes).ConfigureAwait(false);
             }
+            if (result.Type.Length > 0 && await HasStartedAsync().ConfigureAwait(false))
+                result = result with { IsUnrepeatable = true };
             return _hasRows || _error is not null ? (_error ?? result) with { HasRows = _hasRows } : result;
         }
         catch (StoreUnavailableException) when (!activation.Template.IsDurable)
@@ -145,6 +147,17 @@ internal sealed class HostCallLedger(
 
     private async Task<PendingCallTable> GetTableAsync() =>
         (await node.Session.GetAsync().ConfigureAwait(false)).PendingCalls;
+
+    /// <summary>
+    /// Returns whether a call that runs at most once has started, in this attempt or before its callback.
+    /// </summary>
+    private async Task<bool> HasStartedAsync()
+    {
+        if (_isStarted || _awaited is not { Call.Kind: PendingCallKind.Callback })
+            return _isStarted;
+        PendingCallTable table = await GetTableAsync().ConfigureAwait(false);
+        return await table.HasStartedAsync(RowOf(PendingCallTable.Started)).ConfigureAwait(false);
+    }
 
     /// <summary>
     /// Finds the row that the program waits for. It has none after an import or a restore, and the function then runs

@@ -13,6 +13,7 @@ namespace Iridium.Actors.Node;
 /// </remarks>
 internal sealed class JobQueue
 {
+    /// <summary>The most steps in flight, without those that have taken longer than <see cref="LongStep"/>.</summary>
     public const int MaxSteps = 16;
 
     public const int MaxStepsPerTenant = 2;
@@ -22,12 +23,17 @@ internal sealed class JobQueue
     /// <summary>A job with a rate spreads each second's programs over this many steps.</summary>
     private const int StepsPerSecond = 4;
 
+    /// <summary>
+    /// A tenant decides how long its programs and its filters take. So a step that has taken this long only counts for
+    /// its tenant, unless it is a deletion.
+    /// </summary>
+    private static readonly TimeSpan LongStep = TimeSpan.FromSeconds(5);
+
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan MaxRetry = TimeSpan.FromSeconds(4);
 
     private readonly Dictionary<long, Entry> _jobs = [];
     private readonly Dictionary<(string Tenant, bool IsDeletion), Share> _tenants = [];
-    private readonly Dictionary<bool, int> _stepsByIsDeletion = new() { [false] = 0, [true] = 0 };
     private long _turns;
 
     /// <param name="MaxPrograms">The most programs that the step may act on.</param>
@@ -64,14 +70,7 @@ internal sealed class JobQueue
     }
 
     /// <summary>When <see cref="Take"/> can next return a step; null if a step must end or a job start first.</summary>
-    public TimeSpan? NextDue => Startable.Min(entry => (TimeSpan?)entry.DueAt);
-
-    private IEnumerable<Entry> Startable =>
-        _jobs.Values.Where(entry =>
-            _stepsByIsDeletion[entry.Job.IsDeletion] < MaxSteps
-            && entry.StartedAt is null
-            && entry.Share.Steps < MaxStepsPerTenant
-        );
+    public TimeSpan? NextDue => Startable().Min(one => (TimeSpan?)one.At);
 
     /// <summary>
     /// Replaces the jobs that this node runs. A job with a step in flight stays until that has ended.
@@ -97,13 +96,13 @@ internal sealed class JobQueue
     /// <summary>Returns a step to start now, if there is one. The caller must report how it ends.</summary>
     public Step? Take(TimeSpan now)
     {
-        Entry? next = Startable
-            .Where(entry => entry.DueAt <= now)
+        Entry? next = Startable()
+            .Where(one => one.At <= now)
+            .Select(one => one.Entry)
             .MinBy(entry => (entry.Share.Turn, entry.Turn, entry.Job.Id));
         if (next is null)
             return null;
         _turns++;
-        _stepsByIsDeletion[next.Job.IsDeletion]++;
         next.Share.Steps++;
         next.Share.Turn = _turns;
         next.Turn = _turns;
@@ -143,6 +142,24 @@ internal sealed class JobQueue
 
     private static (string, bool) KeyOf(JobRecord job) => (job.Description.Tenant, job.IsDeletion);
 
+    /// <summary>Returns the jobs that only time keeps from their next step, each with that time.</summary>
+    private IEnumerable<(Entry Entry, TimeSpan At)> Startable()
+    {
+        ILookup<bool, TimeSpan> startsByIsDeletion = _jobs
+            .Values.Where(entry => entry.StartedAt is not null)
+            .ToLookup(entry => entry.Job.IsDeletion, entry => entry.StartedAt!.Value);
+        bool hasRoomForDeletion = startsByIsDeletion[true].Count() < MaxSteps;
+        TimeSpan[] latest = [.. startsByIsDeletion[false].OrderDescending().Take(MaxSteps)];
+        TimeSpan roomAt = latest.Length < MaxSteps ? TimeSpan.MinValue : latest[^1] + LongStep;
+        foreach (Entry entry in _jobs.Values.Where(one => one is { StartedAt: null, Share.Steps: < MaxStepsPerTenant }))
+        {
+            if (!entry.Job.IsDeletion)
+                yield return (entry, entry.DueAt > roomAt ? entry.DueAt : roomAt);
+            else if (hasRoomForDeletion)
+                yield return (entry, entry.DueAt);
+        }
+    }
+
     private Share ShareOf((string, bool) tenant)
     {
         if (!_tenants.TryGetValue(tenant, out Share? share))
@@ -154,10 +171,9 @@ internal sealed class JobQueue
         return share;
     }
 
-    private void Release(Entry entry)
+    private static void Release(Entry entry)
     {
         entry.StartedAt = null;
         entry.Share.Steps--;
-        _stepsByIsDeletion[entry.Job.IsDeletion]--;
     }
 }

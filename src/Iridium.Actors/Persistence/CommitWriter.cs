@@ -22,6 +22,29 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
         return isLarge ? Task.Run(() => Enqueue(commit)) : Enqueue(commit);
     }
 
+    /// <inheritdoc cref="IProgramStore.TryCommitTogetherAsync"/>
+    public async Task<bool> TryCommitTogetherAsync(IReadOnlyList<ProgramCommit> commits)
+    {
+        if (commits is [var only])
+            return await CommitAsync(only).ConfigureAwait(false) == CommitOutcome.Committed;
+        if (commits.Any(commit => commit.Kind != CommitKind.Activate))
+            throw new ArgumentException("Only commits that take their rows are written together.", nameof(commits));
+        List<PendingCommit> pending = [.. commits.Select(commit => new PendingCommit(commit))];
+        try
+        {
+            // In this mode, one guard that fails rolls the whole transaction back.
+            return await database
+                .WriteAsync("commit", transaction =>
+                    new CommitBatch(transaction, options).WriteAsync(pending, CommitMode.Optimistic)
+                )
+                .ConfigureAwait(false);
+        }
+        catch (SqlConflictException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Completes when no commit is queued or being written.</summary>
     public Task DrainAsync()
     {

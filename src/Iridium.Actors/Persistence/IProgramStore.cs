@@ -53,6 +53,10 @@ internal interface IProgramStore : IAsyncDisposable
     /// </remarks>
     Task<CommitOutcome> CommitAsync(ProgramCommit commit);
 
+    /// <summary>Writes the commits of several existing programs, either all or none.</summary>
+    /// <returns>False if one of them was rejected, or its program was being written.</returns>
+    Task<bool> TryCommitTogetherAsync(IReadOnlyList<ProgramCommit> commits);
+
     /// <param name="includesStaged">Whether to find a program whose import has not been published.</param>
     Task<ProgramRecord?> FindProgramAsync(ProgramId id, bool includesStaged = false);
 

@@ -108,6 +108,15 @@ internal sealed class PendingCallTable(SqlDatabase database)
             return owned.Count > 0 ? insert.Changes > 0 : throw NotOwned();
         });
 
+    /// <summary>Returns whether <see cref="MarkStartedAsync"/> has marked a call that is not settled yet.</summary>
+    public async Task<bool> HasStartedAsync(HostCallRow row)
+    {
+        IReadOnlyList<bool> marks = await database
+            .QueryAsync($"SELECT 1 FROM iridium_pending WHERE {OfRow}", _ => true, row.Instance, row.Number, row.Id)
+            .ConfigureAwait(false);
+        return marks.Count > 0;
+    }
+
     /// <summary>Adds a pending call unless its row exists.</summary>
     /// <returns>The row, which may have been decided already.</returns>
     /// <exception cref="QuotaExceededException">The tenant would store more than it may.</exception>

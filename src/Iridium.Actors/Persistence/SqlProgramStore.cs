@@ -63,6 +63,9 @@ internal sealed class SqlProgramStore : IProgramStore
     public Task<CommitOutcome> CommitAsync(ProgramCommit commit) =>
         commit.Kind == CommitKind.Create ? CreateAsync(commit) : _writer.CommitAsync(commit);
 
+    public Task<bool> TryCommitTogetherAsync(IReadOnlyList<ProgramCommit> commits) =>
+        _writer.TryCommitTogetherAsync(commits);
+
     public async Task<ProgramRecord?> FindProgramAsync(ProgramId id, bool includesStaged = false) =>
         (
             await _database

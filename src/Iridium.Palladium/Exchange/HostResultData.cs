@@ -24,6 +24,12 @@ internal sealed record HostResultData(byte[]? Value, string Type, string Message
     /// <summary>Whether the store has rows for the call, which the commit of its outcome must settle.</summary>
     public bool HasRows { get; init; }
 
+    /// <summary>Whether a function that runs at most once has failed after it had started.</summary>
+    public bool IsUnrepeatable { get; init; }
+
+    /// <summary>Whether a call to another program has failed without being accepted.</summary>
+    public bool WasRefused { get; init; }
+
     public static HostResultData Deferred(TimeSpan timeLeft) => new(null, "", "") { DeferredFor = timeLeft };
 
     /// <summary>Another program's exception, as <see cref="ExceptionWriter"/> has written it.</summary>

@@ -149,9 +149,12 @@ internal sealed class FailedAttempt
             : Steps.Where(step => IsError(step) && types.Contains(step.Result!.Type) && !taken.Contains(step));
     }
 
-    /// <summary>A function that runs at most once, and was interrupted, must not be called again.</summary>
+    /// <summary>
+    /// A function that runs at most once, and has started, must not be called again. Its error is replayed like a
+    /// result.
+    /// </summary>
     private static bool IsError(RecordedStep step) =>
-        step.Result is { Type: not ("" or "HostOutcomeUnknown") } result
+        step.Result is { Type: not ("" or "HostOutcomeUnknown"), IsUnrepeatable: false } result
         && result.Type != HostResultData.Cancelled.Type;
 
     private bool IsCause(RecordedStep step) =>

@@ -453,11 +453,13 @@ internal sealed class HostCallBroker(
                 "AttributeError",
                 missing.Message
             ),
-            Failed { Kind: FailureKind.NotFound or FailureKind.Ended } ended => HostResultData.Error(
-                "Ended",
-                ended.Message
-            ),
-            Failed failure => HostResultData.Error("RuntimeError", failure.Message),
+            Failed failure => HostResultData.Error(
+                failure.Kind is FailureKind.NotFound or FailureKind.Ended ? "Ended" : "RuntimeError",
+                failure.Message
+            ) with
+            {
+                WasRefused = IsRefusal(failure.Kind),
+            },
             _ => HostResultData.None,
         };
 
@@ -560,6 +562,9 @@ internal sealed class HostCallBroker(
         }
         return HostResultData.None;
     }
+
+    private static bool IsRefusal(FailureKind kind) =>
+        kind is FailureKind.NotFound or FailureKind.Rejected or FailureKind.Quota or FailureKind.Suspended;
 
     private static string WithoutClass(Failed raised) =>
         raised.Message.StartsWith($"{raised.Type}: ", StringComparison.Ordinal)

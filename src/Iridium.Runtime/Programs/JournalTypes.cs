@@ -158,6 +158,8 @@ internal sealed partial class HostResult
                 ? clock.After(delay)
                 : 0,
             IsDeferred = result.DeferredFor is not null,
+            IsUnrepeatable = result.IsUnrepeatable,
+            WasRefused = result.WasRefused,
         };
 
     public HostResultData ToData() =>
@@ -166,6 +168,8 @@ internal sealed partial class HostResult
             Exception = Type.Length > 0 && !Value.IsEmpty ? Value.ToArrayWithoutCopy() : null,
             Origin = Origin,
             HasAbsorbedCancellation = HasAbsorbedCancellation,
+            IsUnrepeatable = IsUnrepeatable,
+            WasRefused = WasRefused,
         };
 }
 

@@ -25,6 +25,23 @@ internal static class Resumption
         past.Queue[0].IsRetained = true;
     }
 
+    /// <summary>
+    /// The copy can continue live before the point at which the failed attempt had cancelled a timer. A timer that has
+    /// become due since would fire first, so it gets back the time that it had left.
+    /// </summary>
+    /// <param name="state">The copy's state, with its own clock.</param>
+    public static void PostponeCancelledTimers(ProgramSnapshot state, ProgramSnapshot present)
+    {
+        long now = present.Clock.Wall + present.Clock.Skew;
+        long delay = Math.Max(0, now - (state.Clock.Wall + state.Clock.Skew));
+        HashSet<(long, string, string)> pending = [.. present.Timers.Select(KeyOf)];
+        foreach (ScheduledCall timer in state.Timers.Where(one => one.Due <= now && !pending.Contains(KeyOf(one))))
+            timer.Due += delay;
+
+        // The timers that the copy has set have new numbers.
+        static (long, string, string) KeyOf(ScheduledCall timer) => (timer.Due, timer.Program, timer.Call.Function);
+    }
+
     /// <param name="state">The copy's state where it continues live. It is changed into the result.</param>
     /// <param name="present">The present state, after the event of the retry.</param>
     /// <param name="sent">The numbers that the copy has given to messages which the failed attempt had sent.</param>

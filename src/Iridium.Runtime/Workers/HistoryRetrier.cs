@@ -56,7 +56,9 @@ internal sealed class HistoryRetrier(
         StoredHistory stored = request.History.Stored;
         ProgramContext context = images.ContextOf(request.History);
         List<HistorySegment> segments = HistorySegment.Split(context, stored.Snapshots, stored.Entries);
-        if (request.IdempotencyKey is { } key && FindRetry(segments, key) is { } done)
+        // A callee only records the key, because its caller has been searched for it.
+        string? key = request.Mode == RetryMode.Resume ? request.IdempotencyKey : null;
+        if (key is not null && FindRetry(segments, key) is { } done)
             return new RetryVerdict.Repeated(new RetrySummary(done.Function, done.Call, done.Failure, false));
         if (!Matches())
             return new RetryVerdict.Unmatched();

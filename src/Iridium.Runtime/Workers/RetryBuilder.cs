@@ -118,7 +118,7 @@ internal sealed class RetryBuilder(
     }
 
     private static ReopenedCall CallOf(RecordedStep step) =>
-        new(step.Request.Program, step.Request.Message, MayBeUnknown: step.Result is not { Origin.Length: > 0 });
+        new(step.Request.Program, step.Request.Message, WasRefused: step.Result is { WasRefused: true });
 
     /// <summary>Returns the steps that had ended, and that the copy has in flight again.</summary>
     private static RecordedStep[] FindReopened(RetryReplay replay, ProgramSnapshot state)
@@ -239,6 +239,7 @@ internal sealed class RetryBuilder(
         [
             .. replay.Repeated.Where(one => !replay.IsInFlight(one.Key)).Select(one => one.Value.Message),
         ];
+        Resumption.PostponeCancelledTimers(state, present);
         Resumption.Combine(state, present, sent);
         if (Failure.Call is { } failed)
             Resumption.Reopen(state, failed, request.Now);

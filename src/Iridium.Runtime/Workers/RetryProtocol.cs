@@ -61,8 +61,8 @@ internal sealed record RetrySummary(string Function, string Call, string Failure
 }
 
 /// <summary>A call to another program with which a retry continues.</summary>
-/// <param name="MayBeUnknown">Whether it can have failed without reaching its callee.</param>
-internal sealed record ReopenedCall(string Program, long Message, bool MayBeUnknown);
+/// <param name="WasRefused">Whether it is known to have failed without reaching its callee.</param>
+internal sealed record ReopenedCall(string Program, long Message, bool WasRefused);
 
 internal abstract record RetryVerdict
 {

@@ -62,6 +62,21 @@ public sealed class JobQueueTests
     }
 
     [Fact]
+    public void Many_tenants_whose_steps_hang_delay_another_only_briefly()
+    {
+        JobRecord[] hanging = [.. Enumerable.Range(1, 50).Select(id => Job(id, $"t{id % 8}"))];
+        _queue.Update(hanging);
+        while (_queue.Take(TimeSpan.Zero) is not null)
+            continue;
+
+        _queue.Update([.. hanging, Job(51, "other")]);
+
+        Assert.Null(_queue.Take(TimeSpan.Zero));
+        Assert.InRange(_queue.NextDue ?? TimeSpan.MaxValue, TimeSpan.Zero, TimeSpan.FromSeconds(5));
+        Assert.Equal(51, _queue.Take(_queue.NextDue!.Value)?.Job);
+    }
+
+    [Fact]
     public void Upgrades_that_hang_hold_back_no_deletion()
     {
         JobRecord[] hanging = [.. Enumerable.Range(1, 50).Select(id => Job(id, $"t{id % 8}"))];

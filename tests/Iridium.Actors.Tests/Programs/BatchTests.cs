@@ -77,6 +77,44 @@ public sealed class BatchTests : IAsyncLifetime
         );
     }
 
+    [Fact]
+    public async Task A_key_cannot_be_used_again_with_other_filters()
+    {
+        await StartAsync(2);
+        Batch batch = Note with { Programs = ["order/0"], IdempotencyKey = "first" };
+        await Jobs.StartAsync(batch);
+
+        Batch[] others =
+        [
+            batch with
+            {
+                Programs = ["order/1"],
+            },
+            batch with
+            {
+                Programs = null,
+            },
+            batch with
+            {
+                Query = Orders with { Status = ProgramStatus.Idle },
+            },
+        ];
+        foreach (Batch other in others)
+            await Assert.ThrowsAsync<IdempotencyKeyConflictException>(() => Jobs.StartAsync(other));
+    }
+
+    [Fact]
+    public async Task A_tenant_that_stores_too_much_can_delete_by_a_filter()
+    {
+        await StartAsync(4);
+        await _node.Tenants.SetLimitsAsync(_node.Client.Tenant, new TenantLimits { MaxStoredBytes = 1 });
+        await TestNode.Until(async () => await Record.ExceptionAsync(() => StateAsync(0)) is QuotaExceededException);
+
+        JobDescription job = await Jobs.StartAsync(new Batch(JobAction.Delete, Orders) { Where = "cents > 1" });
+
+        Assert.Equal("Completed 2 0 0", await EndOfAsync(job));
+    }
+
     /// <summary>The payment comes after the step has found the order to match, and before its action.</summary>
     [Theory]
     [InlineData(true, false)]

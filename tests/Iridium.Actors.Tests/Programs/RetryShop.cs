@@ -22,10 +22,15 @@ internal sealed class RetryShop : IAsyncDisposable
 
     public Action<IridiumOptions>? Configure { get; set; }
 
+    /// <summary>The node's connection to its store, if a test intercepts it.</summary>
+    public FaultyStore? Faults { get; set; }
+
     public async Task StartAsync() =>
         Node = await TestNode.StartAsync(_store.Location, configure: Configure, build: iridium =>
-            iridium.AddHostFunctions(AddFunctions)
-        );
+        {
+            iridium.AddHostFunctions(AddFunctions);
+            Faults?.Install(iridium, _store.Location);
+        });
 
     public async Task CrashAsync()
     {
@@ -109,6 +114,18 @@ internal sealed class RetryShop : IAsyncDisposable
             },
             new HostFunctionOptions { IsAtMostOnce = true }
         );
+        functions.Add("wire", async (HostCallContext context, IdempotencyKey key, string what) =>
+        {
+            await context.StartAtMostOnceAsync();
+            Perform(context, key, what);
+            throw new IOException("The connection was reset before the reply.");
+        });
+        functions.Add("fax", async (HostCallContext context, IdempotencyKey key, string what) =>
+        {
+            await context.StartAtMostOnceAsync();
+            Perform(context, key, what);
+            return await context.DeferAsync<string>(new PendingCallOptions { Timeout = TimeSpan.FromSeconds(1) });
+        });
         functions.Add(
             "approved",
             (HostCallContext context, IdempotencyKey key, string what) => Perform(context, key, what),

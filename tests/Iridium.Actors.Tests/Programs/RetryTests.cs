@@ -1,3 +1,4 @@
+using Iridium.Actors.Persistence;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.Tests.Programs;
@@ -42,6 +43,8 @@ public sealed class RetryTests : IAsyncLifetime
             await call(host.step, "charge")
             return await call(instance("parcel").send_parcel)
         """;
+
+    private static readonly Batch RetryAll = new(JobAction.Retry, new ProgramQuery { Deployment = "order" });
 
     private readonly RetryShop _shop = new();
 
@@ -467,12 +470,219 @@ public sealed class RetryTests : IAsyncLifetime
         Assert.Equal(["charge", "ship"], _shop.Effects());
     }
 
-    private async Task<CallId> SendAsync(string source)
+    [Theory]
+    [InlineData("await call(host.wire, 'money')")]
+    [InlineData("host.wire('money')")]
+    [InlineData("await call(host.fax, 'money')")]
+    public async Task A_step_that_runs_at_most_once_keeps_its_failure_for_the_fix_to_handle(string step)
     {
-        if (_shop.Node is null)
-            await _shop.StartAsync();
-        await _shop.DeployAsync("order", Header + source);
-        return await Order.SendAsync("place", []);
+        string source = $"async def place():\n    try: {step}\n    except KeyError: return 'unknown'\n";
+        CallId call = await FailAsync(source);
+
+        RetryResult unfixed = await Order.RetryAsync();
+        await TestNode.Until(Order, order => order is { Failures: 2, OpenFailures: 1 });
+        Assert.Equal(["money"], _shop.Effects());
+        await FixAsync(source.Replace("KeyError", "HostError"));
+        await Order.RetryAsync();
+
+        Assert.True(unfixed.FailsAgain);
+        Assert.Equal("unknown", await _shop.ResultAsync<string>(call));
+        Assert.Equal(["money"], _shop.Effects());
+    }
+
+    [Fact]
+    public async Task A_callee_is_not_retried_if_its_caller_continues_just_before_the_commit()
+    {
+        _shop.Faults = new FaultyStore();
+        await _shop.StartAsync();
+        await _shop.DeployAsync("parcel", Header + Parcel);
+        await FailAsync(WithParcel);
+        await FixAsync(Parcel, "parcel");
+        IProgramHandle parcel = _shop.Client.GetProgram("parcel");
+        await TestNode.Until(parcel, upgraded => upgraded.Version == 2);
+        int histories = 0;
+        _shop.Faults.After = operation =>
+            IsHistoryRead(operation) && Interlocked.Increment(ref histories) == 2
+                ? Order.Call("state")
+                : Task.CompletedTask;
+
+        await RejectedAsync(RetryRejection.ProgramContinued);
+
+        await parcel.Call("state");
+        Assert.Equal(["charge", "pack"], _shop.Effects());
+    }
+
+    [Fact]
+    public async Task A_repeated_retry_is_recognized_by_the_callee_too()
+    {
+        await _shop.StartAsync();
+        await _shop.DeployAsync("parcel", Header + Parcel);
+        CallId call = await FailAsync(WithParcel);
+        await FixAsync(Parcel, "parcel");
+        IProgramHandle parcel = _shop.Client.GetProgram("parcel");
+        var once = new RetryOptions { IdempotencyKey = "first" };
+
+        await parcel.RetryAsync(once);
+        await _shop.ResultAsync<string>(call);
+
+        Assert.Equal("send_parcel", (await parcel.RetryAsync(once)).Function);
+        Assert.Equal(["charge", "pack", "post"], _shop.Effects());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_call_whose_callee_has_been_deleted_since_is_not_made_again(bool isReplaced)
+    {
+        _shop.Configure = options => options.Vm.MaxCallFuel = 2_000_000;
+        await _shop.StartAsync();
+        await _shop.DeployAsync("parcel", Header + "def send_parcel():\n    host.step('post')\n    while True: pass");
+        await FailAsync(WithParcel);
+        IProgramHandle parcel = _shop.Client.GetProgram("parcel");
+        await parcel.DeleteAsync();
+        if (isReplaced)
+            await parcel.Call("state");
+
+        await RejectedAsync(RetryRejection.HistoryGone);
+    }
+
+    [Fact]
+    public async Task A_call_that_found_no_deployment_is_made_again()
+    {
+        CallId call = await FailAsync(WithParcel);
+        await FixAsync(Parcel, "parcel");
+
+        await Order.RetryAsync();
+
+        Assert.Equal("did post", await _shop.ResultAsync<string>(call));
+    }
+
+    [Fact]
+    public async Task A_timer_that_the_failed_attempt_has_cancelled_does_not_fire()
+    {
+        const string Source = """
+            timer = None
+            def arm():
+                global timer
+                timer = send(instance("mail").note, "expired", after=3)
+                return time.time() + 3
+            async def place():
+                assert timer.cancel()
+                raise KeyError("sku")  # bug
+                await call(instance("mail").note, "placed")
+            """;
+        await _shop.StartAsync();
+        await _shop.DeployAsync("mail", Header + "def note(text): log.append(text)");
+        await _shop.DeployAsync("order", Header + Source);
+        double due = await Order.Call<double>("arm");
+        CallId call = await Order.SendAsync("place", []);
+        await UntilFailedAsync();
+        await FixAsync(Source);
+        await TestNode.Until(() => DateTimeOffset.UtcNow > DateTimeOffset.UnixEpoch.AddSeconds(due));
+
+        await Order.RetryAsync();
+
+        await _shop.ResultAsync<object?>(call);
+        Assert.Equal("placed", await _shop.Client.GetProgram("mail").Call<string>("state"));
+    }
+
+    [Fact]
+    public async Task Calls_and_timers_that_overlap_the_failed_step_happen_once()
+    {
+        const string Source = """
+            async def place():
+                send(instance("mail").note, "early", after=0.01)
+                await call(host.step, "charge")
+                await until(lambda: "go" in log)
+                await call(host.step, "ship")
+            def add(text): log.append(text)
+            async def watch_for(text):
+                await until(lambda: text in log)
+                return host.step(f"saw {text}")
+            """;
+        await _shop.StartAsync();
+        await _shop.DeployAsync("mail", Header + "def note(text): log.append(text)");
+        IProgramHandle mail = _shop.Client.GetProgram("mail");
+        _shop.Break("ship");
+        CallId call = await SendAsync(Source);
+        CallId watching = await Order.SendAsync("watch_for", ["end"]);
+        var keyed = new CallOptions { IdempotencyKey = "once" };
+        await Order.SendAsync("add", ["keyed"], keyed);
+        await TestNode.Until(async () => await mail.Call<string>("state") == "early");
+        await Order.SendAsync("add", ["go"]);
+        await UntilFailedAsync();
+        _shop.Repair();
+
+        await Order.RetryAsync();
+        await _shop.ResultAsync<object?>(call);
+        await _shop.CrashAsync();
+
+        await Order.SendAsync("add", ["keyed"], keyed);
+        await Order.Call("add", "end");
+        Assert.Equal("did saw end", await _shop.ResultAsync<string>(watching));
+        Assert.Equal("keyed go end", await Order.Call<string>("state"));
+        Assert.Equal("early", await _shop.Client.GetProgram("mail").Call<string>("state"));
+        Assert.Equal(["charge", "ship", "saw end"], _shop.Effects());
+    }
+
+    [Fact]
+    public async Task A_key_cannot_promise_that_the_latest_failure_is_sent_again_only_once()
+    {
+        await FailAsync(Charging);
+
+        await Assert.ThrowsAsync<ArgumentException>(() =>
+            Order.RetryAsync(new RetryOptions { Again = true, IdempotencyKey = "first" })
+        );
+    }
+
+    [Fact]
+    public async Task A_batch_skips_a_failure_that_is_dismissed_after_its_selection()
+    {
+        _shop.Faults = new FaultyStore();
+        IIridiumClient client = await DeployManyAsync(Charging.Replace("place()", "place(n)"), count: 2);
+        _shop.Faults.Before = operation =>
+            IsHistoryRead(operation) ? client.GetProgram("order", "1").DismissFailuresAsync() : Task.CompletedTask;
+
+        JobDescription job = await client.Jobs.StartAsync(RetryAll with { Rate = 1 });
+
+        Assert.Equal("Completed 0 1 1", await EndOfAsync(job));
+    }
+
+    [Fact]
+    public async Task A_damaged_program_fails_alone_in_a_batch()
+    {
+        _shop.Faults = new FaultyStore();
+        string source = Charging.Replace("place()", "place(n)");
+        IIridiumClient client = await DeployManyAsync(source, count: 3);
+        await FixAsync(source);
+        long damaged = _shop.Store.Scalar("SELECT MIN(instance) FROM iridium_program");
+        _shop.Faults.Before = operation =>
+            IsHistoryRead(operation) && operation.Arguments[0]!.Equals(damaged)
+                ? Task.FromException(new StoreDamagedException("Its code is missing."))
+                : Task.CompletedTask;
+
+        Assert.Equal("Completed 2 1 0", await EndOfAsync(await client.Jobs.StartAsync(RetryAll)));
+    }
+
+    /// <summary>Retries that start together all pass the check of the tenant's fuel before any has paid.</summary>
+    [Fact]
+    public async Task A_batch_has_few_retries_in_progress()
+    {
+        const int InProgress = 16;
+        _shop.Faults = new FaultyStore();
+        IIridiumClient client = await DeployManyAsync(Charging.Replace("place()", "place(n)"), InProgress + 4);
+        var held = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _shop.Faults.Before = operation => IsRetry(operation) ? held.Task : Task.CompletedTask;
+
+        JobDescription job = await client.Jobs.StartAsync(RetryAll);
+        await TestNode.Until(() => _shop.Faults.Operations.Count(IsRetry) >= InProgress);
+        int started = _shop.Faults.Operations.Count(IsHistoryRead);
+        held.SetResult();
+
+        Assert.Equal(InProgress, started);
+        Assert.Equal($"Completed 0 {InProgress + 4} 0", await EndOfAsync(job));
+
+        static bool IsRetry(FaultyStore.Operation operation) => operation.Commit is { ClosesFailure: true };
     }
 
     [Fact]
@@ -510,6 +720,23 @@ public sealed class RetryTests : IAsyncLifetime
             await TestNode.Until(_shop.Client.GetProgram("order", key), _ => _shop.Effects().Contains($"ship {key}"));
         Assert.Equal(6, _shop.Effects().Count(effect => effect.StartsWith("charge", StringComparison.Ordinal)));
         _shop.AssertKeysAreStable();
+    }
+
+    private static bool IsHistoryRead(FaultyStore.Operation operation) =>
+        operation.Name == nameof(IProgramStore.LoadHistoryAsync);
+
+    private async Task<string> EndOfAsync(JobDescription job)
+    {
+        job = await _shop.Client.Jobs.WaitAsync(job.Id).WaitAsync(TestNode.Patience);
+        return $"{job.Status} {job.Succeeded} {job.Failed} {job.Skipped}";
+    }
+
+    private async Task<CallId> SendAsync(string source)
+    {
+        if (_shop.Node is null)
+            await _shop.StartAsync();
+        await _shop.DeployAsync("order", Header + source);
+        return await Order.SendAsync("place", []);
     }
 
     /// <summary>Deploys a workflow, and waits until it has failed in a number of instances.</summary>
