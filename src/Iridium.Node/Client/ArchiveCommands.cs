@@ -172,14 +172,16 @@ internal static class ArchiveCommands
     {
         List<string> lines =
         [
-            $"Exported {Count(archive.Programs, "program")} and {Count(archive.Deployments, "deployment")} of "
+            $"Exported {ClientSession.Count(archive.Programs, "program")} and {ClientSession.Count(archive.Deployments, "deployment")} of "
                 + $"the tenant "
                 + $"{archive.Tenant} to {(path == StandardStream ? "standard output" : path)}.",
         ];
         if (archive.InMemoryPrograms > 0)
         {
             string action = archive.IsMove ? "Deleted" : "Left out";
-            lines.Add($"{action} {Count(archive.InMemoryPrograms, "in-memory program")}, whose state is not stored.");
+            lines.Add(
+                $"{action} {ClientSession.Count(archive.InMemoryPrograms, "in-memory program")}, whose state is not stored."
+            );
         }
         if (archive is { IsMove: true } and not { Deployment: null, Program: null })
             lines.Add("Messages between these programs and those that stay behind will no longer arrive.");
@@ -226,7 +228,7 @@ internal static class ArchiveCommands
             : "\nThe export did not suspend the originals. Make sure that they no longer run.";
         session.Print(
             import,
-            $"Imported {Count(archive.Number("programs"), "program")} into the tenant {import.Text("tenant")}, "
+            $"Imported {ClientSession.Count(archive.Number("programs"), "program")} into the tenant {import.Text("tenant")}, "
                 + $"suspended.{caution}\n"
                 + $"`iridium resume --import {import.Text("id")} --tenant {import.Text("tenant")}` lets them run."
         );
@@ -254,8 +256,6 @@ internal static class ArchiveCommands
             ApiClient.WithQuery("/resume", ("import", options.Import), ("deployment", options.Deployment))
         );
         long programs = result.Number("programs");
-        session.Print(result, $"Resumed {Count(programs, "program")}.");
+        session.Print(result, $"Resumed {ClientSession.Count(programs, "program")}.");
     }
-
-    private static string Count(long count, string noun) => $"{count:N0} {noun}{(count == 1 ? "" : "s")}";
 }

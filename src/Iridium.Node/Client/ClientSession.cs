@@ -26,6 +26,9 @@ internal sealed record ClientSession(
     public static string Format(DateTimeOffset? time) =>
         time?.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss'Z'", CultureInfo.InvariantCulture) ?? "-";
 
+    /// <summary>Returns a number with a noun whose plural ends in "s", such as "1 program" or "2 programs".</summary>
+    public static string Count(long count, string noun) => $"{count:N0} {noun}{(count == 1 ? "" : "s")}";
+
     public static string Sanitize(string text) => string.Join('\n', text.Split('\n').Select(TextSanitizer.Of));
 
     /// <summary>

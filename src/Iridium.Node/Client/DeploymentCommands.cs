@@ -170,7 +170,7 @@ internal static partial class DeploymentCommands
         {
             string path = ApiClient.WithQuery("/programs", ("deployment", deployment), ("limit", "1"));
             long programs = (await session.Api.GetAsync(path)).Number("total");
-            return $"Delete the deployment {deployment} and its {programs:N0} program(s)";
+            return $"Delete the deployment {deployment} and its {ClientSession.Count(programs, "program")}";
         }
         catch (ApiException forbidden) when (forbidden.Status == 403)
         {

@@ -324,7 +324,7 @@ internal static class JobCommands
             new(
                 isUpgrade
                     ? "some instances are still behind"
-                    : $"the action failed for {job.Number("failed"):N0} program(s)",
+                    : $"the action failed for {ClientSession.Count(job.Number("failed"), "program")}",
                 session.Api.Address,
                 isUpgrade
                     ? "`iridium deployments` lists them with their reasons"

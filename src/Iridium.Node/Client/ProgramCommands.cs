@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using System.Text.Json;
 using Iridium.Node.Options;
 
@@ -157,7 +158,7 @@ internal static class ProgramCommands
             (
                 "Open",
                 program.Number("openFailures") is > 0 and var open
-                    ? $"{open:N0} failure(s) that no caller has seen; `iridium retry` resumes the last, and `iridium dismiss` marks them as dealt with"
+                    ? $"{ClientSession.Count(open, "failure")} that no caller has seen; use `iridium retry` or `iridium dismiss`"
                     : null
             ),
             (
@@ -203,11 +204,10 @@ internal static class ProgramCommands
             "The program has no history yet.",
             ("EVENT", row => row.TextOrNull("sequenceNr") ?? "-"),
             ("TIME", row => ClientSession.Format(row.Time("time"))),
+            ("DURATION", DurationOf),
             ("KIND", row => row.Text("kind")),
             ("WHAT", row =>
-                row.Text("kind") is "call" or "timer" or "hostCall"
-                    ? $"{row.Text("name")}({row.Text("arguments")})"
-                    : row.Text("name")
+                row.Flag("hasArguments") ? $"{row.Text("name")}({row.Text("arguments")})" : row.Text("name")
             ),
             ("OUTCOME", row =>
                 row.Field("failure").TextOrNull("message")
@@ -215,6 +215,24 @@ internal static class ProgramCommands
                 ?? (row.TextOrNull("end") is null ? "in flight" : "")
             )
         );
+
+    /// <summary>Returns how long an entry of the history took, or has taken so far.</summary>
+    private static string DurationOf(JsonElement entry)
+    {
+        TimeSpan? duration =
+            entry.TextOrNull("duration") is { } text ? TimeSpan.Parse(text, CultureInfo.InvariantCulture)
+            : entry.TextOrNull("end") is null ? DateTimeOffset.UtcNow - entry.Time("time")
+            : null;
+        return duration switch
+        {
+            null => "-",
+            { TotalSeconds: < 1 } time => $"{Math.Max(0, time.TotalMilliseconds):0} ms",
+            { TotalMinutes: < 1 } time => $"{time.TotalSeconds:0.0} s",
+            { TotalHours: < 1 } time => $"{time.Minutes} min {time.Seconds} s",
+            { TotalDays: < 1 } time => $"{time.Hours} h {time.Minutes} min",
+            { } time => $"{time.Days} d {time.Hours} h",
+        };
+    }
 
     private static async Task PrintOutputAsync(ClientSession session, string path, bool follow)
     {

@@ -62,7 +62,7 @@ internal static class RetryCommand
         string[] lines =
         [
             $"{(isDryRun ? "A retry would resume" : "Resumed")} {NameOf(retry)} on version {retry.Number("version")}.",
-            .. Rows("Failed with", [retry.Text("failure")]),
+            .. Rows("Had raised", [retry.Text("failure")]),
             .. Rows("Not repeated", retry.Texts("effects")),
             .. Rows("Also retried", retry.Texts("callees")),
             .. Rows("Continues at", retry.Texts("next")),

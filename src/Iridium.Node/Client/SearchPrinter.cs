@@ -74,7 +74,7 @@ internal sealed class SearchPrinter(ClientSession session, (string Heading, Func
         {
             session.Errors.WriteLine(
                 ClientSession.Sanitize(
-                    $"The filter failed for {errors:N0} program(s), which do not match. "
+                    $"The filter failed for {ClientSession.Count(errors, "program")}, counted as not matching. "
                         + $"The first is {progress.Text("firstError")}"
                 )
             );

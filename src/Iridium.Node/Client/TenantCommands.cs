@@ -259,6 +259,6 @@ internal static partial class TenantCommands
     private static async Task<string> DescribeLossAsync(ClientSession session, string tenant)
     {
         JsonElement usage = (await session.Api.GetAsync($"/tenants/{ApiClient.Segment(tenant)}")).Field("usage");
-        return $"Delete the tenant {tenant} and its {usage.Number("programs"):N0} program(s)";
+        return $"Delete the tenant {tenant} and its {ClientSession.Count(usage.Number("programs"), "program")}";
     }
 }

@@ -211,6 +211,11 @@ public enum TimelineEntryKind
 
     /// <summary>The program was restored to an earlier point.</summary>
     Restore,
+
+    /// <summary>
+    /// A failed call was retried. The call is listed again after it, with the steps that it then made.
+    /// </summary>
+    Retry,
 }
 
 /// <summary>One thing that a program did. All its texts are shortened, and are untrusted.</summary>

@@ -243,6 +243,8 @@ internal sealed class CallReplay
     {
         foreach (Exchange made in _exchanges.Where(exchange => exchange.Input == index))
         {
+            if (made.Match is null && FindPassedFailure(index) is { } failure)
+                return $"{failure} -> calls {made.Text}";
             if (made.Match is null)
                 return $"calls {made.Text}, which it did not";
             if (made.Match.Checksum == made.Checksum)
@@ -254,6 +256,16 @@ internal sealed class CallReplay
         return _baseline!._exchanges.Find(exchange => exchange.Input == index && exchange.Match is null) is { } dropped
             ? $"no longer calls {dropped.Text}"
             : null;
+    }
+
+    /// <summary>Returns how a call had failed, if the new code has repeated all of its requests and goes on.</summary>
+    private string? FindPassedFailure(int index)
+    {
+        if (index < 0 || _baseline!._inputs[index] is not { Response: Failed } was)
+            return null;
+        bool goesOn = _inputs[index] is { Response: null } or { HasDoubtfulFailure: true };
+        bool dropsRequest = _baseline._exchanges.Exists(exchange => exchange.Input == index && exchange.Match is null);
+        return goesOn && !dropsRequest ? was.Result : null;
     }
 
     private string? DifferenceOf(int index)

@@ -132,8 +132,23 @@ internal sealed class FailedAttempt
             failed.Add(last);
         failed.UnionWith([.. FindParallelFailures(failed)]);
         int first = _items.FindIndex(item => item is Happening.Requested made && failed.Contains(made.Step));
-        turn = _items.FindLastIndex(first < 0 ? _end : first, IsWakeUp);
+        int before = first < 0 ? _end : first;
+        int slept = FindEndOfSleep(before);
+        // A wait whose timeout has ended the call is made again, with all of its time.
+        if (first < 0 && slept > _start && Mentions("TimeoutError", ""))
+            slept = FindEndOfSleep(slept);
+        turn = Math.Max(slept, _items.FindLastIndex(before, IsWakeUp));
         return failed;
+    }
+
+    /// <summary>
+    /// Returns the index of the last reading of the clock that has ended a sleep, or -1. The code that wakes can use
+    /// the same reading, so its count does not tell. A retry that began before it would sleep a second time.
+    /// </summary>
+    private int FindEndOfSleep(int before)
+    {
+        int woke = _items.FindLastIndex(before, item => item is Happening.TimerFired or Happening.Woke);
+        return woke < 0 ? -1 : _items.FindLastIndex(woke, item => item is Happening.TimeRead);
     }
 
     /// <summary>

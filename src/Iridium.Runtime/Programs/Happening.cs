@@ -14,6 +14,9 @@ internal abstract record Happening
     /// <summary>A timer of the program or of its event loop has fired.</summary>
     public sealed record TimerFired : Happening;
 
+    /// <summary>A blocking wait for time has ended.</summary>
+    public sealed record Woke : Happening;
+
     public sealed record Requested(RecordedStep Step) : Happening;
 
     /// <summary>A step's result has reached the program.</summary>

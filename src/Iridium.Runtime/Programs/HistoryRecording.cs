@@ -119,6 +119,8 @@ internal sealed class HistoryRecording : IRequestTracker
     {
         if (_byNumber.Remove(result.Number, out RecordedStep? step))
             Items.Add(new Happening.Taken(step));
+        else
+            Items.Add(new Happening.Woke());
     }
 
     public void LoopTimerFired() => Items.Add(new Happening.TimerFired());

@@ -32,7 +32,11 @@ internal sealed class Timeline(
     /// <param name="Key">Equal for both.</param>
     /// <param name="Describe">Formats the entry, which most readers never ask for.</param>
     /// <param name="Time">For a start, when the entry began; for an end, when it was committed.</param>
-    public sealed record Mark(object Key, bool IsEnd, DateTimeOffset? Time, Func<TimelineEntry> Describe);
+    public sealed record Mark(object Key, bool IsEnd, DateTimeOffset? Time, Func<TimelineEntry> Describe)
+    {
+        /// <summary>Whether it is the point at which a retry continues a call that had begun earlier.</summary>
+        public bool IsResumption { get; init; }
+    }
 
     /// <remarks>The event loop's own waits are left out.</remarks>
     public IEnumerable<TimelineEntry> Read(CancellationToken cancellationToken) =>
@@ -56,7 +60,7 @@ internal sealed class Timeline(
                 if (mark.IsEnd)
                     yield return Complete(mark, FindStart(segment, index, cancellationToken));
                 else if (open == 0 && !HasGapAfter(segment))
-                    yield return mark.Describe();
+                    yield return WithArguments(segment, index, cancellationToken).Describe();
             }
             if (segment > 0 && ChangeBefore(segment) is { } change)
                 yield return change;
@@ -75,14 +79,13 @@ internal sealed class Timeline(
             segments[segment - 1].FinalUpgrade?.Migrations.Select(name => $"{name}()") ?? []
         );
         string upgrade = $"version {from} to {to}{(migrations.Length == 0 ? "" : $", migrated by {migrations}")}";
-        return new TimelineEntry(
-            restore is null ? TimelineEntryKind.Upgrade : TimelineEntryKind.Restore,
-            restore is null ? upgrade
-                : restore.Retry is { } retry ? $"retried {retry.Function}(), on version {to}"
-                : $"restored to event {restore.Point}, on version {to}",
-            next.Position,
-            next.Position
-        )
+        (TimelineEntryKind kind, string name) = restore switch
+        {
+            null => (TimelineEntryKind.Upgrade, upgrade),
+            { Retry: { } retry } => (TimelineEntryKind.Retry, $"retried {retry.Function}(), on version {to}"),
+            _ => (TimelineEntryKind.Restore, $"restored to event {restore.Point}, on version {to}"),
+        };
+        return new TimelineEntry(kind, name, next.Position, next.Position)
         {
             Time = next.Time,
             Version = to,
@@ -132,10 +135,19 @@ internal sealed class Timeline(
             for (int index = (earlier == segment ? before : marks.Count) - 1; index >= 0; index--)
             {
                 if (!marks[index].IsEnd && marks[index].Key.Equals(last.Key))
-                    return marks[index];
+                    return WithArguments(earlier, index, cancellationToken);
             }
         }
         return null;
+    }
+
+    /// <summary>Returns a start. A call that a retry has resumed gets the arguments of its first attempt.</summary>
+    private Mark WithArguments(int segment, int index, CancellationToken cancellationToken)
+    {
+        Mark start = _marks[segment]![index];
+        if (!start.IsResumption || FindStart(segment, index, cancellationToken) is not { } first)
+            return start;
+        return start with { Describe = () => start.Describe() with { Arguments = first.Describe().Arguments } };
     }
 
     private List<Mark> MarksOf(int index, CancellationToken cancellationToken)
@@ -164,6 +176,8 @@ internal sealed class Timeline(
         return _marks[index] = cache.GetOrAdd(key, () =>
         {
             var recorder = new Recorder(segment, last, steps);
+            if (index > 0 && segments[index - 1].FinalRestore?.Retry is { } retry)
+                recorder.Resume(retry);
             recorder.Run(engine, cancellationToken);
             return recorder.Marks;
         });
@@ -178,6 +192,9 @@ internal sealed class Timeline(
         private readonly Queue<(Move Move, DateTimeOffset Time)> _moves;
         private readonly (long Position, long Steps) _limit;
         private readonly DataPreview _preview;
+
+        /// <summary>The host calls whose results a retry has taken from the failed attempt, which lists them.</summary>
+        private readonly HashSet<long> _replayed = [];
 
         /// <summary>The waits of tasks by their futures. One that the timeline leaves out has no entry.</summary>
         private Dictionary<(object Future, object Key), TimelineEntry?> _waits = [];
@@ -215,6 +232,42 @@ internal sealed class Timeline(
         private long Position => Math.Min(_runtime.Execution.Fuel, _limit.Position);
 
         private object TopLevelKey => ("run", _runtime.Execution.Run);
+
+        /// <summary>
+        /// Marks the start of what a retry has in flight. The retry has begun these on a copy, so no journal has them.
+        /// </summary>
+        public void Resume(RetryRecord retry)
+        {
+            ProgramSnapshot state = ProgramSnapshot.Parser.ParseFrom(_segment.Snapshot!.Value.Data.Span);
+            LoopState loop = state.Loop ?? new LoopState();
+            Call? call = loop
+                .Tasks.OrderByDescending(task => task.Key)
+                .Select(task => task.Value)
+                .Concat(state.Queue.Take(_runtime.Execution.Current!.IsInPlainCall ? 1 : 0))
+                .FirstOrDefault(started =>
+                    retry.Call.Length > 0 ? started.Key.ToString() == retry.Call : started.Function == retry.Function
+                );
+            if (call is not null)
+            {
+                TimelineEntry entry = Entry(call) with { Time = _now };
+                Marks.Add(new Mark(KeyOf(call), IsEnd: false, _now, () => entry) { IsResumption = true });
+            }
+            // A step that has stayed in flight since the failed attempt keeps its number, and its start.
+            bool IsNew(long number) => number > state.Machine.HostCalls - Restoration.NumberGap / 2;
+            _replayed.UnionWith(loop.Results.Select(result => result.Number).Where(IsNew));
+            foreach (Operation operation in loop.Operations.Where(one => IsNew(one.Number)))
+                Begin(operation, StepOf(operation) with { Call = IdOf(call) });
+            if (state.Pending is not null)
+                BeginBlocking(
+                    state.Machine.HostCalls + 1,
+                    _runtime.Execution.Current!.Calls!.ReadHostCall(int.MaxValue)
+                );
+            foreach (((object Future, object Key) id, TimelineEntry? wait) in _waits)
+            {
+                if (call is not null && wait is not null && wait.Call == IdOf(call))
+                    Marks.Add(new Mark(id.Key, IsEnd: false, wait.Time, () => wait));
+            }
+        }
 
         public void Run(IEngine engine, CancellationToken cancellationToken)
         {
@@ -282,38 +335,20 @@ internal sealed class Timeline(
 
         public void HostCallStarted(long number)
         {
-            (string function, string arguments) = new DataPreview(Machine).HostCall(
-                ((PythonMachine)Machine).PendingCall!
-            );
             NoteWaits();
-            string? program = _runtime.BlockingRequest switch
-            {
-                HostCallRequest.Call call => call.Program,
-                HostCallRequest.Send send => send.Program,
-                _ => null,
-            };
-            TimelineEntry entry = Step(function, program) with { Arguments = arguments };
-            if (_runtime.BlockingRequest is HostCallRequest.Sleep)
-                entry = entry with { Kind = TimelineEntryKind.Wait };
-            Begin(number, entry.Time, entry);
+            BeginBlocking(number, _runtime.BlockingRequest);
         }
 
         public void OperationStarted(Operation operation)
         {
             NoteWaits();
-            TimelineEntry entry =
-                operation.Message == 0
-                    ? Step(operation.Function, program: null)
-                    : Step($"{operation.Program}.{operation.Function}", operation.Program);
-            Begin(operation.Number, entry.Time, entry, () =>
-                entry with
-                {
-                    Arguments = _preview.Arguments(operation.Arguments.Memory),
-                }
-            );
+            Begin(operation, StepOf(operation));
         }
 
-        public void HostCallCompleted(HostResult result) =>
+        public void HostCallCompleted(HostResult result)
+        {
+            if (_replayed.Remove(result.Number))
+                return;
             Finish(result.Number, Entry(TimelineEntryKind.HostCall, "host call"), ended =>
                 result.Type.Length == 0
                     ? ended with
@@ -324,6 +359,37 @@ internal sealed class Timeline(
                     {
                         Failure = FailureOf(result),
                     }
+            );
+        }
+
+        private void BeginBlocking(long number, HostCallRequest? request)
+        {
+            (string function, string arguments) = new DataPreview(Machine).HostCall(
+                ((PythonMachine)Machine).PendingCall!
+            );
+            string? program = request switch
+            {
+                HostCallRequest.Call call => call.Program,
+                HostCallRequest.Send send => send.Program,
+                _ => null,
+            };
+            TimelineEntry entry = Step(function, program) with { Arguments = arguments };
+            if (request is HostCallRequest.Sleep)
+                entry = entry with { Kind = TimelineEntryKind.Wait };
+            Begin(number, entry.Time, entry);
+        }
+
+        private TimelineEntry StepOf(Operation operation) =>
+            operation.Message == 0
+                ? Step(operation.Function, program: null)
+                : Step($"{operation.Program}.{operation.Function}", operation.Program);
+
+        private void Begin(Operation operation, TimelineEntry entry) =>
+            Begin(operation.Number, entry.Time, entry, () =>
+                entry with
+                {
+                    Arguments = _preview.Arguments(operation.Arguments.Memory),
+                }
             );
 
         private static ProgramFailure FailureOf(HostResult result) =>

@@ -135,6 +135,78 @@ public sealed class RetryTests : IAsyncLifetime
         _shop.AssertKeysAreStable();
     }
 
+    [Theory]
+    [InlineData("await asyncio.sleep(0.3)")]
+    [InlineData("time.sleep(0.3); time.time()")]
+    [InlineData("await asyncio.gather(asyncio.sleep(0.3), asyncio.sleep(0.1))")]
+    public async Task A_sleep_just_before_the_failure_is_not_slept_again(string sleep)
+    {
+        string source = Charging.Replace("    raise", $"    {sleep}\n    raise");
+        CallId call = await FailAsync(source);
+
+        Assert.True((await Order.RetryAsync()).FailsAgain);
+        await TestNode.Until(Order, order => order is { Failures: 2, OpenFailures: 1 });
+        await FixAsync(source);
+        RetryResult retry = await Order.RetryAsync();
+
+        Assert.Equal<string>(["host.step('ship')"], retry.Next);
+        Assert.Equal("did charge", await _shop.ResultAsync<string>(call));
+        Assert.Equal(["charge", "ship"], _shop.Effects());
+    }
+
+    [Fact]
+    public async Task A_wait_that_has_timed_out_is_made_again()
+    {
+        await FailAsync("async def place(): await asyncio.wait_for(until(lambda: log), 0.3)");
+
+        Assert.False((await Order.RetryAsync(new RetryOptions { DryRun = true })).FailsAgain);
+    }
+
+    [Theory]
+    [InlineData("await call(host.step, 'ship')", true)]
+    [InlineData("host.step('ship')", true)]
+    [InlineData("raise KeyError('sku')  # bug\n    await call(host.step, 'ship')", false)]
+    public async Task The_timeline_lists_a_retry_as_another_attempt_with_its_own_steps(string step, bool isOutage)
+    {
+        string source = $"async def place(cents=0):\n    await call(host.step, 'charge')\n    {step}\n";
+        source += "    await until(lambda: log)\ndef finish(): log.append('done')\n";
+        _shop.Break("ship");
+        await _shop.StartAsync();
+        await _shop.DeployAsync("order", Header + source);
+        CallId call = await Order.SendAsync("place", [7]);
+        await UntilFailedAsync();
+        _shop.Repair();
+        if (!isOutage)
+            await FixAsync(source);
+
+        await Order.RetryAsync();
+        await TestNode.Until(Order, order => order.Status == ProgramStatus.Waiting && _shop.Effects().Length == 2);
+        TimelineEntry inFlight = Assert.Single(await ReadAttemptAsync(), entry => entry.Name == "place");
+        await Order.CallAsync<object>("finish", []);
+        await _shop.ResultAsync<object>(call);
+        TimelineEntry[] attempt = await ReadAttemptAsync();
+
+        Assert.Equal(("7", null), (inFlight.Arguments, inFlight.End));
+        TimelineEntry ended = Assert.Single(attempt, entry => entry.Name == "place");
+        Assert.Equal(("7", inFlight.Start, null), (ended.Arguments, ended.Start, ended.Failure));
+        TimelineEntry ship = Assert.Single(attempt, entry => entry.Kind == TimelineEntryKind.HostCall);
+        Assert.Equal(("'ship'", "'did ship'", ended.Call), (ship.Arguments, ship.Result, ship.Call));
+
+        async Task<TimelineEntry[]> ReadAttemptAsync() =>
+            [.. (await Order.OpenHistoryAsync()).GetTimeline().TakeWhile(one => one.Kind != TimelineEntryKind.Retry)];
+    }
+
+    [Fact]
+    public async Task A_plan_shows_that_a_fix_gets_past_the_failure()
+    {
+        await FailAsync(Charging);
+        string fix = Header + Charging.Replace("raise KeyError(\"sku\")", "pass");
+
+        Deployment deployed = await _shop.Client.DeployAsync("order", new ProgramSource(fix, "order.py"));
+
+        Assert.StartsWith("KeyError: 'sku' -> calls ", Assert.Single(deployed.Plan!.Differences).Description);
+    }
+
     [Fact]
     public async Task A_step_that_has_timed_out_gets_its_time_again()
     {

@@ -39,7 +39,7 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
         Assert.Equal("now -5\nnow 1", (await node.RunAsync("logs", "counter/a/b")).Succeeded());
         Assert.Matches(@"(?m)^counter/a/b +\w+ +node1 +1 ", (await node.RunAsync("ps")).Succeeded());
         Assert.Matches(
-            @"(?s)call +add\(2, times=3\) +1\n.*call +add\(-5\) +-5\n",
+            @"(?s)\d m?s +call +add\(2, times=3\) +1\n.*call +add\(-5\) +-5\n",
             (await node.RunAsync("history", "counter/a/b")).Succeeded()
         );
         Assert.Matches(@"total +1", (await node.RunAsync("describe", "counter/a/b", "--variables")).Succeeded());
