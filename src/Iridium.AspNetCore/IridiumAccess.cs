@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Iridium.AspNetCore.Access;
-using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.Responses;
 using Microsoft.Extensions.Logging;
 
 namespace Iridium.AspNetCore;

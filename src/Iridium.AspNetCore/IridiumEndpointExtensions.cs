@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.Responses;
 using Iridium.AspNetCore.Routes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;

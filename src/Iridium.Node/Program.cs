@@ -1,4 +1,5 @@
 using Iridium.Node.Client;
+using Iridium.Node.Commands;
 using Iridium.Node.Hosting;
 using Iridium.Node.Operations;
 using Iridium.Node.Options;

@@ -8,6 +8,6 @@ public sealed class PythonArguments
 {
     internal PythonArguments(byte[] data) => Data = data;
 
-    /// <summary>The encoding that <see cref="Exchange.ProgramCalls"/> reads.</summary>
+    /// <summary>The encoding that <see cref="Exchange.PythonCalls"/> reads.</summary>
     internal byte[] Data { get; }
 }

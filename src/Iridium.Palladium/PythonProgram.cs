@@ -31,7 +31,7 @@ public sealed partial class PythonProgram
     private PythonMachine _machine;
     private readonly Limits _limits;
     private readonly PythonHost _host;
-    private ProgramCalls _calls;
+    private PythonCalls _calls;
     private readonly List<VmEffect> _effects = [];
 
     /// <summary>
@@ -49,7 +49,7 @@ public sealed partial class PythonProgram
         _limits = limits;
         _host = host;
         Engine = host.Engine ?? new JitEngine(static compile => Task.Run(compile));
-        _calls = new ProgramCalls(_machine, limits, host.Json, functions);
+        _calls = new PythonCalls(_machine, limits, host.Json, functions);
         _machine.Values.SetVariable("__name__", name);
     }
 
@@ -192,7 +192,7 @@ public sealed partial class PythonProgram
                 throw new UpgradeRejectedException(rejected.Reason, rejected.Traceback);
             var upgraded = (UpgradeResult.Upgraded)result;
             upgraded.Machine.Backstop = _machine.Backstop;
-            _calls = new ProgramCalls(upgraded.Machine, _limits, _host.Json, script.Host)
+            _calls = new PythonCalls(upgraded.Machine, _limits, _host.Json, script.Host)
             {
                 Program = _calls.Host.Program,
                 HostCallCount = _calls.HostCallCount,

@@ -73,7 +73,7 @@ internal static class WorkerWarmUp
             CallFuel = int.MaxValue,
             PayloadBytes = RuntimeOptions.DefaultPayloadBytes,
         };
-        byte[] arguments = ProgramCalls.Arguments(ValueReader.For(Naming.Default), [1]);
+        byte[] arguments = PythonCalls.Arguments(ValueReader.For(Naming.Default), [1]);
         var call = new Request(id, new Invoke("add", arguments, CallMode.Call)) { Sender = 1, Number = 1 };
         var first = new Step(Program: 1, DateTimeOffset.UtcNow)
         {

@@ -26,7 +26,7 @@ public sealed class DependencyTests
         "Diagnostics",
     ];
 
-    /// <summary>The same for the two lowest packages, whose folders have subfolders by topic.</summary>
+    /// <summary>The same for the other packages. A folder can have subfolders by topic.</summary>
     private static readonly Dictionary<string, string[]> Layers = new()
     {
         ["Iridium.Vm"] = ["Values", "Interactive", "Jit", "Execution", "Assembly", "Image", "Isa"],
@@ -48,6 +48,26 @@ public sealed class DependencyTests
             "Linkage",
             "Errors",
         ],
+        ["Iridium.Runtime"] = ["Wire", "Workers", "Prompt", "Testing", "Programs", "Protocol", "Model", "Confinement"],
+        ["Iridium.AI"] = [],
+        ["Iridium.AspNetCore"] = ["Routes", "OpenApi", "Http", "Access", "Responses"],
+        ["Iridium.Dashboard"] = ["Pages", "Web"],
+        ["Iridium.Mcp"] = ["Server", "Client"],
+        ["Iridium.Node"] =
+        [
+            "Commands",
+            "Operations",
+            "Client",
+            "Hosting",
+            "Demo",
+            "Endpoints",
+            "Programs",
+            "Terminal",
+            "Shell",
+            "Options",
+            "Text",
+        ],
+        ["Iridium.Analyzers"] = [],
     };
 
     /// <summary>What each package may reference, directly or not.</summary>
@@ -72,6 +92,15 @@ public sealed class DependencyTests
             "Iridium.Vm",
         ],
     };
+
+    /// <summary>Matches the use of a clock, a thread, randomness or I/O.</summary>
+    private static readonly string Impurities = string.Join(
+        '|',
+        @"\bSystem\.(Net|Threading|Diagnostics;)",
+        @"\b(async|await|lock|volatile|Task|ValueTask|Thread|ThreadPool|Interlocked|TimeProvider|Stopwatch|RandomNumberGenerator)\b",
+        @"(?<![.\w])(File|Directory|Console|Random)\.|\bnew (Random|FileStream)\b",
+        @"\bDateTime(Offset)?\.(Now|UtcNow|Today)\b|\bEnvironment\.(Tick|Process|Get|Machine)|\bGuid\.(NewGuid|CreateVersion7)\b"
+    );
 
     private static readonly string Sources = FindSources();
 
@@ -113,32 +142,69 @@ public sealed class DependencyTests
             Folders.Skip(1).SelectMany(folder => Uses(folder, $@"^namespace (?!Iridium\.Actors\.{folder}[.;]).*"))
         );
 
+    public static TheoryData<string> LayeredPackages => [.. Packages.Keys.Except(["Iridium.Actors"])];
+
     [Theory]
-    [InlineData(typeof(Vm.Execution.Machine))]
-    [InlineData(typeof(Palladium.PythonScript))]
-    public void The_folders_of_the_vm_and_the_compiler_are_layers(Type ofPackage)
+    [MemberData(nameof(LayeredPackages))]
+    public void The_folders_of_each_other_package_are_layers(string package)
     {
-        string package = ofPackage.Assembly.GetName().Name!;
         string[] layers = Layers[package];
         IEnumerable<string?> folders = Directory
             .GetDirectories(Path.Combine(Sources, package))
-            .Select(Path.GetFileName);
-        Assert.Equal(layers.Order(), folders.Except(["bin", "obj"]).Order());
+            .Select(Path.GetFileName)
+            .Except(["bin", "obj"])
+            .Where(folder => SourceFiles($"../{package}/{folder}", "*.cs").Any());
+        Assert.Equal(layers.Order(), folders.Order());
+        // A global using directive would let a folder use those above it without naming them.
+        IEnumerable<string?> imported = XDocument
+            .Load(Path.Combine(Sources, package, $"{package}.csproj"))
+            .Descendants("Using")
+            .Select(item => (string?)item.Attribute("Include"));
+        Assert.Empty(imported.Intersect(layers.SkipLast(1).Select(layer => $"{package}.{layer}")));
+        Assert.Empty(Uses($"../{package}", "^global using "));
         foreach ((int index, string layer) in layers.Index())
         {
             string folder = $"../{package}/{layer}";
-            Assert.Empty(Uses(folder, $@"^namespace (?!{package}\.{layer}[.;]).*"));
+            // The runtime's model consists of public types of the client's API.
+            string name = folder == "../Iridium.Runtime/Model" ? "Iridium.Actors" : $"{package}.{layer}";
+            Assert.Empty(Uses(folder, $@"^namespace (?!{name}[.;]).*"));
             foreach (string above in layers[..index])
             {
-                IEnumerable<string> types =
-                    from type in ofPackage.Assembly.GetTypes()
-                    where
-                        !type.IsNested
-                        && $"{type.Namespace}.".StartsWith($"{package}.{above}.", StringComparison.Ordinal)
-                    select Regex.Escape(type.FullName![(package.Length + 1)..].Split('`')[0]);
-                Assert.Empty(Uses(folder, $@"\b{package}\.{above}\b|(?<![.\w])({string.Join('|', types)})\b"));
+                string types = string.Join('|', TypesIn(package, above));
+                Assert.Empty(Uses(folder, $@"\b{package}\.{above}\b|(?<![.\w])({types})\b"));
             }
         }
+    }
+
+    [Theory]
+    [InlineData("Iridium.Actors")]
+    [InlineData("Iridium.AI")]
+    [InlineData("Iridium.AspNetCore")]
+    [InlineData("Iridium.Dashboard")]
+    [InlineData("Iridium.Mcp")]
+    public void Only_a_worker_compiles_or_runs_a_program(string package)
+    {
+        string[] engines =
+        [
+            nameof(Palladium.PythonScript),
+            nameof(Palladium.PythonProgram),
+            nameof(Vm.Assembly.Assembler),
+            nameof(Vm.Execution.Interpreter),
+            nameof(Vm.Execution.AssemblyMachine),
+            nameof(Vm.Values.PythonMachine),
+            nameof(Vm.Values.ValueMachine),
+            nameof(Iridium.Runtime.Programs.ProgramRuntime),
+            nameof(Iridium.Runtime.Workers.RuntimeServer),
+        ];
+        // The direct transport is the worker of tenants that run in the node's process.
+        string[] exempt = package == "Iridium.Actors" ? ["DirectTransport.cs"] : [];
+
+        List<string> uses = Uses(
+            $"../{package}",
+            $@"\b({string.Join('|', engines)}|Machine\.Create|Snapshot\.Restore)\b"
+        );
+
+        Assert.Equal(exempt, uses.Select(use => use.Split(':')[0]).Distinct());
     }
 
     [Fact]
@@ -185,20 +251,18 @@ public sealed class DependencyTests
 
     [Fact]
     public void The_runtime_uses_no_actors_clocks_threads_randomness_or_io() =>
-        Assert.Empty(
-            Uses(
-                "../Iridium.Runtime/Programs",
-                string.Join(
-                    '|',
-                    @"\bAkka\b",
-                    @"\bMicrosoft\.",
-                    @"\bSystem\.(Net|Threading|Diagnostics;)",
-                    @"\b(async|await|lock|volatile|Task|ValueTask|Thread|ThreadPool|Interlocked|TimeProvider|Stopwatch|RandomNumberGenerator)\b",
-                    @"(?<![.\w])(File|Directory|Console|Random)\.|\bnew (Random|FileStream)\b",
-                    @"\bDateTime(Offset)?\.(Now|UtcNow|Today)\b|\bEnvironment\.(Tick|Process|Get|Machine)|\bGuid\.(NewGuid|CreateVersion7)\b"
-                )
-            )
-        );
+        Assert.Empty(Uses("../Iridium.Runtime/Programs", $@"\bAkka\b|\bMicrosoft\.|{Impurities}"));
+
+    [Theory]
+    [InlineData(".", "*Machine.cs")]
+    [InlineData(".", "*Policy.cs")]
+    [InlineData(".", "*Rule*.cs")]
+    [InlineData("../Iridium.Node/Shell", "Session*.cs")]
+    public void Decisions_are_made_without_clocks_threads_randomness_or_io(string folder, string files)
+    {
+        Assert.NotEmpty(SourceFiles(folder, files));
+        Assert.Empty(Uses(folder, Impurities, files));
+    }
 
     [Fact]
     public void Each_package_references_only_the_packages_below_it()
@@ -228,13 +292,24 @@ public sealed class DependencyTests
         }
     }
 
+    /// <summary>
+    /// Returns patterns for a folder's types, as another folder can name them without a using directive.
+    /// </summary>
+    private static IEnumerable<string> TypesIn(string package, string folder) =>
+        from file in SourceFiles($"../{package}/{folder}", "*.cs")
+        let text = File.ReadAllText(file)
+        let name = Regex.Match(text, $@"(?m)^namespace ({package}\.)?([\w.]+)").Groups[2].Value
+        from type in Regex.Matches(text, @"(?m)^(?:[a-z]+ )+([A-Z]\w*)").AsEnumerable()
+        where !Regex.IsMatch(type.Value, "^(using|namespace) ")
+        select Regex.Escape($"{name}.{type.Groups[1].Value}");
+
     /// <summary>Returns the places in a folder's code, apart from comments and strings, that match a pattern.</summary>
-    private static List<string> Uses(string folder, string pattern)
+    private static List<string> Uses(string folder, string pattern, string files = "*.cs")
     {
         var forbidden = new Regex(pattern);
         return
         [
-            .. from file in SourceFiles(folder, "*.cs")
+            .. from file in SourceFiles(folder, files)
             from line in File.ReadLines(file).Index()
             let match = forbidden.Match(Regex.Replace(line.Item, "(?<!\\$)\"[^\"]*\"|//.*", ""))
             where match.Success

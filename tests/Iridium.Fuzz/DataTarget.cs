@@ -58,9 +58,9 @@ internal sealed class DataTarget : IFuzzTarget
     {
         PythonScript script = PythonScript.Compile($"{Prelude}def create(): return {expression}");
         var machine = new PythonMachine(new ImageCache().Verify(Blob.Of(script.Image)));
-        var calls = new ProgramCalls(machine, Limits.Default, JsonSerializerOptions.Default, host: null);
+        var calls = new PythonCalls(machine, Limits.Default, JsonSerializerOptions.Default, host: null);
         Interpreter.Instance.Run(machine, int.MaxValue, []);
-        calls.Begin("create", ProgramCalls.Arguments(ValueReader.For(Naming.Default), []), isInternal: true);
+        calls.Begin("create", PythonCalls.Arguments(ValueReader.For(Naming.Default), []), isInternal: true);
         Interpreter.Instance.Run(machine, int.MaxValue, []);
         return calls.Result(int.MaxValue);
     }

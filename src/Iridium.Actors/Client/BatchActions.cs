@@ -5,6 +5,7 @@ using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Palladium;
+using Iridium.Palladium.Errors;
 
 namespace Iridium.Actors.Client;
 
@@ -54,8 +55,7 @@ internal sealed class BatchActions(
     /// </summary>
     private static readonly TimeSpan RetryPeriod = TimeSpan.FromSeconds(5);
 
-    public static string Shorten(string detail) =>
-        detail.Length <= MaxDetailLength ? detail : $"{detail[..(MaxDetailLength - 1)]}…";
+    public static string Shorten(string detail) => Excerpt.Within(detail, MaxDetailLength);
 
     /// <exception cref="JobException">The filter has used up its budget.</exception>
     public static void ThrowIfExhausted(BatchSelector selector, JobRecord job)

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Iridium.Actors.Persistence;
+using Iridium.Palladium.Errors;
 
 namespace Iridium.Actors.Client;
 
@@ -130,9 +131,7 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
             Where is null ? null : $"where {Where}",
         ];
         string text = string.Join(", ", parts.OfType<string>());
-        return text.Length == 0 ? null
-            : text.Length <= MaxFilterText ? text
-            : $"{text[..MaxFilterText]}…";
+        return text.Length == 0 ? null : Excerpt.Of(text, MaxFilterText);
 
         static string Format(DateTimeOffset time) => time.UtcDateTime.ToString("u", CultureInfo.InvariantCulture);
     }

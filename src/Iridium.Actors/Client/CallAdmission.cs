@@ -62,17 +62,13 @@ internal sealed class CallAdmission(string name, ClientContext context)
         CancellationToken cancellationToken
     )
     {
-        if (
-            request.IsOrdered
-            && !request.IsTrusted
-            && request.Program.Node is null
-            && Names.FindInternalUse(request.Program.Name) is { } reserved
-        )
+        bool isOutsideRequestByName = request.IsOrdered && !request.IsTrusted && request.Program.Node is null;
+        if (isOutsideRequestByName && Names.FindInternalUse(request.Program.Name) is { } reserved)
             throw new ProgramRejectedException(reserved);
         int permits = PermitsFor(bytes);
+        bool mustQueue = cancellationToken.IsCancellationRequested || HasBacklog(request.Program);
         if (
-            cancellationToken.IsCancellationRequested
-            || HasBacklog(request.Program)
+            mustQueue
             || context.Node.Current is not { HasStopped: false, Session.Store: not null } node
             || node.Tenants.FindCurrent(name) is not { } tenant
             || _shared.TryAcquire(permits) is not { } lease
@@ -224,7 +220,8 @@ internal sealed class CallAdmission(string name, ClientContext context)
     {
         lock (_backlogs)
         {
-            if (--backlog.Users == 0)
+            backlog.Users--;
+            if (backlog.Users == 0)
                 _backlogs.Remove(backlog.Program);
             _hasBacklogs = _backlogs.Count > 0;
         }

@@ -134,7 +134,7 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
     {
         try
         {
-            byte[] bytes = ProgramCalls.Arguments(host.Reader, arguments as object?[] ?? [.. arguments], named);
+            byte[] bytes = PythonCalls.Arguments(host.Reader, arguments as object?[] ?? [.. arguments], named);
             CheckSize("The arguments are", bytes.Length);
             return bytes;
         }

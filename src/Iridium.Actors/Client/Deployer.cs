@@ -317,17 +317,13 @@ internal sealed class Deployer(
             : await LoadPreviousAsync(current.Latest, image, summary, options).ConfigureAwait(false);
         settings ??= previous?.Template ?? new Template { Kind = (int)ProgramKind.Service, IsDurable = true };
         var template = Template.For(summary, blob.Hash, image.File, settings.ProgramKind);
-        (template.IsDurable, template.Restart, template.IsInputClosed) = (
-            options.IsDurable ?? settings.IsDurable,
-            settings.Restart,
-            settings.IsInputClosed
-        );
-        (template.Deployment, template.Version, template.Prunes, template.RolledBackTo) = (
-            name,
-            version + 1,
-            options.Prune,
-            rolledBackTo
-        );
+        template.IsDurable = options.IsDurable ?? settings.IsDurable;
+        template.Restart = settings.Restart;
+        template.IsInputClosed = settings.IsInputClosed;
+        template.Deployment = name;
+        template.Version = version + 1;
+        template.Prunes = options.Prune;
+        template.RolledBackTo = rolledBackTo;
         template.Arguments.AddRange(
             options.Arguments is { } arguments ? context.CheckStrings(arguments, nameof(options)) : settings.Arguments
         );

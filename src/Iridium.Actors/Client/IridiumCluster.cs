@@ -52,7 +52,8 @@ internal sealed class IridiumCluster : IIridiumCluster
     /// <summary>Returns why a node cannot serve calls; null if it can.</summary>
     public static string? WhyNotReady(NodeServices node)
     {
-        (StoreSession session, ClusterView view) = (node.Session, node.Membership.View);
+        StoreSession session = node.Session;
+        ClusterView view = node.Membership.View;
         if (node.HasStopped || view.Self.IsLeaving)
             return "The node is shutting down.";
         if (view.AliasHolder is { } holder)
@@ -63,7 +64,8 @@ internal sealed class IridiumCluster : IIridiumCluster
             return null;
         if ((session.Problem ?? session.Status.WriteProblem) is { } problem)
             return problem;
-        if (session.Store is null || (!session.HasLease && (!session.IsStandalone || session.Status.IsDemanded)))
+        bool awaitsLease = !session.HasLease && (!session.IsStandalone || session.Status.IsDemanded);
+        if (session.Store is null || awaitsLease)
             return "The node is opening its store.";
         return session.HasLease && !view.Self.Profile.AcceptsNamedPrograms ? "The node is drained." : null;
     }

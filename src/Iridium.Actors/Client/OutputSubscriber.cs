@@ -219,7 +219,8 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
 
     private static OutputChunk Clip(OutputChunk chunk, long from, long to)
     {
-        (from, to) = (Math.Max(from, chunk.Offset), Math.Min(to, chunk.End));
+        from = Math.Max(from, chunk.Offset);
+        to = Math.Min(to, chunk.End);
         return from == chunk.Offset && to == chunk.End
             ? chunk
             : chunk with

@@ -135,7 +135,8 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
 
     public DeploymentPlan Build()
     {
-        (Template previous, Template next) = (candidate.Previous?.Template ?? new Template(), candidate.Template);
+        Template previous = candidate.Previous?.Template ?? new Template();
+        Template next = candidate.Template;
         return new DeploymentPlan(next.Deployment, previous.Version, next.Version)
         {
             Instances = instances,

@@ -41,7 +41,8 @@ internal sealed class Planner(
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
         var plan = new PlanBuilder(candidate, versions.Sum(version => version.Instances));
-        (long completed, long total) = (0, Math.Min(options.PlanInstances, plan.Instances));
+        long completed = 0;
+        long total = Math.Min(options.PlanInstances, plan.Instances);
         RecordedLimits limits = (await node.Tenants.GetAsync(tenant).ConfigureAwait(false)).ProgramLimits;
         DateTimeOffset deadline =
             options.PlanInstances == int.MaxValue ? DateTimeOffset.MaxValue : node.Clock.Now + TimeLimit;

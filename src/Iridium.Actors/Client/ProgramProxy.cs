@@ -45,7 +45,9 @@ internal class ProgramProxy : DispatchProxy
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
     {
         Function function = Functions.GetOrAdd(targetMethod!, Bind);
-        (List<object?> arguments, CallOptions? options, CancellationToken cancellationToken) = ([], null, default);
+        List<object?> arguments = [];
+        CallOptions? options = null;
+        CancellationToken cancellationToken = default;
         for (int index = 0; index < function.Parameters.Length; index++)
         {
             if (function.Parameters[index] == typeof(CancellationToken))

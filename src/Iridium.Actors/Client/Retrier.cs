@@ -99,7 +99,8 @@ internal sealed class Retrier(NodeServices node, IProgramStore store)
                 return null;
             case RetryVerdict.Repeated repeated:
                 return RetryRules.ResultOf(program.Id, repeated.Summary, program.Origin.Version);
-            case RetryVerdict.HasCaller caller when plan.Callers++ < MaxPrograms:
+            case RetryVerdict.HasCaller caller when plan.Callers < MaxPrograms:
+                plan.Callers++;
                 return await PlanCallerAsync(plan, program.Id, caller).ConfigureAwait(false);
             case RetryVerdict.Prepared:
                 Change change = await AddAsync(plan, trial).ConfigureAwait(false);

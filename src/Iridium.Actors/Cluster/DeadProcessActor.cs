@@ -102,8 +102,11 @@ internal sealed class DeadProcessActor : ReceiveActor, IWithTimers
             IsUnreachable(member) || _probesLeft.ContainsKey(member.Address)
         );
         foreach (Address address in _probesLeft.Keys.ToArray())
-            if (--_probesLeft[address] == 0)
+        {
+            _probesLeft[address]--;
+            if (_probesLeft[address] == 0)
                 _probesLeft.Remove(address);
+        }
         if (!members.Contains(true))
             return;
         _isProbing = true;

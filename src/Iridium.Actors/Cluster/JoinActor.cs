@@ -31,7 +31,11 @@ internal sealed class JoinActor : ReceiveActor, IWithTimers
 
     public JoinActor(NodeOptions options, NodeProfile profile, string host, int port, bool isExact, TimeSpan timeout)
     {
-        (_options, _profile, _host, _port, _isExact) = (options, profile, host, port, isExact);
+        _options = options;
+        _profile = profile;
+        _host = host;
+        _port = port;
+        _isExact = isExact;
         _timeout = timeout;
         Receive<PeersFound>(OnPeers);
         Receive<HelloAck>(_ => Join(Sender.Path.Address));

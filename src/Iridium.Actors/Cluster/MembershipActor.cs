@@ -24,7 +24,8 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
 
     public MembershipActor(Membership membership, NodeOptions options)
     {
-        (_membership, _options) = (membership, options);
+        _membership = membership;
+        _options = options;
         _members = new MemberTable(_cluster.SelfUniqueAddress, Alias, options.Role);
         Receive<StartCluster>(_ => OnStartCluster());
         Receive<JoinCluster>(OnJoinCluster);

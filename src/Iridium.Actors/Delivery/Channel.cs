@@ -33,11 +33,9 @@ internal sealed class Channel
 
     public void Add(PendingRequest request)
     {
-        (request.Channel, request.InChannel, request.InUnaccepted) = (
-            this,
-            _all.AddLast(request),
-            _unaccepted.AddLast(request)
-        );
+        request.Channel = this;
+        request.InChannel = _all.AddLast(request);
+        request.InUnaccepted = _unaccepted.AddLast(request);
         _nextToSend ??= request.InUnaccepted;
         if (request.MergeKey is { } key)
             (_unacceptedByKey ??= []).TryAdd(key, request);
@@ -56,7 +54,8 @@ internal sealed class Channel
     {
         if (IsPaused || _inFlight == Window || _nextToSend is not { } next)
             return null;
-        (_nextToSend, next.Value.IsInFlight) = (next.Next, true);
+        _nextToSend = next.Next;
+        next.Value.IsInFlight = true;
         _inFlight++;
         return next.Value;
     }
@@ -88,6 +87,8 @@ internal sealed class Channel
     {
         for (LinkedListNode<PendingRequest>? node = _unaccepted.First; node != _nextToSend; node = node.Next)
             node!.Value.IsInFlight = false;
-        (_nextToSend, _inFlight, IsPaused) = (_unaccepted.First, 0, pause);
+        _nextToSend = _unaccepted.First;
+        _inFlight = 0;
+        IsPaused = pause;
     }
 }

@@ -67,12 +67,14 @@ internal sealed class LargeBodies(ExtendedActorSystem system)
     {
         lock (_offers)
         {
-            while (
-                _offers.Count > 0
-                && _offers.GetAt(0) is var oldest
-                && (_bytes > MaxOfferedBytes || oldest.Value.Expires < Environment.TickCount64)
-            )
+            while (_offers.Count > 0)
+            {
+                var oldest = _offers.GetAt(0);
+                bool mustGo = _bytes > MaxOfferedBytes || oldest.Value.Expires < Environment.TickCount64;
+                if (!mustGo)
+                    break;
                 Remove(oldest.Key);
+            }
         }
     }
 

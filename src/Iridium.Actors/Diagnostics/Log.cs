@@ -1,3 +1,4 @@
+using Iridium.Palladium.Errors;
 using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Diagnostics;
@@ -20,9 +21,7 @@ internal static partial class Log
     public static string Shorten(string text)
     {
         const int MaxLength = 16_000;
-        if (text.Length <= MaxLength)
-            return text;
-        return $"{text.AsSpan(0, char.IsHighSurrogate(text[MaxLength - 1]) ? MaxLength - 1 : MaxLength)}...";
+        return Excerpt.Of(text, MaxLength, "...");
     }
 
     [LoggerMessage(1, LogLevel.Warning, "Program {Program} of tenant {Tenant} failed in {Function}: {Failure}")]

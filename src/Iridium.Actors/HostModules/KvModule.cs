@@ -77,7 +77,7 @@ internal sealed class KvModule(NodeAccessor accessor)
         NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
         var id = new ProgramId(call.Tenant, Names.KvProgram);
         // A change that is retried after a failure must not take effect twice. Repeating a read is harmless.
-        var invoke = new Invoke(function, ProgramCalls.Arguments(node.Host.Reader, arguments), CallMode.Call)
+        var invoke = new Invoke(function, PythonCalls.Arguments(node.Host.Reader, arguments), CallMode.Call)
         {
             IdempotencyKey = function is "get" or "keys" ? null : $"{call.ProgramKey:N}",
         };

@@ -23,7 +23,9 @@ public static class HoconOptions
         foreach (Setting setting in Setting.All(options).Where(setting => config.HasPath(setting.Key)))
         {
             // The text of an object or list is not shown: for the store's location it could contain a password.
-            if (config.GetValue(setting.Key) is var raw && (raw.IsObject() || raw.IsArray() && !raw.IsString()))
+            var raw = config.GetValue(setting.Key);
+            bool isComposite = raw.IsObject() || (raw.IsArray() && !raw.IsString());
+            if (isComposite)
                 throw new ConfigurationException(
                     $"{setting.Key} is an object or a list, but must be {setting.Requirement}."
                 );
@@ -40,7 +42,8 @@ public static class HoconOptions
     /// <returns>Null if the text is not of the property's type.</returns>
     private static object? Read(Config config, Setting setting)
     {
-        (Type type, string key) = (setting.Property.PropertyType, setting.Key);
+        Type type = setting.Property.PropertyType;
+        string key = setting.Key;
         try
         {
             if (type == typeof(string))

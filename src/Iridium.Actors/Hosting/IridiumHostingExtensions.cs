@@ -232,7 +232,8 @@ public static class IridiumHostingExtensions
 
     private static HostFunctions CreateHostFunctions(IServiceProvider provider)
     {
-        (IridiumOptions options, ILogger logger) = (OptionsOf(provider), LoggerOf(provider));
+        IridiumOptions options = OptionsOf(provider);
+        ILogger logger = LoggerOf(provider);
         // Each tenant has its own limit of concurrent calls. One for the whole node would let a tenant take the places
         // of the others.
         var host = new HostFunctions

@@ -1,4 +1,5 @@
 using Iridium.Palladium;
+using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
 
 namespace Iridium.Actors.Node;
@@ -87,7 +88,7 @@ internal sealed class GrantCheck(string tenant, Grants ofTenant, Grants ofDeploy
     private static bool Reaches(IReadOnlyList<string> patterns, Uri url) =>
         patterns.Any(pattern => HostPattern.Matches(pattern, url));
 
-    private static string Shorten(string text) => text.Length <= MaxShownLength ? text : text[..MaxShownLength];
+    private static string Shorten(string text) => Excerpt.Of(text, MaxShownLength, ellipsis: "");
 
     private string? Deny(Func<Grants, bool> allows, string action, string grant)
     {

@@ -220,7 +220,8 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
     /// <summary>Records what a program holds and does, after it has run.</summary>
     public void Update(Reservation reservation, long bytes, Activity activity, bool isBlocked)
     {
-        (reservation.Activity, reservation.UsedAt) = (activity, Now);
+        reservation.Activity = activity;
+        reservation.UsedAt = Now;
         bool yields = isBlocked && (_node.Overdrawn == reservation || reservation.Tenant.Overdrawn == reservation);
         // A tenant's excess may belong to programs that were busy when they grew.
         bool makesRoom =
@@ -316,11 +317,8 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
     private bool Grant(Reservation reservation)
     {
         bool isNew = reservation.Wanted > 0;
-        if (
-            !Allows(reservation.Tenant, reservation)
-            || !Allows(_node, reservation)
-            || (isNew && !HasPlaceFor(reservation))
-        )
+        bool isAllowed = Allows(reservation.Tenant, reservation) && Allows(_node, reservation);
+        if (!isAllowed || (isNew && !HasPlaceFor(reservation)))
         {
             // Two programs that each kept one overdraft, the node's and their tenant's, would wait for each other.
             Yield(reservation);
@@ -338,7 +336,8 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
             Telemetry.ActivePrograms.Add(1);
         }
         Resize(reservation, reservation.Wanted);
-        (reservation.Wanted, reservation.AdmittedAt) = (0, Now);
+        reservation.Wanted = 0;
+        reservation.AdmittedAt = Now;
         return true;
     }
 
@@ -375,11 +374,8 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         if (account.LeavingPrograms > 0)
             return false;
         // Nothing can be freed. The programs that did not cause that continue.
-        if (
-            isSmall
-            && _smallBytes <= account.Limit / 2
-            && (reservation.IsDurable || reservation.Tenant.InMemory <= account.Limit / 4)
-        )
+        bool isBlameless = reservation.IsDurable || reservation.Tenant.InMemory <= account.Limit / 4;
+        if (isSmall && _smallBytes <= account.Limit / 2 && isBlameless)
             return true;
         // Durable programs beyond the limit can be passivated soon. Until then, each that blocks would otherwise let in
         // one more.
@@ -409,7 +405,8 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
                 : _admitted.Count - account.LeavingPrograms + (wanted > 0 ? 1 : 0) - (maxPrograms - slack);
         if ((bytes <= 0 && programs <= 0) || now - account.SearchedAt < SearchPauseMilliseconds)
             return;
-        (bytes, programs) = (bytes > 0 ? bytes + account.Limit / 50 : 0, programs > 0 ? programs + slack : 0);
+        bytes = bytes > 0 ? bytes + account.Limit / 50 : 0;
+        programs = programs > 0 ? programs + slack : 0;
         bool isContended = _waiting.Count > 0 || requester is not null;
         Reservation[] members = [.. _admitted.Where(one => account == _node || one.Tenant == account)];
         // Passivating small programs makes no room for a large one, unless there are many of them.
@@ -429,7 +426,8 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
                 return;
             if (programs <= 0 && sparesSmall && victim.Bytes <= SmallBytes)
                 continue;
-            (bytes, programs) = (bytes - victim.Bytes, programs - 1);
+            bytes = bytes - victim.Bytes;
+            programs = programs - 1;
             SetLeaving(victim, true);
             victim.Notify(Notice.Passivate);
         }

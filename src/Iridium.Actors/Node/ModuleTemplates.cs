@@ -62,11 +62,9 @@ internal sealed class ModuleTemplates(ProgramCatalog catalog, StoreSession sessi
                 return stored.Creation;
         }
         var template = Template.For(call.Module!, image.Hash, $"{start.Module}.py", ProgramKind.Service, start.Module);
-        (template.IsDurable, template.Deployment, template.Version) = (
-            start.IsDurable,
-            parent.Deployment,
-            parent.Version
-        );
+        template.IsDurable = start.IsDurable;
+        template.Deployment = parent.Deployment;
+        template.Version = parent.Version;
         template.Grants = parent.Grants;
         BlobOwner owner = hold?.Owner ?? new BlobOwner(starter.Tenant, parent.Deployment);
         owner = owner with { RequiresTenant = starter.Node is null };

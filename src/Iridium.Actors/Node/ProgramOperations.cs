@@ -71,13 +71,7 @@ internal sealed class ProgramOperations(
                 return HostResultData.LimitExceeded(exceeded.Message);
             }
             // An outage of the store is never a durable program's result.
-            catch (IridiumException outage)
-                when (activation.Template.IsDurable
-                    && (
-                        outage is StoreUnavailableException
-                        || (outage is IridiumTimeoutException && session.Problem is not null)
-                    )
-                )
+            catch (IridiumException outage) when (activation.Template.IsDurable && IsOutage(outage))
             {
                 await session.PauseAsync(stopped).ConfigureAwait(false);
             }
@@ -90,6 +84,9 @@ internal sealed class ProgramOperations(
             }
         }
     }
+
+    private bool IsOutage(IridiumException failure) =>
+        failure is StoreUnavailableException || (failure is IridiumTimeoutException && session.Problem is not null);
 
     private async Task<HostResultData> StartAsync(
         HostCallRequest.Start start,

@@ -83,7 +83,11 @@ internal sealed class Subscriptions(long start, Updates template)
         _exits.RemoveAll(one => one.Exited.IsFinal && one.Exited.Exit.Run < run);
     }
 
-    public void Update(long inputRequest, long fuel) => (_inputRequest, _fuel) = (inputRequest, fuel);
+    public void Update(long inputRequest, long fuel)
+    {
+        _inputRequest = inputRequest;
+        _fuel = fuel;
+    }
 
     /// <returns>The new output and exits; <see cref="Accepted"/> if there are none, and the poll is parked.</returns>
     public IResponse Poll(Requester requester, ReadUpdates cursor, long now)
@@ -165,7 +169,8 @@ internal sealed class Subscriptions(long start, Updates template)
     /// <summary>Returns the index of the first chunk that ends after an offset.</summary>
     private int IndexOf(long offset)
     {
-        (int low, int high) = (0, _chunks.Count);
+        int low = 0;
+        int high = _chunks.Count;
         while (low < high)
         {
             int middle = (low + high) / 2;

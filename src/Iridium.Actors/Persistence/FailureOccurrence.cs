@@ -1,3 +1,5 @@
+using Iridium.Palladium.Errors;
+
 namespace Iridium.Actors.Persistence;
 
 /// <summary>Failures of one program that belong to the same group, and are stored by the same commit.</summary>
@@ -40,6 +42,5 @@ internal sealed record FailureOccurrence(
         return !isMessage && SourceLocation.TryParse(start, out SourceLocation? place) ? place : SourceLocation.Unknown;
     }
 
-    private static string Shorten(string text, int length) =>
-        text.Length <= length ? text : text[..(char.IsHighSurrogate(text[length - 1]) ? length - 1 : length)];
+    private static string Shorten(string text, int length) => Excerpt.Of(text, length, ellipsis: "");
 }

@@ -211,7 +211,8 @@ internal sealed record HistoryRows(
         List<StoredEntry> entries = new(Entries.Count);
         foreach (PackedEntry entry in Entries)
         {
-            if (entry.SequenceNr != ++after)
+            after++;
+            if (entry.SequenceNr != after)
                 throw Invalid($"Journal entry {after} is missing");
             entries.Add(entry.Unpack(Instance) ?? throw Invalid($"Journal entry {after} is corrupt"));
         }

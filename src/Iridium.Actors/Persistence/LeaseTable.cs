@@ -210,7 +210,8 @@ internal static class LeaseTable
         owned.RemoveAll(program => program.Record.State.Owner != node);
         foreach (LockedProgram program in owned)
         {
-            (ProgramOrigin origin, CatalogState state) = (program.Record.Origin, program.Record.State);
+            ProgramOrigin origin = program.Record.Origin;
+            CatalogState state = program.Record.State;
             bool isLost = !origin.IsDurable && state.Status < ProgramStatus.Completed;
             bool isPassivated = !hasCrashed && state.Status == ProgramStatus.Running;
             ProgramStatus status =

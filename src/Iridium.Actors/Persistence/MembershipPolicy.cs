@@ -90,12 +90,13 @@ internal static class MembershipPolicy
         && situation.Cluster.Contains(row.Node.Address)
         && !situation.Removed.Contains(row.Node.Id);
 
-    private static bool IsGone(MemberRecord row, MemberSituation situation) =>
-        situation.Removed.Contains(row.Node.Id)
-        || (row.IsAdmitted && row.Node.Address == situation.Self.Address)
-        || (
-            row.Node.Age > MaxSilence && situation.Observed > Grace && !(row.IsAdmitted && IsInCluster(row, situation))
-        );
+    private static bool IsGone(MemberRecord row, MemberSituation situation)
+    {
+        bool isPredecessor = row.IsAdmitted && row.Node.Address == situation.Self.Address;
+        bool isSilent = row.Node.Age > MaxSilence && situation.Observed > Grace;
+        bool isMember = row.IsAdmitted && IsInCluster(row, situation);
+        return situation.Removed.Contains(row.Node.Id) || isPredecessor || (isSilent && !isMember);
+    }
 
     /// <remarks>
     /// Having this node's address is no proof of death: two machines can both be configured with a loopback address.

@@ -91,7 +91,8 @@ internal sealed class MembershipTable(SqlDatabase database)
                 Delete(transaction, id);
             if (decision.Action == MemberAction.Stop)
                 return (decision.Action, rows);
-            (NodeRecord self, bool isAdmitted) = (situation.Self, decision.Action != MemberAction.Join);
+            NodeRecord self = situation.Self;
+            bool isAdmitted = decision.Action != MemberAction.Join;
             transaction.Add(
                 """
                 INSERT INTO iridium_member (id, alias, address, process, renewed_at, is_admitted, problem)

@@ -34,10 +34,8 @@ internal static class StoreElection
 
     private static bool IsBetter(NodeProfile[] challenger, NodeProfile[] incumbent)
     {
-        (int nodes, int content) = (
-            challenger.Length.CompareTo(incumbent.Length),
-            HasDeployments(challenger).CompareTo(HasDeployments(incumbent))
-        );
+        int nodes = challenger.Length.CompareTo(incumbent.Length);
+        int content = HasDeployments(challenger).CompareTo(HasDeployments(incumbent));
         return nodes >= 0 && content >= 0 && nodes + content > 0;
     }
 }

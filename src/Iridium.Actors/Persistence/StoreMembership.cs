@@ -101,7 +101,10 @@ internal sealed class StoreMembership(ActorSystem system, Membership membership,
         if (view.Self.IsLeaving && !_isAdmitted)
             return;
         if (view.IsMember != _wasMember)
-            (_wasMember, _observedSince) = (view.IsMember, null);
+        {
+            _wasMember = view.IsMember;
+            _observedSince = null;
+        }
         var situation = new MemberSituation(NodeRecord.Of(view.Self), _isAdmitted)
         {
             Cluster = view.IsMember ? view.MemberAddresses : [],

@@ -67,7 +67,8 @@ internal sealed class MessageTypes : ITypeFilter
 
     private void Add(Type type)
     {
-        if (type == typeof(string) || type.IsArray || type.IsInterface || !_types.TryAdd(type, []))
+        bool isLeaf = type == typeof(string) || type.IsArray || type.IsInterface;
+        if (isLeaf || !_types.TryAdd(type, []))
             return;
         foreach (Type argument in type.GetGenericArguments())
             Add(argument);

@@ -49,7 +49,8 @@ internal sealed class WorkerWatch(TimeSpan deadline)
         bool isSame = isIdle
             ? load == _watched
             : (load.Oldest, load.IsOldestCancelled) == (_watched.Oldest, _watched.IsOldestCancelled);
-        _blocked = isSame && !isIdle && !load.IsHeldUp && cpu == _lastCpu ? _blocked + Interval : TimeSpan.Zero;
+        bool isBlocked = isSame && !isIdle && !load.IsHeldUp && cpu == _lastCpu;
+        _blocked = isBlocked ? _blocked + Interval : TimeSpan.Zero;
         _lastCpu = cpu;
         if (!isSame || load.IsHeldUp)
         {

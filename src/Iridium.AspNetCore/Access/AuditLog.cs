@@ -1,4 +1,4 @@
-using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.Responses;
 using Microsoft.Extensions.Logging;
 
 namespace Iridium.AspNetCore.Access;
@@ -45,9 +45,11 @@ internal sealed partial class AuditLog(ILoggerFactory loggers, TimeProvider? tim
             {
                 if (_rejections > MaxRejectionsPerMinute)
                     LogOmitted(_logger, _rejections - MaxRejectionsPerMinute);
-                (_windowEnd, _rejections) = (now.AddMinutes(1), 0);
+                _windowEnd = now.AddMinutes(1);
+                _rejections = 0;
             }
-            if (++_rejections == MaxRejectionsPerMinute + 1)
+            _rejections++;
+            if (_rejections == MaxRejectionsPerMinute + 1)
                 LogFlood(_logger, MaxRejectionsPerMinute);
             if (_rejections > MaxRejectionsPerMinute)
                 return;

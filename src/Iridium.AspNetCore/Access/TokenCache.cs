@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Iridium.AspNetCore.Http;
 
 namespace Iridium.AspNetCore.Access;
 
@@ -67,13 +66,16 @@ internal sealed class TokenCache(IServiceProvider services, TimeProvider? time =
     }
 
     /// <summary>Whether a token has ever been created. Revoking all tokens does not open the API again.</summary>
-    public async ValueTask<bool> AnyAsync() =>
-        _any is { Value: true }
-        || (
-            _any = await RefreshAsync(_any, cancellation =>
-                Tokens.ListAsync(cancellation).AnyAsync(cancellation).AsTask()
-            )
-        ).Value;
+    public async ValueTask<bool> AnyAsync()
+    {
+        if (_any is { Value: true })
+            return true;
+        var any = await RefreshAsync(_any, cancellation =>
+            Tokens.ListAsync(cancellation).AnyAsync(cancellation).AsTask()
+        );
+        _any = any;
+        return any.Value;
+    }
 
     /// <summary>Makes a change through this node take effect at once.</summary>
     public void Invalidate() => Interlocked.Increment(ref _generation);

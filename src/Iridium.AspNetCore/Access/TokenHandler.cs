@@ -1,5 +1,5 @@
 using System.Security.Claims;
-using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.Responses;
 using Microsoft.AspNetCore.Authentication;
 
 namespace Iridium.AspNetCore.Access;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Iridium.AspNetCore.Access;
+using Iridium.AspNetCore.Responses;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Iridium.AspNetCore.Http;
@@ -23,7 +24,12 @@ internal sealed class ApiRequest : IDisposable
         MemoryBudget.Reservation memory
     )
     {
-        (Context, _route, Caller, Client, Options, _memory) = (context, route, caller, client, options, memory);
+        Context = context;
+        _route = route;
+        Caller = caller;
+        Client = client;
+        Options = options;
+        _memory = memory;
         _deadline = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         RenewDeadline();
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Iridium.AspNetCore.Responses;
 
 namespace Iridium.AspNetCore.Http;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Iridium.AspNetCore.Access;
+using Iridium.AspNetCore.Responses;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Hosting;
 

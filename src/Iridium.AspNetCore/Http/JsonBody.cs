@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Text.Json;
 using System.Text.Unicode;
+using Iridium.AspNetCore.Responses;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Iridium.AspNetCore.Http;
@@ -114,7 +115,8 @@ internal static class JsonBody
         {
             if (reader.TokenType is JsonTokenType.EndArray or JsonTokenType.EndObject)
                 continue;
-            if (++count > maxValues)
+            count++;
+            if (count > maxValues)
                 throw ApiProblem.TooLarge(
                     $"The body has more than {maxValues:N0} JSON values (IridiumApiOptions.MaxJsonValues). "
                         + $"Split it into several calls."

@@ -50,7 +50,8 @@ internal sealed class MemoryBudget(long limit)
         /// </returns>
         public bool TryResize(long bytes)
         {
-            (long held, long wanted) = (budget.ChargeFor(Bytes), budget.ChargeFor(bytes));
+            long held = budget.ChargeFor(Bytes);
+            long wanted = budget.ChargeFor(bytes);
             if (wanted != held && !budget.TryCharge(account, held, wanted - held))
                 return false;
             Bytes = bytes;

@@ -1,5 +1,6 @@
 using System.Threading.RateLimiting;
 using Iridium.AspNetCore.Access;
+using Iridium.AspNetCore.Responses;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -47,7 +48,8 @@ internal sealed partial class RequestPipeline
 
     public async Task RunAsync(HttpContext context, ApiRoute route)
     {
-        (Caller? caller, string tenant) = (null, "");
+        Caller? caller = null;
+        string tenant = "";
         ApiRequest? request = null;
         try
         {

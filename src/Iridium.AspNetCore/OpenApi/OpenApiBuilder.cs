@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Schema;
 using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.Responses;
 using Microsoft.AspNetCore.Routing.Patterns;
 
 namespace Iridium.AspNetCore.OpenApi;
@@ -153,8 +154,9 @@ internal sealed class OpenApiBuilder(JsonObject schemas)
     {
         if (node is not JsonObject schema)
             return;
-        if (schema["$ref"] is JsonValue pointer && schema.Remove("$ref"))
+        if (schema["$ref"] is JsonValue pointer)
         {
+            schema.Remove("$ref");
             JsonNode target = ((string)pointer!).Split('/').Skip(1).Aggregate(root, (parent, name) => parent[name]!);
             foreach ((string name, JsonNode? value) in target.AsObject())
                 schema[name] = value?.DeepClone();

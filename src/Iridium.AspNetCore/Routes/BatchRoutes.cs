@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.Responses;
 using Iridium.Palladium;
 
 namespace Iridium.AspNetCore.Routes;

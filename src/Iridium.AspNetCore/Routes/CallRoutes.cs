@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.Responses;
 using Iridium.Palladium;
 using Microsoft.Extensions.Options;
 
@@ -191,7 +192,8 @@ internal sealed class CallRoutes(IServiceProvider services, InterfaceCache inter
         ApiRequest request
     )
     {
-        (string deployment, string function) = (request.Segment("deployment"), request.Segment("function"));
+        string deployment = request.Segment("deployment");
+        string function = request.Segment("function");
         IProgramHandle program = request.Client.GetProgram(deployment, request.Segment("key"));
         using JsonDocument? body = await JsonBody.ReadAsync(request, request.Options.MaxBodyBytes);
         JsonElement json = body?.RootElement ?? default;

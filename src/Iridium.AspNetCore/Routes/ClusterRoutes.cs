@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Cluster;
 using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.Responses;
 
 namespace Iridium.AspNetCore.Routes;
 

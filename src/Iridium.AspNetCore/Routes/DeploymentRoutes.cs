@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.OpenApi;
+using Iridium.AspNetCore.Responses;
 using Iridium.Palladium;
 using Iridium.Vm.Image;
 

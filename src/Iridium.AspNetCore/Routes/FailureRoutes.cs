@@ -1,4 +1,5 @@
 using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.Responses;
 
 namespace Iridium.AspNetCore.Routes;
 

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Iridium.Actors.Node;
-using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.Access;
 using Iridium.Palladium;
 
 namespace Iridium.AspNetCore.Routes;

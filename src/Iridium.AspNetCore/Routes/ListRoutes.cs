@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.Responses;
 using Iridium.Palladium;
 
 namespace Iridium.AspNetCore.Routes;

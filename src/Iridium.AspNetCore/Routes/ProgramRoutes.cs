@@ -1,5 +1,6 @@
 using System.Globalization;
 using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.Responses;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -275,7 +276,8 @@ internal sealed class ProgramRoutes(IServiceProvider services)
     /// <summary><c>node2/3</c> is an unnamed script if <c>node2</c> is a node's alias and not a deployment.</summary>
     private async Task<IProgramHandle> FindAsync(ApiRequest request)
     {
-        (string name, string key) = (request.Segment("deployment"), request.Segment("key"));
+        string name = request.Segment("deployment");
+        string key = request.Segment("key");
         IProgramHandle named = request.Client.GetProgram(name, key);
         if (!long.TryParse(key, NumberStyles.None, CultureInfo.InvariantCulture, out long number) || number == 0)
             return named;

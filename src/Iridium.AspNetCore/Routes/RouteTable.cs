@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json.Nodes;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.OpenApi;
+using Iridium.AspNetCore.Responses;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Template;
 

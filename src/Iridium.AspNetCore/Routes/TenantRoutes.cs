@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.Responses;
 
 namespace Iridium.AspNetCore.Routes;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.Responses;
 
 namespace Iridium.AspNetCore.Routes;
 
@@ -29,11 +30,13 @@ internal sealed class TimelinePages
         IEnumerable<TimelineEntry> timeline
     )
     {
-        (long position, int count) = (-1, 0);
+        long position = -1;
+        int count = 0;
         foreach (TimelineEntry entry in timeline)
         {
             long next = entry.End ?? entry.Start;
-            (position, count) = (next, next == position ? count + 1 : 1);
+            count = next == position ? count + 1 : 1;
+            position = next;
             yield return (entry, position, count);
         }
     }

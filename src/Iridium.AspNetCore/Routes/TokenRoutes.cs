@@ -1,5 +1,6 @@
 using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.Responses;
 
 namespace Iridium.AspNetCore.Routes;
 

@@ -106,11 +106,9 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
     /// <returns>What the user should know about the outcome.</returns>
     private Html Move()
     {
-        (string? command, long? at, CancellationToken token) = (
-            visit.Text("do"),
-            visit.Number("at"),
-            visit.Cancellation
-        );
+        string? command = visit.Text("do");
+        long? at = visit.Number("at");
+        CancellationToken token = visit.Cancellation;
         if (command is "failure" or "entry")
             return Open(
                 history
@@ -214,7 +212,8 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
     /// <summary>The calls around the position, so that a step into an earlier one shows which that is.</summary>
     private Html Calls()
     {
-        (var later, List<TimelineEntry> earlier) = (new Queue<TimelineEntry>(), []);
+        var later = new Queue<TimelineEntry>();
+        List<TimelineEntry> earlier = [];
         foreach (
             TimelineEntry entry in history
                 .GetTimeline(visit.Cancellation)

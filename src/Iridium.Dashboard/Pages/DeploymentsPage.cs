@@ -71,7 +71,8 @@ internal static class DeploymentsPage
         Task<SummaryView> counting = SummaryView.ReadAsync(visit, visit.Name);
         RolloutStatus status = await deployment.GetStatusAsync(visit.Cancellation);
         IReadOnlyList<Deployment> versions = await deployment.ListVersionsAsync(visit.Cancellation);
-        (Deployment current, int shown) = (status.Current, visit.Count("version") ?? status.Current.Version);
+        Deployment current = status.Current;
+        int shown = visit.Count("version") ?? status.Current.Version;
         PythonInterface code = await deployment.GetInterfaceAsync(shown, visit.Cancellation);
         PythonInterface? earlier = versions.Any(version => version.Version == shown - 1)
             ? await deployment.GetInterfaceAsync(shown - 1, visit.Cancellation)

@@ -17,23 +17,25 @@ internal static class LineDiff
             .Range(1, Math.Min(before.Length, after.Length) - head)
             .TakeWhile(back => before[^back] == after[^back])
             .Count();
-        (string[] old, string[] now) = (before[head..^tail], after[head..^tail]);
+        string[] old = before[head..^tail];
+        string[] now = after[head..^tail];
         int[,]? common = (long)old.Length * now.Length <= MaxCells ? CommonLengths(old, now) : null;
         List<(int, int, string)> lines = [.. after[..head].Select((text, index) => (0, index + 1, text))];
-        for ((int from, int to) = (0, 0); from < old.Length || to < now.Length; )
+        int from = 0;
+        int to = 0;
+        while (from < old.Length || to < now.Length)
         {
             if (from < old.Length && to < now.Length && old[from] == now[to])
                 lines.Add((0, head + ++to, old[from++]));
-            else if (
-                from < old.Length
-                && (to == now.Length || common is null || common[from + 1, to] >= common[from, to + 1])
-            )
+            else if (from < old.Length && RemovalComesFirst())
                 lines.Add((-1, 0, old[from++]));
             else
                 lines.Add((1, head + to + 1, now[to++]));
         }
         lines.AddRange(after[^tail..].Select((text, index) => (0, after.Length - tail + index + 1, text)));
         return lines;
+
+        bool RemovalComesFirst() => to == now.Length || common is null || common[from + 1, to] >= common[from, to + 1];
     }
 
     private static int[,] CommonLengths(string[] old, string[] now)

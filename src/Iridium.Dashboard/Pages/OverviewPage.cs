@@ -301,10 +301,8 @@ internal static class OverviewPage
         ILookup<long, ActivityInterval> recorded = activity.ToLookup(one =>
             one.Start.UtcTicks / ActivityInterval.Length.Ticks
         );
-        (long now, int count) = (
-            DateTimeOffset.UtcNow.UtcTicks / ActivityInterval.Length.Ticks,
-            (int)(ActivityInterval.Retention / ActivityInterval.Length) - 1
-        );
+        long now = DateTimeOffset.UtcNow.UtcTicks / ActivityInterval.Length.Ticks;
+        int count = (int)(ActivityInterval.Retention / ActivityInterval.Length) - 1;
         // The current interval is incomplete, and would look like a drop.
         IEnumerable<ActivityInterval>[] intervals =
         [

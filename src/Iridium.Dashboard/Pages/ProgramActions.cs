@@ -21,18 +21,19 @@ internal static class ProgramActions
 
     public static async Task<Html> ButtonsAsync(Visit visit, ProgramDescription program)
     {
-        (ProgramId id, bool isAdmin) = (program.Id, visit.Can(IridiumRoles.Admin));
-        string[] nodes =
-            !isAdmin || !visit.SeesCluster || !program.IsDurable || program.HasEnded
-                ? []
-                :
-                [
-                    .. (await visit.Cluster.GetMembersAsync(visit.Cancellation))
-                        .Select(member => member.Alias)
-                        .OfType<string>()
-                        .Where(alias => alias != program.Node)
-                        .Order(StringComparer.Ordinal),
-                ];
+        ProgramId id = program.Id;
+        bool isAdmin = visit.Can(IridiumRoles.Admin);
+        bool canMove = isAdmin && visit.SeesCluster && program.IsDurable && !program.HasEnded;
+        string[] nodes = !canMove
+            ? []
+            :
+            [
+                .. (await visit.Cluster.GetMembersAsync(visit.Cancellation))
+                    .Select(member => member.Alias)
+                    .OfType<string>()
+                    .Where(alias => alias != program.Node)
+                    .Order(StringComparer.Ordinal),
+            ];
         return H(
             $"""
             {When(program.IsDurable, $"""<a class="button primary" href="{visit.Link("debug", id)}">Debug</a>""")}

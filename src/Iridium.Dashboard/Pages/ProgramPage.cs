@@ -29,8 +29,10 @@ internal static class ProgramPage
         ProgramDescription program = await visit.Program.DescribeAsync(visit.Cancellation);
         int skip = visit.Count("skip") ?? 0;
         // Null while it is loading.
-        (State? state, List<TimelineEntry>? timeline) = (State.None, []);
-        (Html problem, int? laterVersion) = (None, null);
+        State? state = State.None;
+        List<TimelineEntry>? timeline = [];
+        Html problem = None;
+        int? laterVersion = null;
         try
         {
             state = await ReadStateAsync(visit, program);
@@ -120,7 +122,8 @@ internal static class ProgramPage
     )
         where T : class
     {
-        (IIridiumClient client, HistoryCache histories) = (visit.Client, visit.Histories);
+        IIridiumClient client = visit.Client;
+        HistoryCache histories = visit.Histories;
         return visit.Reads.ReadAsync(program, part, cancellation =>
             histories.UseAsync(client, program, null, history => read(history, cancellation), cancellation)
         );

@@ -52,7 +52,13 @@ internal sealed class VersionSources
             [
                 .. _files
                     .Where(file => file.Change is not null || map.HasMarks(file.Name))
-                    .TakeWhile((file, index) => (lines += file.Lines) <= MaxLines || index == 0),
+                    .TakeWhile(
+                        (file, index) =>
+                        {
+                            lines += file.Lines;
+                            return lines <= MaxLines || index == 0;
+                        }
+                    ),
             ];
         if (_shown.Count == 0)
             _shown.AddRange(_files.Take(1));

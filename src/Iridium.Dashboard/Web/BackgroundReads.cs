@@ -57,9 +57,11 @@ internal sealed class BackgroundReads
             )
             {
                 CancellationToken idle = entry.Idle.Token;
-                (entry.Previous, entry.Latest) = (entry.Latest, Task.Run(() => read(idle), CancellationToken.None));
+                entry.Previous = entry.Latest;
+                entry.Latest = Task.Run(() => read(idle), CancellationToken.None);
             }
-            (latest, previous) = (entry.Latest, entry.Previous);
+            latest = entry.Latest;
+            previous = entry.Previous;
         }
         if (latest is not null)
             await latest.WaitAsync(Patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -1,6 +1,5 @@
 using System.Threading.RateLimiting;
 using Iridium.AspNetCore;
-using Iridium.Dashboard.Pages;
 using Iridium.Palladium;
 using Microsoft.Extensions.Options;
 
@@ -15,8 +14,18 @@ internal sealed record DashboardRoute(
     bool IsAudited = false
 );
 
+/// <summary>Renders the response to a request that has failed. The response's status code is already set.</summary>
+/// <param name="visit">Null if the caller was not admitted.</param>
+internal delegate Html ErrorRenderer(
+    HttpContext context,
+    IridiumDashboardOptions options,
+    DashboardRoute route,
+    Visit? visit,
+    Exception failure
+);
+
 /// <summary>What happens around every page and action: access control, limits, errors and the audit log.</summary>
-internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOptions options)
+internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOptions options, ErrorRenderer renderError)
 {
     /// <summary>Replaying and compiling take a core each, and one tenant must not take them all.</summary>
     private const int MaxRequestsPerTenant = 4;
@@ -46,7 +55,8 @@ internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOption
         }
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         deadline.CancelAfter(_limits.RequestTimeout);
-        (Visit? visit, bool isPost) = (null, HttpMethods.IsPost(request.Method));
+        Visit? visit = null;
+        bool isPost = HttpMethods.IsPost(request.Method);
         Html body;
         // The permit also covers the form and the response, which stay in memory for as long as the client takes.
         RateLimitLease? lease = null;
@@ -81,26 +91,7 @@ internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOption
         catch (Exception failure) when (StatusOf(failure) is { } status)
         {
             context.Response.StatusCode = status;
-            Html problem = ProblemOf(failure, seesCluster: visit?.SeesCluster ?? options.ProductName is null);
-            body =
-                isPost || route.Path == "variables" ? problem
-                : status == StatusCodes.Status401Unauthorized && options.AllowsTokenSignIn
-                    ? TokenSignIn.Render(context, options)
-                : Layout.Render(
-                    options,
-                    visit,
-                    "Error",
-                    null,
-                    H(
-                        $"""
-                        <div class="card centered"><h1>{(
-                            status == StatusCodes.Status404NotFound ? "Not found" : "This page cannot be shown"
-                        )}</h1>{problem}
-                          <a class="button" href="{visit?.Link("") ?? "./"}">Go to the overview</a></div>
-                        """
-                    ),
-                    isLive: status >= 500
-                );
+            body = renderError(context, options, route, visit, failure);
         }
         if (visit is not null && route.IsAudited)
             _access.LogChange(context, visit.Caller, visit.AuditDetail);
@@ -112,7 +103,8 @@ internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOption
     private static Task WriteAsync(HttpResponse response, Html body, CancellationToken cancellationToken)
     {
         response.ContentType = "text/html; charset=utf-8";
-        (response.Headers.XContentTypeOptions, response.Headers.CacheControl) = ("nosniff", "no-store");
+        response.Headers.XContentTypeOptions = "nosniff";
+        response.Headers.CacheControl = "no-store";
         return response.WriteAsync(body.ToString(), cancellationToken);
     }
 
@@ -136,19 +128,4 @@ internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOption
             IridiumException => StatusCodes.Status409Conflict,
             _ => null,
         };
-
-    private static Html ProblemOf(Exception failure, bool seesCluster) =>
-        Parts.Problem(
-            failure switch
-            {
-                OperationCanceledException => "The request did not complete in time. A change may still take effect.",
-                NodeUnavailableException or StoreUnavailableException when !seesCluster =>
-                    "The service is unavailable at the moment. Try again shortly.",
-                DeploymentRejectedException { Plan: not null } =>
-                    "Nothing was deployed, because the plan has found a problem. Choose Show the plan to see it.",
-                ArgumentException => failure.Message.Split(" (Parameter '")[0],
-                _ => failure.Message,
-            },
-            (failure as UncaughtException)?.Traceback ?? (failure as LimitException)?.Traceback
-        );
 }

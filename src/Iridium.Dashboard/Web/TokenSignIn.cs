@@ -1,4 +1,3 @@
-using Iridium.Dashboard.Pages;
 using Microsoft.AspNetCore.Authentication;
 
 namespace Iridium.Dashboard.Web;
@@ -70,31 +69,4 @@ internal static class TokenSignIn
         else
             context.Response.Cookies.Append(Cookie, token, cookie);
     }
-
-    public static Html Render(HttpContext context, IridiumDashboardOptions options) =>
-        Layout.Render(
-            options,
-            null,
-            "Sign in",
-            "",
-            H(
-                $"""
-                <form class="card centered" method="post" action="sign-in" data-reload>
-                  <h1>Sign in</h1>
-                  <p class="muted">{HintOf(options)}</p>
-                  {(IsSignedIn(context) ? Parts.Problem("The token is invalid, revoked or expired.") : None)}
-                  <label>Token <input name="token" type="password" required autofocus autocomplete="off"></label>
-                  <button class="primary">Sign in</button>
-                </form>
-                """
-            )
-        );
-
-    /// <summary>A product's customers get their tokens from that product.</summary>
-    private static Html HintOf(IridiumDashboardOptions options) =>
-        options.ProductName is { } product
-            ? H($"Paste your access token for {product}.")
-            : H(
-                $"Paste a token with the role <code>read</code>. An administrator creates one with <code>iridium token create</code>."
-            );
 }

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text.Json;
 using Iridium.Node.Options;
-using Iridium.Node.Shell;
 using Iridium.Node.Terminal;
+using Iridium.Node.Text;
 
 namespace Iridium.Node.Client;
 

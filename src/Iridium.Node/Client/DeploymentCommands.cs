@@ -99,10 +99,8 @@ internal static partial class DeploymentCommands
                             )
                     );
                     JsonObject row = JsonObject.Create(deployment)!;
-                    (row["versions"], row["rejections"]) = (
-                        JsonArray.Create(rollout.Field("versions")),
-                        JsonArray.Create(rollout.Field("rejections"))
-                    );
+                    row["versions"] = JsonArray.Create(rollout.Field("versions"));
+                    row["rejections"] = JsonArray.Create(rollout.Field("rejections"));
                     return JsonElement.Parse(row.ToJsonString());
                 }
             );

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using Iridium.Palladium.Errors;
 
 namespace Iridium.Node.Client;
 
@@ -109,6 +110,6 @@ internal static class FailureCommand
         string type = $"{group.Text("exception")}: ";
         if (message.StartsWith(type, StringComparison.Ordinal))
             message = message[type.Length..];
-        return message.Length <= MaxMessageWidth ? message : $"{message[..MaxMessageWidth]}...";
+        return Excerpt.Of(message, MaxMessageWidth, "...");
     }
 }

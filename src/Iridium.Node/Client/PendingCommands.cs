@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Iridium.Palladium.Errors;
 
 namespace Iridium.Node.Client;
 
@@ -82,8 +83,7 @@ internal static class PendingCommands
             ("DESCRIPTION", row => Shorten(row.Text("description").ReplaceLineEndings(" ")))
         );
 
-    private static string Shorten(string text) =>
-        text.Length <= MaxListedDescription ? text : $"{text[..MaxListedDescription]}…";
+    private static string Shorten(string text) => Excerpt.Of(text, MaxListedDescription);
 
     private static void Show(JsonElement call, ClientSession session)
     {

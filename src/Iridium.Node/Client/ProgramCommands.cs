@@ -245,7 +245,8 @@ internal static class ProgramCommands
                     JsonElement chunk in session.Api.ReadEventsAsync($"{path}/-/output?offset={offset}&follow={follow}")
                 )
                 {
-                    (offset, failures) = (chunk.Number("end"), 0);
+                    offset = chunk.Number("end");
+                    failures = 0;
                     string text = chunk.Text("text");
                     session.Output.Write(
                         session.Json ? $"{ClientSession.Sanitize(chunk)}\n"
@@ -256,16 +257,16 @@ internal static class ProgramCommands
                 }
                 return;
             }
-            catch (Exception lost)
-                when (follow
-                    && offset > 0
-                    && failures < MaxReconnects
-                    && lost is ApiException { Status: 503 } or UserErrorException { Code: ExitCode.NotReached }
-                )
+            catch (Exception lost) when (follow && CanResume(failures) && IsInterruption(lost))
             {
                 // Offsets survive restarts, so following continues without a gap.
                 await Task.Delay(ReconnectDelay, session.Interrupted);
             }
         }
+
+        bool CanResume(int failures) => offset > 0 && failures < MaxReconnects;
+
+        static bool IsInterruption(Exception failure) =>
+            failure is ApiException { Status: 503 } or UserErrorException { Code: ExitCode.NotReached };
     }
 }

@@ -263,16 +263,16 @@ internal sealed class RolloutCommands
         Func<string[], Task<bool>>? confirm
     )
     {
-        (bool isDryRun, bool skipsPlan) = (words.GetValue(_dryRun), words.GetValue(_noPlan));
-        if (skipsPlan && (isDryRun || words.GetValue(_all) || confirm is not null))
+        bool isDryRun = words.GetValue(_dryRun);
+        bool skipsPlan = words.GetValue(_noPlan);
+        bool needsPlan = isDryRun || words.GetValue(_all) || confirm is not null;
+        if (skipsPlan && needsPlan)
             throw new UserErrorException(
                 new("--dry-run, --all and --watch need a plan", "option --no-plan", "leave out one of the options")
             );
-        (body["canaryPercent"], body["prune"], body["planInstances"]) = (
-            words.GetValue(_canary),
-            words.GetValue(_prune),
-            words.GetValue(_all) ? int.MaxValue : null
-        );
+        body["canaryPercent"] = words.GetValue(_canary);
+        body["prune"] = words.GetValue(_prune);
+        body["planInstances"] = words.GetValue(_all) ? int.MaxValue : null;
         body["note"] = words.GetValue(_note);
         body["allowFailures"] = words.GetValue(_allowFailures);
         if (!skipsPlan)
@@ -281,21 +281,21 @@ internal sealed class RolloutCommands
                 plan = result.Field("plan");
             long from = plan.Number("fromVersion");
             bool isUpgrade = from > 0 && from != plan.Number("toVersion");
-            if (isDryRun || isUpgrade || plan.Flag("hasRejections") || plan.Flag("hasFailures"))
+            bool hasProblems = plan.Flag("hasRejections") || plan.Flag("hasFailures");
+            if (isDryRun || isUpgrade || hasProblems)
                 session.Print(result, result.Text("text"));
             if (FindObstacle(words, plan) is var (problem, advice))
                 throw new UserErrorException(
                     new($"{problem}, so nothing was deployed", "the plan", advice, ExitCode.Stopped)
                 );
-            if (
-                isDryRun
-                || (
-                    confirm is not null
-                    && plan.Texts("newMigrations") is { Length: > 0 } migrations
-                    && !await confirm(migrations)
-                )
-            )
+            if (isDryRun)
                 return;
+            if (confirm is not null && plan.Texts("newMigrations") is { Length: > 0 } migrations)
+            {
+                bool isConfirmed = await confirm(migrations);
+                if (!isConfirmed)
+                    return;
+            }
             // The plan of a new deployment tries no upgrade, so a concurrent first deploy must not pass for its base.
             body["expectedVersion"] = from;
         }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json.Nodes;
 using Iridium.Node.Options;
 using Iridium.Node.Programs;
+using Iridium.Node.Shell;
 using Iridium.Palladium;
 using Iridium.Vm.Assembly;
 using Iridium.Vm.Image;

@@ -180,10 +180,8 @@ internal static partial class TenantCommands
                     .EnumerateObject()
                     .Select(limit =>
                     {
-                        (string set, string effective) = (
-                            current.TextOrNull(limit.Name) ?? "default",
-                            tenant.Field("effectiveLimits").TextOrNull(limit.Name) ?? "no limit"
-                        );
+                        string set = current.TextOrNull(limit.Name) ?? "default";
+                        string effective = tenant.Field("effectiveLimits").TextOrNull(limit.Name) ?? "no limit";
                         return $"{JsonNamingPolicy.KebabCaseLower.ConvertName(limit.Name)}={set}{(effective == set ? "" : $" ({effective})")}";
                     })
             )

@@ -147,20 +147,19 @@ internal sealed class DemoShop(IIridiumClient client, IIridiumCluster cluster)
             try
             {
                 if (orders == MaxOrders || Random.Shared.Next(3) > 0)
+                {
                     await CallAsync("cart", customer, "total", [], cancellationToken);
-                else if (
-                    await CallAsync(
-                        "cart",
-                        customer,
-                        "add",
-                        [Items[Random.Shared.Next(Items.Length)]],
-                        cancellationToken
-                    )
-                        is { } total
-                    && total.TryGetInt64(out long cents)
-                    && cents > 2000
-                    && Random.Shared.Next(3) == 0
-                )
+                    continue;
+                }
+                var added = await CallAsync(
+                    "cart",
+                    customer,
+                    "add",
+                    [Items[Random.Shared.Next(Items.Length)]],
+                    cancellationToken
+                );
+                bool isWorthOrdering = added is { } total && total.TryGetInt64(out long cents) && cents > 2000;
+                if (isWorthOrdering && Random.Shared.Next(3) == 0)
                 {
                     orders++;
                     await CallAsync("cart", customer, "checkout", [], cancellationToken);

@@ -5,7 +5,6 @@ using Iridium.Actors;
 using Iridium.AspNetCore;
 using Iridium.Dashboard;
 using Iridium.Mcp;
-using Iridium.Node.Hosting;
 using Iridium.Node.Options;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
@@ -82,7 +81,7 @@ internal sealed class EndpointServer(WebApplication application) : IAsyncDisposa
             new IridiumDashboardOptions { AllowsTokenSignIn = true }
         );
         IEndpointConventionBuilder mcp = application.MapIridiumMcp(
-            options: McpService.OptionsOf(node.GetRequiredService<NodeSettings>())
+            options: McpOptionsOf(node.GetRequiredService<NodeSettings>())
         );
         IEndpointConventionBuilder? metrics = Telemetry.IsDisabled
             ? null
@@ -170,4 +169,8 @@ internal sealed class EndpointServer(WebApplication application) : IAsyncDisposa
 
         public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
+
+    /// <summary>The options of the MCP server, over HTTP and on the standard streams.</summary>
+    public static IridiumMcpOptions McpOptionsOf(NodeSettings settings) =>
+        new() { Deployments = settings.McpDeployments.Split([' ', ','], StringSplitOptions.RemoveEmptyEntries) };
 }

@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Iridium.Actors;
 using Iridium.AspNetCore;
-using Iridium.Node.Hosting;
 using Iridium.Node.Options;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Hosting;
@@ -131,7 +130,8 @@ internal sealed class HttpSecurity
             .AddSingleton<IAuthenticationConfigurationProvider, NoAuthenticationConfiguration>();
         authentication.AddJwtBearer(Scheme, options =>
         {
-            (options.Authority, options.Audience) = (authority, _settings.JwtAudience);
+            options.Authority = authority;
+            options.Audience = _settings.JwtAudience;
             options.RequireHttpsMetadata = !new Uri(authority).IsLoopback;
             options.MapInboundClaims = false;
             options.TokenValidationParameters.NameClaimType = "sub";

@@ -1,6 +1,7 @@
 using Iridium.Actors;
 using Iridium.AspNetCore;
 using Iridium.Mcp;
+using Iridium.Node.Endpoints;
 using Iridium.Node.Options;
 using Iridium.Node.Terminal;
 using Microsoft.Extensions.Hosting;
@@ -33,9 +34,6 @@ internal sealed class McpService(NodeSettings settings, IServiceProvider service
         return NodeApplication.Run(settings, file);
     }
 
-    public static IridiumMcpOptions OptionsOf(NodeSettings settings) =>
-        new() { Deployments = settings.McpDeployments.Split([' ', ','], StringSplitOptions.RemoveEmptyEntries) };
-
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         // A read of standard input cannot be cancelled, so a signal ends only the wait for the server.
@@ -44,7 +42,7 @@ internal sealed class McpService(NodeSettings settings, IServiceProvider service
                 StandardStreams.OpenInput(),
                 Console.OpenStandardOutput(),
                 Owner,
-                OptionsOf(settings),
+                EndpointServer.McpOptionsOf(settings),
                 stoppingToken
             )
             .WaitAsync(stoppingToken);

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Iridium.AspNetCore;
-using Iridium.Node.Shell;
+using Iridium.Node.Text;
 using Serilog;
 using Serilog.Configuration;
 using Serilog.Core;

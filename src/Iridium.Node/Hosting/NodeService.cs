@@ -9,6 +9,7 @@ using Iridium.Node.Endpoints;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
 using Iridium.Node.Terminal;
+using Iridium.Node.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -107,7 +108,8 @@ internal sealed class NodeService(
                     + $"this node."
             );
         // A script that reads the node's output finds the address in the summary.
-        if (options.DevNodes > 1 || options.IsDemo || (resources.HasTerminal && !options.DaemonMode))
+        bool isInteractive = resources.HasTerminal && !options.DaemonMode;
+        if (options.DevNodes > 1 || options.IsDemo || isInteractive)
             resources.Notes.Add($"The dashboard is at {LocalUrlOf(http)}/");
         Socket? remote = options.RemoteAccess ? Open(options.RemoteShell, "the remote shell") : null;
         var shell = new RemoteShell(RemoteShellLimits.From(system.Settings.Config), screen => sessions.Open(screen));

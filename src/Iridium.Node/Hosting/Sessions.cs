@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Iridium.Actors;
+using Iridium.Node.Options;
 using Iridium.Node.Programs;
 using Iridium.Node.Shell;
 using Iridium.Node.Terminal;

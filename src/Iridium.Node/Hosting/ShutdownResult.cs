@@ -53,7 +53,11 @@ internal sealed class ShutdownResult
         {
             // Only the first reason is kept.
             if (Code is null)
-                (Code, Text, Error) = (code, text, error);
+            {
+                Code = code;
+                Text = text;
+                Error = error;
+            }
         }
         _lifetime.StopApplication();
     }

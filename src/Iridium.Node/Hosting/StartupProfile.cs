@@ -17,8 +17,11 @@ internal sealed class StartupProfile : IDisposable
     private readonly string _own;
     private int _isSaved;
 
-    private StartupProfile(string folder) =>
-        (_shared, _own) = (Path.Combine(folder, Name), Path.Combine(folder, $".{Name}-{Environment.ProcessId}"));
+    private StartupProfile(string folder)
+    {
+        _shared = Path.Combine(folder, Name);
+        _own = Path.Combine(folder, $".{Name}-{Environment.ProcessId}");
+    }
 
     public static StartupProfile Start(string folder)
     {

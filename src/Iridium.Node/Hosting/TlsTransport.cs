@@ -18,7 +18,8 @@ internal sealed class TlsTransport : Transport
 
     public TlsTransport(ActorSystem system, Config config)
     {
-        (System, Config) = (system, config);
+        System = system;
+        Config = config;
         BootstrapSetup bootstrap = BootstrapSetup
             .Create()
             .WithConfig(
@@ -39,7 +40,8 @@ internal sealed class TlsTransport : Transport
             throwOnError: true
         )!;
         _inner = (Transport)Activator.CreateInstance(tcp, _idle, config)!;
-        (SchemeIdentifier, MaximumPayloadBytes) = (_inner.SchemeIdentifier, _inner.MaximumPayloadBytes);
+        SchemeIdentifier = _inner.SchemeIdentifier;
+        MaximumPayloadBytes = _inner.MaximumPayloadBytes;
     }
 
     public override Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen() => _inner.Listen();

@@ -2,7 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Iridium.Actors;
-using Iridium.Node.Hosting;
+using Iridium.Node.Endpoints;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Operations;
@@ -88,10 +88,8 @@ internal sealed record CertsCommand(string Folder, string[] Nodes, string[] Host
 
     private X509Certificate2 OpenAuthority(TextWriter output)
     {
-        (string file, string keyFile) = (
-            Path.Combine(Folder, NodeCertificate.AuthorityFile),
-            Path.Combine(Folder, AuthorityKeyFile)
-        );
+        string file = Path.Combine(Folder, NodeCertificate.AuthorityFile);
+        string keyFile = Path.Combine(Folder, AuthorityKeyFile);
         if (File.Exists(file) || File.Exists(keyFile))
             return X509Certificate2.CreateFromPemFile(file, keyFile);
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

@@ -8,7 +8,7 @@ using Iridium.Actors;
 using Iridium.Node.Endpoints;
 using Iridium.Node.Hosting;
 using Iridium.Node.Options;
-using Iridium.Node.Shell;
+using Iridium.Node.Text;
 
 namespace Iridium.Node.Operations;
 
@@ -289,14 +289,14 @@ internal sealed class DoctorCommand(
                     TargetHost = peer.Host,
                     ClientCertificates = _certificate is null ? null : [_certificate.Certificate],
                     RemoteCertificateValidationCallback = (_, certificate, _, _) =>
-                        (
-                            presented = certificate is null
-                                ? null
-                                : X509CertificateLoader.LoadCertificate(certificate.GetRawCertData())
-                        )
-                            is not null
-                        && _certificate is not null
-                        && _certificate.WhyNotTrusted(presented) is null,
+                    {
+                        presented = certificate is null
+                            ? null
+                            : X509CertificateLoader.LoadCertificate(certificate.GetRawCertData());
+                        return presented is not null
+                            && _certificate is not null
+                            && _certificate.WhyNotTrusted(presented) is null;
+                    },
                 },
                 cancellationToken
             );

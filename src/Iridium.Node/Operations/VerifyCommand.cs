@@ -3,8 +3,8 @@ using System.Text.Json.Serialization;
 using Iridium.Actors;
 using Iridium.Node.Hosting;
 using Iridium.Node.Options;
-using Iridium.Node.Shell;
 using Iridium.Node.Terminal;
+using Iridium.Node.Text;
 
 namespace Iridium.Node.Operations;
 

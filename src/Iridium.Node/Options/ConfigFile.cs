@@ -2,8 +2,6 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Configuration;
 using Iridium.Mcp;
-using Iridium.Node.Endpoints;
-using Iridium.Node.Shell;
 using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Options;

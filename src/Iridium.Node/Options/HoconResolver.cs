@@ -20,7 +20,9 @@ internal sealed class HoconResolver(HoconValue.Object root, Func<string, string?
     /// <returns><see langword="null"/> for an undefined optional substitution.</returns>
     private HoconValue? Resolve(HoconValue value)
     {
-        if (++_values > MaxValues || ++_depth > MaxDepth)
+        _values++;
+        _depth++;
+        if (_values > MaxValues || _depth > MaxDepth)
             throw Error("the substitutions in this file expand to too many values", value);
         HoconValue? resolved = value switch
         {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Iridium.Palladium.Errors;
 
 namespace Iridium.Node.Options;
 
@@ -103,6 +104,6 @@ public static class SettingParser
     {
         const int MaxLength = 60;
         string plain = new([.. text.Select(c => char.IsControl(c) ? '?' : c)]);
-        return plain.Length <= MaxLength ? plain : plain[..MaxLength] + "…";
+        return Excerpt.Of(plain, MaxLength);
     }
 }

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Iridium.Node.Shell;
+using Iridium.Node.Text;
 
 namespace Iridium.Node.Options;
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Iridium.Palladium.Errors;
 
 namespace Iridium.Node.Options;
 
@@ -92,8 +93,7 @@ internal sealed record ValueKind(string Name, string Standard, Func<HoconValue, 
             HoconValue.Object => "an object",
             HoconValue.List => "a list",
             HoconValue.Text { Characters: "" } => "empty",
-            HoconValue.Text text =>
-                $"`{(text.Characters.Length > 60 ? text.Characters[..60] + "…" : text.Characters)}`",
+            HoconValue.Text text => $"`{Excerpt.Of(text.Characters, 60)}`",
             _ => "unknown",
         };
 

@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
+using Iridium.Node.Text;
 using Iridium.Palladium;
 using Iridium.Palladium.Errors;
 using Iridium.Vm.Assembly;

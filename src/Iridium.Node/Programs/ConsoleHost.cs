@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
-using Iridium.Node.Shell;
 using Iridium.Node.Terminal;
+using Iridium.Node.Text;
 using Iridium.Vm.Execution;
 
 namespace Iridium.Node.Programs;

@@ -1,3 +1,4 @@
+using Iridium.Node.Shell;
 using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Programs;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Iridium.Node.Shell;
+using Iridium.Node.Text;
 using Iridium.Palladium;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Library;
@@ -41,7 +42,9 @@ internal sealed record LoadedProgram(VerifiedImage Image, SymbolTable Symbols, I
         {
             if (!assembled.Succeeded)
                 return Reject(assembled.ErrorText(), errors);
-            (bytes, symbols, lines) = (assembled.Image, assembled.Symbols, assembled.Lines);
+            bytes = assembled.Image;
+            symbols = assembled.Symbols;
+            lines = assembled.Lines;
         }
         VerificationResult verified = Verifier.Verify(bytes, limits, StandardLibrary.Instance);
         return verified.Accepted

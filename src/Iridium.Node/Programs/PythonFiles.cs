@@ -1,5 +1,6 @@
 using Iridium.Actors;
 using Iridium.Node.Options;
+using Iridium.Node.Shell;
 using Iridium.Palladium;
 using Iridium.Palladium.Code;
 using Iridium.Vm.Assembly;
@@ -59,17 +60,6 @@ internal sealed class PythonFiles(string path, int maxBytes)
             );
         }
     }
-
-    /// <summary>
-    /// Decides by extension, or else by the absence of the <c>.code</c> section that all assembly has.
-    /// </summary>
-    public static bool IsPython(string path, ReadOnlySpan<byte> text) =>
-        Path.GetExtension(path).ToLowerInvariant() switch
-        {
-            ".py" => true,
-            ".iasm" => false,
-            _ => text.IndexOf(".code"u8) < 0,
-        };
 
     /// <summary>Finds a module by its dotted name.</summary>
     public PythonModule? Find(string name)

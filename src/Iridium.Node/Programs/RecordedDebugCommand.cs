@@ -4,6 +4,7 @@ using Iridium.Actors;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
 using Iridium.Node.Terminal;
+using Iridium.Node.Text;
 using Iridium.Palladium;
 
 namespace Iridium.Node.Programs;

@@ -9,13 +9,13 @@ namespace Iridium.Node.Programs;
 /// </summary>
 internal sealed class StandaloneCalls(Machine machine, ConsoleHost host)
 {
-    private ProgramCalls? _calls;
+    private PythonCalls? _calls;
 
     /// <exception cref="OperationCanceledException">The wait was interrupted.</exception>
     public void Complete(CancellationToken interrupted)
     {
         host.Flush();
-        _calls ??= new ProgramCalls((PythonMachine)machine, Palladium.Limits.Default, Naming.Default, host: null);
+        _calls ??= new PythonCalls((PythonMachine)machine, Palladium.Limits.Default, Naming.Default, host: null);
         Task<object?> call = _calls.CallHost(CancellationToken.None);
         Task.WaitAny([call], interrupted);
         _calls.CompleteHostCall(call);

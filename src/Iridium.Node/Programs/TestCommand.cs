@@ -5,6 +5,7 @@ using System.Text.Json.Serialization;
 using Iridium.Actors;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
+using Iridium.Node.Text;
 using Iridium.Palladium;
 using Iridium.Vm.Assembly;
 

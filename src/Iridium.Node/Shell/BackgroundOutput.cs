@@ -1,4 +1,6 @@
 using Iridium.Actors;
+using Iridium.Node.Options;
+using Iridium.Node.Text;
 
 namespace Iridium.Node.Shell;
 

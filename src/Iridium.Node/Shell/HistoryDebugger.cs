@@ -116,15 +116,19 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
                 || "lines".StartsWith(unit, StringComparison.Ordinal)
             )
         )
-            (kind, words) = (unit[0] == 'i' ? StepKind.Instruction : kind, words[..^1]);
+        {
+            kind = unit[0] == 'i' ? StepKind.Instruction : kind;
+            words = words[..^1];
+        }
         int count = 1;
-        return
+        bool isValid =
             words is []
             || (
                 words is [var number]
                 && int.TryParse(number, CultureInfo.InvariantCulture, out count)
                 && count is > 0 and <= MaxSteps
-            )
+            );
+        return isValid
             ? Moved(history.Step(kind, direction * count, cancellationToken))
             : Invariant(
                 $"`{string.Join(' ', words)}` is not a number from 1 to {MaxSteps}; use `goto` for longer distances"
@@ -152,11 +156,14 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
         if (argument.Length == 0)
             return Lines(_breakpoints.Select(one => $"{one.File}:{one.Line}"), "No breakpoints.");
         int colon = argument.LastIndexOf(':');
-        if (
-            !int.TryParse(argument.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out int line)
-            || line == 0
-            || (colon < 0 && _file.Length == 0)
-        )
+        bool isNumber = int.TryParse(
+            argument.AsSpan(colon + 1),
+            NumberStyles.None,
+            CultureInfo.InvariantCulture,
+            out int line
+        );
+        bool lacksFile = colon < 0 && _file.Length == 0;
+        if (!isNumber || line == 0 || lacksFile)
             return "Specify a line, such as `break cart.py:12`, or `break 12` for the current file.";
         string file =
             colon < 0 || _file.EndsWith($"/{argument[..colon]}", StringComparison.Ordinal) ? _file : argument[..colon];

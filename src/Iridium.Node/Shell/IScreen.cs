@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Iridium.Node.Text;
 
 namespace Iridium.Node.Shell;
 

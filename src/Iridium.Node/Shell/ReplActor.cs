@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Iridium.Actors;
-using Iridium.Node.Programs;
+using Iridium.Node.Options;
 
 namespace Iridium.Node.Shell;
 
@@ -31,7 +31,9 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
     )
     {
         IActorRef self = Self;
-        (_client, _cluster, _screen) = (client, cluster, screen);
+        _client = client;
+        _cluster = cluster;
+        _screen = screen;
         _session = new Session(options with { Node = cluster.Alias }, screen.IsInteractive);
         _prompt = new PromptEvaluator(client, options.RequestTimeout, item => self.Ask(item, _stopped.Token));
         _requests = new RequestHandler(client, cluster, _prompt, files, options);

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Iridium.Actors;
-using Iridium.Node.Programs;
+using Iridium.Node.Options;
 using Iridium.Palladium;
 
 namespace Iridium.Node.Shell;

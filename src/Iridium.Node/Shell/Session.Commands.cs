@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using Iridium.Actors;
 using Iridium.Node.Options;
+using Iridium.Node.Text;
 
 namespace Iridium.Node.Shell;
 
@@ -151,7 +152,10 @@ internal sealed partial class Session
         else if (command["file"] is { } path)
             Send(new ShellRequest.ReadFile(path, command));
         else
-            (_pathCommand, _mode) = (command, InputMode.Path);
+        {
+            _pathCommand = command;
+            _mode = InputMode.Path;
+        }
     }
 
     private void ExecuteWithPath(string line)

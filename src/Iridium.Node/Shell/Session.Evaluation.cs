@@ -1,4 +1,5 @@
 using Iridium.Actors;
+using Iridium.Node.Text;
 
 namespace Iridium.Node.Shell;
 
@@ -29,7 +30,8 @@ internal sealed partial class Session
             case PromptEvent.Incomplete:
                 string? typed = _typed;
                 EndEvaluation();
-                (_typed, _mode) = (typed, InputMode.Continuation);
+                _typed = typed;
+                _mode = InputMode.Continuation;
                 break;
             case PromptEvent.Rejected rejected:
                 foreach (string error in rejected.Errors)
@@ -108,7 +110,10 @@ internal sealed partial class Session
         _isEvaluating = false;
         _typed = null;
         if (_mode == InputMode.Input)
-            (_mode, _isPrompted) = (InputMode.Line, false);
+        {
+            _mode = InputMode.Line;
+            _isPrompted = false;
+        }
         if (_wait == Wait.Evaluation)
             _wait = Wait.Nothing;
         Do(new SessionEffect.StopTimer(SessionTimer.Foreground));

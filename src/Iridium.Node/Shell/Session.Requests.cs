@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Iridium.Actors;
 using Iridium.Node.Options;
-using Iridium.Node.Programs;
+using Iridium.Node.Text;
 using Iridium.Palladium.Errors;
 using Iridium.Vm.Assembly;
 using Iridium.Vm.Image;
@@ -50,7 +50,8 @@ internal sealed partial class Session
                 _background.Discard(deleted.Id);
                 break;
             case ShellReply.History { Text: not null } history:
-                (_debuggedProgram, _mode) = (history.Program, InputMode.History);
+                _debuggedProgram = history.Program;
+                _mode = InputMode.History;
                 break;
         }
         RunPending();

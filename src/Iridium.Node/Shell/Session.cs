@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using Iridium.Actors;
+using Iridium.Node.Options;
+using Iridium.Node.Text;
 
 namespace Iridium.Node.Shell;
 
@@ -101,7 +103,8 @@ internal sealed partial class Session
         bool wasWaiting =
             _request is not null || _mode is InputMode.Path or InputMode.Continuation or InputMode.History;
         CancelRequest();
-        (_mode, _pathCommand) = (InputMode.Line, null);
+        _mode = InputMode.Line;
+        _pathCommand = null;
         if (_isEvaluating)
         {
             InterruptEvaluation();
@@ -229,7 +232,8 @@ internal sealed partial class Session
             Print(Texts.LineTooLong(_options.MaxLineLength), TextStyle.Bad);
             return;
         }
-        (InputMode mode, _mode) = (_mode, InputMode.Line);
+        InputMode mode = _mode;
+        _mode = InputMode.Line;
         switch (mode)
         {
             case InputMode.Continuation:
@@ -253,7 +257,8 @@ internal sealed partial class Session
 
     private void FinishInput()
     {
-        (InputMode mode, _mode) = (_mode, InputMode.Line);
+        InputMode mode = _mode;
+        _mode = InputMode.Line;
         if (mode == InputMode.Input)
         {
             WriteInput(null);

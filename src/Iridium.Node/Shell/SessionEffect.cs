@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Iridium.Actors;
+using Iridium.Node.Text;
 
 namespace Iridium.Node.Shell;
 

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Iridium.Actors;
-using Iridium.Node.Programs;
 using Iridium.Palladium;
 
 namespace Iridium.Node.Shell;

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Threading.Channels;
-using Iridium.Node.Shell;
+using Iridium.Node.Text;
 
 namespace Iridium.Node.Terminal;
 

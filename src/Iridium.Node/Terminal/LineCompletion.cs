@@ -36,7 +36,8 @@ public sealed partial class LineCompletion(
         string quote = word.StartsWith('"') || word.StartsWith('\'') ? word[..1] : "";
         string typed = word[quote.Length..];
         int slash = typed.LastIndexOf('/') + 1;
-        (string folder, string start) = (typed[..slash], typed[slash..]);
+        string folder = typed[..slash];
+        string start = typed[slash..];
         string position =
             folder.StartsWith("~/", StringComparison.Ordinal)
                 ? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), folder[2..])

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Iridium.Node.Options;
-using Iridium.Node.Shell;
+using Iridium.Node.Text;
 
 namespace Iridium.Node.Terminal;
 

@@ -52,7 +52,9 @@ public sealed class LineReader(TextReader input)
         cancellation.ThrowIfCancellationRequested();
         _filling ??= Task.Factory.StartNew(() => input.Read(_block, 0, _block.Length), TaskCreationOptions.LongRunning);
         _filling.Wait(cancellation);
-        (_next, _length, _filling) = (0, _filling.Result, null);
+        _length = _filling.Result;
+        _next = 0;
+        _filling = null;
         return _length > 0;
     }
 

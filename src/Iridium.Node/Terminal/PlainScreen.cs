@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Threading.Channels;
-using Iridium.Node.Shell;
+using Iridium.Node.Text;
 
 namespace Iridium.Node.Terminal;
 

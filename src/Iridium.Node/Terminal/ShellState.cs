@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
+using Iridium.Node.Text;
 
 namespace Iridium.Node.Terminal;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
-using Iridium.Node.Shell;
+using Iridium.Node.Text;
 
 namespace Iridium.Node.Terminal;
 
@@ -128,7 +128,8 @@ public sealed record TerminalView(
         int target = (Prompt?.Length ?? 0) + Cursor;
         List<int> rowStarts = [0];
         List<int> widths = [];
-        (int cursorRow, int cursorColumn) = (0, 0);
+        int cursorRow = 0;
+        int cursorColumn = 0;
         int column = 0;
         for (int at = 0; at < whole.Length; )
         {
@@ -141,7 +142,10 @@ public sealed record TerminalView(
                 column = 0;
             }
             if (at == target)
-                (cursorRow, cursorColumn) = (rowStarts.Count - 1, column);
+            {
+                cursorRow = rowStarts.Count - 1;
+                cursorColumn = column;
+            }
             column += width;
             at += length;
         }
@@ -149,7 +153,10 @@ public sealed record TerminalView(
         bool edge = column == Columns;
         int lastRow = rowStarts.Count - 1 + (edge ? 1 : 0);
         if (target >= whole.Length)
-            (cursorRow, cursorColumn) = (lastRow, edge ? 0 : column);
+        {
+            cursorRow = lastRow;
+            cursorColumn = edge ? 0 : column;
+        }
 
         // If the line is taller than the screen, show the rows around the cursor and leave one row free.
         int visible = Rows - 1;

@@ -28,25 +28,28 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
         origin.Split('.') is ["typing" or "numbers" or "io", ..] or ["collections", "abc", ..];
 
     /// <returns>Null if the origin is unknown.</returns>
-    public string? Of(Expression expression, Scope scope, int steps = 0) =>
-        steps++ > MaxSteps
-            ? null
-            : expression switch
-            {
-                Expression.Name name => OfName(name.Id, scope, steps),
-                Expression.Attribute member when _bindings.ContainsKey("." + member.Id) => member.Value
-                    is Expression.Name { Id: "self" }
-                && !_bindings.ContainsKey(member.Id)
-                    ? OfName("." + member.Id, scope, steps)
-                    : null,
-                Expression.Attribute member => Of(member.Value, scope, steps) is { Length: < MaxOriginLength } owner
-                && member.Id.Length < MaxOriginLength
-                    ? $"{owner}.{member.Id}"
-                    : null,
-                Expression.Call { Function: Expression.Name { Id: "super" } } => ResultOf(OfClass(scope.Parent, steps)),
-                Expression.Call call => ResultOf(Of(call.Function, scope, steps)),
-                _ => null,
-            };
+    public string? Of(Expression expression, Scope scope, int steps = 0)
+    {
+        if (steps > MaxSteps)
+            return null;
+        steps++;
+        return expression switch
+        {
+            Expression.Name name => OfName(name.Id, scope, steps),
+            Expression.Attribute member when _bindings.ContainsKey("." + member.Id) => member.Value
+                is Expression.Name { Id: "self" }
+            && !_bindings.ContainsKey(member.Id)
+                ? OfName("." + member.Id, scope, steps)
+                : null,
+            Expression.Attribute member => Of(member.Value, scope, steps) is { Length: < MaxOriginLength } owner
+            && member.Id.Length < MaxOriginLength
+                ? $"{owner}.{member.Id}"
+                : null,
+            Expression.Call { Function: Expression.Name { Id: "super" } } => ResultOf(OfClass(scope.Parent, steps)),
+            Expression.Call call => ResultOf(Of(call.Function, scope, steps)),
+            _ => null,
+        };
+    }
 
     /// <summary>The origin of the class whose body a scope is.</summary>
     public string? OfClass(Scope? body, int steps = 0) =>

@@ -13,7 +13,7 @@ internal sealed class DataPreview(Machine machine)
 
     private ValueMachine Values => ((PythonMachine)machine).Values;
 
-    /// <summary>Formats what <see cref="ProgramCalls.Arguments"/> serialized, without parentheses.</summary>
+    /// <summary>Formats what <see cref="PythonCalls.Arguments"/> serialized, without parentheses.</summary>
     public string Arguments(ReadOnlyMemory<byte> data) =>
         Read(data).Ref switch
         {

@@ -190,15 +190,16 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
         ) > 0;
 
     /// <summary>Like <see cref="CountOf"/>, but it also counts hidden members once the allowance is used up.</summary>
-    private int EstimateCount(Value value) =>
-        value.Ref switch
-        {
-            InstanceObject instance when !CanScan(instance) => instance.Attributes?.Count ?? instance.Shape.Count,
-            ModuleObject { IsLibrary: false, Number: >= 0 } module
-                when machine.Program.Modules[module.Number].Globals.Length is var count && (_workLeft -= count) < 0 =>
-                count,
-            _ => CountOf(value),
-        };
+    private int EstimateCount(Value value)
+    {
+        if (value.Ref is InstanceObject instance && !CanScan(instance))
+            return instance.Attributes?.Count ?? instance.Shape.Count;
+        if (value.Ref is not ModuleObject { IsLibrary: false, Number: >= 0 } module)
+            return CountOf(value);
+        int count = machine.Program.Modules[module.Number].Globals.Length;
+        _workLeft -= count;
+        return _workLeft < 0 ? count : CountOf(value);
+    }
 
     private Value Find(string[] steps, out long cost)
     {

@@ -5,7 +5,7 @@ namespace Iridium.Palladium.Exchange;
 
 /// <summary>
 /// What a blocked program wants from the runtime that hosts it among other programs. Arguments of calls are serialized
-/// as by <see cref="ProgramCalls.Arguments"/>.
+/// as by <see cref="PythonCalls.Arguments"/>.
 /// </summary>
 internal abstract record HostCallRequest
 {

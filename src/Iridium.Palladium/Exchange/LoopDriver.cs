@@ -32,7 +32,7 @@ internal readonly record struct StepFailure(long Call, LoopStep Next = LoopStep.
 
 /// <summary>
 /// The rules by which every host runs a program's event loop between calls: which step is next, and what follows a step
-/// that has failed. <see cref="ProgramCalls.Abort"/> decides whether that step is undone.
+/// that has failed. <see cref="PythonCalls.Abort"/> decides whether that step is undone.
 /// </summary>
 /// <remarks>
 /// The conditions of <c>until()</c> are checked first. Then ready tasks run, so that a call sees the effects of the one
@@ -57,7 +57,7 @@ internal sealed class LoopDriver
     /// <param name="calls">The program, whose latest step has failed.</param>
     /// <param name="argument">The argument of that step.</param>
     /// <param name="isUndone">Whether the program is as it was before the step.</param>
-    public static StepFailure Recover(ProgramCalls calls, long argument, bool isUndone)
+    public static StepFailure Recover(PythonCalls calls, long argument, bool isUndone)
     {
         switch (calls.Step)
         {

@@ -61,8 +61,8 @@ internal abstract record LoopRequest : HostCallRequest
     /// </param>
     public sealed record Returned(long CallNumber, Value Result, bool HasAbsorbed) : LoopRequest
     {
-        /// <inheritdoc cref="ProgramCalls.Serialize"/>
-        public byte[] Serialize(int maxBytes) => ProgramCalls.Serialize(Result, maxBytes);
+        /// <inheritdoc cref="PythonCalls.Serialize"/>
+        public byte[] Serialize(int maxBytes) => PythonCalls.Serialize(Result, maxBytes);
     }
 
     /// <summary>An async call, or a background task that nothing awaits, has raised an exception.</summary>

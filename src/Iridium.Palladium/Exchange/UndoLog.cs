@@ -57,7 +57,7 @@ internal sealed class UndoLog(PythonMachine machine, long callFuel)
 
     /// <summary>Starts recording for a machine that has not run yet.</summary>
     /// <param name="start">Prepares a new machine in the same way.</param>
-    public void BeginProgram(Action<ProgramCalls> start)
+    public void BeginProgram(Action<PythonCalls> start)
     {
         Open();
         Add(start);
@@ -78,7 +78,7 @@ internal sealed class UndoLog(PythonMachine machine, long callFuel)
     /// <summary>Records an input to a paused machine.</summary>
     /// <param name="step">Applies the input again to a copy.</param>
     /// <param name="bytes">The size of the data that the step keeps alive.</param>
-    public void Add(Action<ProgramCalls> step, int bytes = 0)
+    public void Add(Action<PythonCalls> step, int bytes = 0)
     {
         _bytesLeft -= StepBytes + bytes;
         if (IsOpen)
@@ -124,7 +124,7 @@ internal sealed class UndoLog(PythonMachine machine, long callFuel)
 
     /// <summary>Returns a snapshot of the program before its latest call, or null if there was no call.</summary>
     /// <param name="callsOf">Creates the object through which steps are applied to a copy.</param>
-    public byte[]? BeforeCall(Func<PythonMachine, ProgramCalls> callsOf)
+    public byte[]? BeforeCall(Func<PythonMachine, PythonCalls> callsOf)
     {
         if (_stepsBeforeCall > 0)
             Reset(Snapshot.Take(Rebuild(callsOf)));
@@ -133,7 +133,7 @@ internal sealed class UndoLog(PythonMachine machine, long callFuel)
 
     /// <summary>Returns a new machine in the state before the latest call.</summary>
     /// <param name="callsOf">Creates the object through which steps are applied to that machine.</param>
-    public PythonMachine Rebuild(Func<PythonMachine, ProgramCalls> callsOf) => Replay(_stepsBeforeCall, callsOf);
+    public PythonMachine Rebuild(Func<PythonMachine, PythonCalls> callsOf) => Replay(_stepsBeforeCall, callsOf);
 
     private void Open()
     {
@@ -141,14 +141,14 @@ internal sealed class UndoLog(PythonMachine machine, long callFuel)
         _fuelEnd = machine.FuelUsed + Math.Min(FuelPerByte * _bytesLeft, Math.Min(callFuel / 2, MaxFuel));
     }
 
-    private PythonMachine Replay(int steps, Func<PythonMachine, ProgramCalls> callsOf)
+    private PythonMachine Replay(int steps, Func<PythonMachine, PythonCalls> callsOf)
     {
         PythonMachine copy = _snapshot is null
             ? new PythonMachine(machine.Image, machine.Limits) { Id = machine.Id }
             : Restore(_snapshot);
         if (steps == 0)
             return copy;
-        ProgramCalls calls = callsOf(copy);
+        PythonCalls calls = callsOf(copy);
         List<VmEffect> printed = [];
         ReadOnlyMemory<byte> arguments = _arguments.ToArray();
         foreach ((object what, int bytes) in _steps.Take(steps))
@@ -156,7 +156,7 @@ internal sealed class UndoLog(PythonMachine machine, long callFuel)
             if (what is string function)
                 calls.Begin(function, arguments[..bytes], isInternal: true);
             else
-                ((Action<ProgramCalls>)what)(calls);
+                ((Action<PythonCalls>)what)(calls);
             arguments = arguments[bytes..];
             while (copy.State.Stop == Stop.OutOfFuel && copy.FuelUsed < _fuelEnd + MaxFuel)
             {

@@ -29,7 +29,7 @@ internal abstract class VirtualEnvironment : TimeProvider
 
     /// <summary>Performs the request of the module <c>iridium</c> that the test is blocked on.</summary>
     /// <param name="function">The request's name, with its prefix.</param>
-    public abstract HostResultData Perform(string function, ProgramCalls test);
+    public abstract HostResultData Perform(string function, PythonCalls test);
 
     /// <summary>Whether a call that <see cref="StartCall"/> has started has no outcome yet.</summary>
     public abstract bool HasCalls { get; }

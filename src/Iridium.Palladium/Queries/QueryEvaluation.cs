@@ -57,7 +57,7 @@ internal sealed class QueryEvaluation
     private readonly CompiledQuery _query;
     private readonly QueryHost _host;
     private readonly PythonMachine _copy;
-    private readonly ProgramCalls _calls;
+    private readonly PythonCalls _calls;
     private readonly List<VmEffect> _printed = [];
     private readonly long _copyFuel;
     private long _requestFuel;
@@ -74,7 +74,7 @@ internal sealed class QueryEvaluation
         _copy = new PythonMachine(query.Image, program.Limits);
         _copyFuel = TryCopyVariables(original) ?? CopyEverything(original);
         _copy.Abandon();
-        _calls = new ProgramCalls(_copy, Limits.Default, Naming.Default, host: null);
+        _calls = new PythonCalls(_copy, Limits.Default, Naming.Default, host: null);
         _calls.ResumeAt(
             original.Modules.MainNumber == 0 ? "" : original.Program.Modules[original.Modules.MainNumber].Name
         );

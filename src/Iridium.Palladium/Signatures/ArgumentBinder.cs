@@ -7,7 +7,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Signatures;
 
 /// <summary>
-/// Matches JSON arguments to a function's parameters, and encodes them for <see cref="ProgramCalls"/>.
+/// Matches JSON arguments to a function's parameters, and encodes them for <see cref="PythonCalls"/>.
 /// </summary>
 internal sealed class ArgumentBinder
 {

@@ -127,35 +127,50 @@ internal sealed partial class SignatureReader
         };
     }
 
-    private bool IsExhausted(int depth) => depth > MaxDepth || ++_steps > MaxSteps;
+    private bool IsExhausted(int depth)
+    {
+        if (depth > MaxDepth)
+            return true;
+        _steps++;
+        return _steps > MaxSteps;
+    }
 
     /// <summary>Counts a string that is parsed or written again for each use of its alias or base class.</summary>
     /// <returns>Whether the steps suffice.</returns>
-    private bool TryCount(object? constant) =>
-        constant is not string text || _steps <= MaxSteps && (_steps += text.Length / CharactersPerStep) <= MaxSteps;
+    private bool TryCount(object? constant)
+    {
+        if (constant is not string text)
+            return true;
+        if (_steps <= MaxSteps)
+            _steps += text.Length / CharactersPerStep;
+        return _steps <= MaxSteps;
+    }
 
-    private TypeHint Read(ModuleNames module, Expression? hint, int depth) =>
-        IsExhausted(depth++)
-            ? TypeHint.Any
-            : hint switch
-            {
-                Expression.Constant { Value: null } => TypeHint.None,
-                Expression.Name name when _bindings.TryGetValue(name.Id, out TypeHint? bound) => CountUse(bound, depth),
-                Expression.Constant { Value: string { Length: < 1000 } text } => TryCount(text)
-                    ? Read(module, ParseQuoted(text), depth)
-                    : TypeHint.Any,
-                Expression.Binary(var left, "|", var right, _) => UnionOf([
-                    Read(module, left, depth),
-                    Read(module, right, depth),
-                ]),
-                Expression.Subscript generic => Read(
-                    module,
-                    Resolve(module, generic.Value, depth),
-                    ArgumentsOf(generic),
-                    depth
-                ),
-                _ => Read(module, Resolve(module, hint, depth), [], depth),
-            };
+    private TypeHint Read(ModuleNames module, Expression? hint, int depth)
+    {
+        if (IsExhausted(depth))
+            return TypeHint.Any;
+        depth++;
+        return hint switch
+        {
+            Expression.Constant { Value: null } => TypeHint.None,
+            Expression.Name name when _bindings.TryGetValue(name.Id, out TypeHint? bound) => CountUse(bound, depth),
+            Expression.Constant { Value: string { Length: < 1000 } text } => TryCount(text)
+                ? Read(module, ParseQuoted(text), depth)
+                : TypeHint.Any,
+            Expression.Binary(var left, "|", var right, _) => UnionOf([
+                Read(module, left, depth),
+                Read(module, right, depth),
+            ]),
+            Expression.Subscript generic => Read(
+                module,
+                Resolve(module, generic.Value, depth),
+                ArgumentsOf(generic),
+                depth
+            ),
+            _ => Read(module, Resolve(module, hint, depth), [], depth),
+        };
+    }
 
     private static Expression? ParseQuoted(string text) =>
         Parser.Parse(new ErrorList(new SourceText(text.Trim(), ""))).Body is [Statement.Evaluation only]
@@ -247,20 +262,23 @@ internal sealed partial class SignatureReader
         return bindings;
     }
 
-    private IEnumerable<string> TypeVariablesIn(ModuleNames module, Expression hint, int depth) =>
-        IsExhausted(depth++)
-            ? []
-            : hint switch
-            {
-                Expression.Subscript generic => TypeVariablesIn(module, generic.Index, depth),
-                Expression.Tuple tuple => tuple.Items.SelectMany(item => TypeVariablesIn(module, item, depth)),
-                Expression.Binary(var left, "|", var right, _) => TypeVariablesIn(module, left, depth)
-                    .Concat(TypeVariablesIn(module, right, depth)),
-                Expression.Name name
-                    when Resolve(module, name, depth) is Symbol.Defined(var owner, Statement.Assignment definition)
-                        && NameOf(owner, definition.Value, depth) == "TypeVar" => [name.Id],
-                _ => [],
-            };
+    private IEnumerable<string> TypeVariablesIn(ModuleNames module, Expression hint, int depth)
+    {
+        if (IsExhausted(depth))
+            return [];
+        depth++;
+        return hint switch
+        {
+            Expression.Subscript generic => TypeVariablesIn(module, generic.Index, depth),
+            Expression.Tuple tuple => tuple.Items.SelectMany(item => TypeVariablesIn(module, item, depth)),
+            Expression.Binary(var left, "|", var right, _) => TypeVariablesIn(module, left, depth)
+                .Concat(TypeVariablesIn(module, right, depth)),
+            Expression.Name name
+                when Resolve(module, name, depth) is Symbol.Defined(var owner, Statement.Assignment definition)
+                    && NameOf(owner, definition.Value, depth) == "TypeVar" => [name.Id],
+            _ => [],
+        };
+    }
 
     /// <summary>
     /// Counts a type argument for each of its uses, because each is converted and written on its own.
@@ -355,16 +373,21 @@ internal sealed partial class SignatureReader
         return isConstant;
     }
 
-    private Symbol? Resolve(ModuleNames module, Expression? name, int depth) =>
-        IsExhausted(depth++)
-            ? null
-            : name switch
-            {
-                Expression.Name simple => Find(module, simple.Id, depth) ?? new Symbol.Imported(simple.Id),
-                Expression.Attribute dotted when Resolve(module, dotted.Value, depth) is Symbol.Imported owner =>
-                    Follow($"{owner.Path}.{dotted.Id}", depth),
-                _ => null,
-            };
+    private Symbol? Resolve(ModuleNames module, Expression? name, int depth)
+    {
+        if (IsExhausted(depth))
+            return null;
+        depth++;
+        return name switch
+        {
+            Expression.Name simple => Find(module, simple.Id, depth) ?? new Symbol.Imported(simple.Id),
+            Expression.Attribute dotted when Resolve(module, dotted.Value, depth) is Symbol.Imported owner => Follow(
+                $"{owner.Path}.{dotted.Id}",
+                depth
+            ),
+            _ => null,
+        };
+    }
 
     private Symbol? Find(ModuleNames module, string name, int depth)
     {

@@ -76,7 +76,7 @@ internal enum UpgradeStep
 /// <param name="Kind">What holds the call, for messages: "a timer", "a schedule", "a watch" or "a queued call".</param>
 /// <param name="Function">The function's name.</param>
 /// <param name="Arguments">
-/// The arguments as <see cref="ProgramCalls.Begin(string, ReadOnlyMemory{byte}, bool)"/> will receive them.
+/// The arguments as <see cref="PythonCalls.Begin(string, ReadOnlyMemory{byte}, bool)"/> will receive them.
 /// </param>
 internal sealed record HeldCall(string Kind, string Function, ReadOnlyMemory<byte> Arguments)
 {

@@ -101,8 +101,11 @@ internal sealed class StateShape
     private void CompareEntries(string path, DictObject before, DictObject after, int depth)
     {
         var meter = Meter.Unlimited();
-        for (int index = 0; index < after.End && ++_steps < MaxSteps; index++)
+        for (int index = 0; index < after.End; index++)
         {
+            _steps++;
+            if (_steps >= MaxSteps)
+                break;
             if (
                 !after.IsAt(index)
                 || after.KeyAt(index) is not { Ref: not (HeapObject or string { Length: > MaxNameLength }) } key

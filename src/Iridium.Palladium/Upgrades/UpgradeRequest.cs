@@ -16,7 +16,7 @@ namespace Iridium.Palladium.Upgrades;
 internal sealed record UpgradeRequest(PythonMachine Machine, VerifiedImage Version, IUpgradeHost Host)
 {
     /// <summary>
-    /// The module whose functions are called, as in <see cref="Exchange.ProgramCalls.StartAt"/>; empty for the first.
+    /// The module whose functions are called, as in <see cref="Exchange.PythonCalls.StartAt"/>; empty for the first.
     /// </summary>
     public string Module { get; init; } = "";
 

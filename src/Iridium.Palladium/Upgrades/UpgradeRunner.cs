@@ -240,7 +240,7 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
             return;
         }
         FuelUsed += 200;
-        var calls = new ProgramCalls(machine, Limits.Default, Naming.Default, host: null) { Program = machine.Id };
+        var calls = new PythonCalls(machine, Limits.Default, Naming.Default, host: null) { Program = machine.Id };
         calls.ResumeAt(request.Module);
         HostCallRequest call = calls.ReadHostCall(request.MaxPayloadBytes);
         string? action = call switch

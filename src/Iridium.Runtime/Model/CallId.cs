@@ -12,7 +12,11 @@ public sealed record CallId
 {
     private const string Prefix = "call_";
 
-    internal CallId(string program, string key) => (Program, Key) = (program, key);
+    internal CallId(string program, string key)
+    {
+        Program = program;
+        Key = key;
+    }
 
     /// <summary>The name of the program that was called.</summary>
     public string Program { get; }

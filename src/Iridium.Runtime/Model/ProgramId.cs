@@ -12,7 +12,12 @@ public sealed record ProgramId
     /// <summary>The tenant of programs for which no other is given.</summary>
     public const string DefaultTenant = "default";
 
-    internal ProgramId(string tenant, string name, string? node = null) => (Tenant, Name, Node) = (tenant, name, node);
+    internal ProgramId(string tenant, string name, string? node = null)
+    {
+        Tenant = tenant;
+        Name = name;
+        Node = node;
+    }
 
     /// <summary>The tenant that the program belongs to.</summary>
     public string Tenant { get; }

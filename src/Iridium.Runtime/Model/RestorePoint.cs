@@ -7,7 +7,11 @@ public sealed record RestorePoint
 {
     private const string BeforeUpgradeText = "before-upgrade";
 
-    private RestorePoint(long? number, DateTimeOffset? time) => (EventNumber, Time) = (number, time);
+    private RestorePoint(long? number, DateTimeOffset? time)
+    {
+        EventNumber = number;
+        Time = time;
+    }
 
     /// <summary>The point just before the program's latest upgrade.</summary>
     public static RestorePoint BeforeUpgrade { get; } = new(null, null);

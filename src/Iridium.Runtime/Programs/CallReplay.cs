@@ -46,7 +46,10 @@ internal sealed class CallReplay
         Action<ProgramRuntime, DateTimeOffset> drain
     )
     {
-        (Runtime, _events, _baseline, _drain) = (runtime, events, baseline, drain);
+        Runtime = runtime;
+        _events = events;
+        _baseline = baseline;
+        _drain = drain;
         foreach (Exchange exchange in baseline?._exchanges ?? [])
         {
             exchange.Match = null;
@@ -190,7 +193,8 @@ internal sealed class CallReplay
 
     private ReplayFinding? CompareInput(string program, int index)
     {
-        (Input was, Input now) = (_baseline!._inputs[index], _inputs[index]);
+        Input was = _baseline!._inputs[index];
+        Input now = _inputs[index];
         // A failure comes before the requests that it has prevented, which would otherwise be the first difference.
         if (
             now is { Response: Failed failure, HasDoubtfulFailure: false }
@@ -272,7 +276,8 @@ internal sealed class CallReplay
     {
         if (DifferenceOfCalls(index) is { } difference)
             return difference;
-        (Input was, Input now) = (_baseline!._inputs[index], _inputs[index]);
+        Input was = _baseline!._inputs[index];
+        Input now = _inputs[index];
         // A timer has no caller, so only its failure is a response.
         string none = was.IsTimer ? "no error" : "still waiting";
         // Previews are shortened, so they can look alike, or differ only in where they were cut.
@@ -327,7 +332,10 @@ internal sealed class CallReplay
     private void Record(HostResult result)
     {
         if (_pending.Find(exchange => exchange.Number == result.Number && exchange.Result is null) is { } made)
-            (made.Result, made.CompletedAt) = (result, _position);
+        {
+            made.Result = result;
+            made.CompletedAt = _position;
+        }
     }
 
     /// <summary>
@@ -399,12 +407,8 @@ internal sealed class CallReplay
         {
             case ProgramEffect.Respond { To.Address: Input input, Response: Returned or Failed } respond:
                 Respond(input, respond.Response);
-                if (
-                    _current >= 0
-                    && ReferenceEquals(_inputs[_current], input)
-                    && _current + 1 < _inputs.Count
-                    && Runtime.Execution.Current!.IsRunning
-                )
+                bool isCurrent = _current >= 0 && ReferenceEquals(_inputs[_current], input);
+                if (isCurrent && _current + 1 < _inputs.Count && Runtime.Execution.Current!.IsRunning)
                     _current++;
                 break;
             case ProgramEffect.CallHost { Number: > 0 } call:

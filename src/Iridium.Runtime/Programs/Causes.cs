@@ -60,7 +60,7 @@ internal sealed class Causes(string name, ReadOnlyMemory<byte> secret, CauseStat
     public static Guid KeyOf(Guid hostCall, uint request) => Hash("key"u8, hostCall, request, 0);
 
     /// <summary>Identifies the host call that a machine makes next, or is blocked on.</summary>
-    public Guid OfNextHostCall(ProgramMachine machine) =>
+    public Guid OfNextHostCall(RuntimeMachine machine) =>
         Hash(
             Encoding.UTF8.GetBytes(name),
             _current == Guid.Empty ? Hash(secret.Span, Guid.Empty, 0, 0) : _current,
@@ -71,7 +71,7 @@ internal sealed class Causes(string name, ReadOnlyMemory<byte> secret, CauseStat
     /// <summary>Identifies one occurrence of one of the program's timers.</summary>
     public Guid OfTimer(ScheduledCall timer) => Hash(secret.Span, Pack(timer.Number, timer.Due), 0, _salt);
 
-    public void BeginCall(ProgramMachine machine, Call call)
+    public void BeginCall(RuntimeMachine machine, Call call)
     {
         Begin(machine, Of(call));
         if (call.Sender != 0)
@@ -79,7 +79,7 @@ internal sealed class Causes(string name, ReadOnlyMemory<byte> secret, CauseStat
     }
 
     /// <param name="id">A hash of the line's sender and number.</param>
-    public void BeginLine(ProgramMachine machine, long id)
+    public void BeginLine(RuntimeMachine machine, long id)
     {
         Begin(machine, Pack(Line, id));
         Input = _current;
@@ -88,7 +88,7 @@ internal sealed class Causes(string name, ReadOnlyMemory<byte> secret, CauseStat
     /// <summary>
     /// Begins the timers of the event loop. One whose deadline is not new continues the current cause.
     /// </summary>
-    public void BeginLoopTimer(ProgramMachine machine, long deadline)
+    public void BeginLoopTimer(RuntimeMachine machine, long deadline)
     {
         if (deadline <= _latestDeadline)
             return;
@@ -97,7 +97,7 @@ internal sealed class Causes(string name, ReadOnlyMemory<byte> secret, CauseStat
     }
 
     /// <summary>Continues from the host call whose result a task takes.</summary>
-    public void BeginResult(ProgramMachine machine, HostResult result)
+    public void BeginResult(RuntimeMachine machine, HostResult result)
     {
         // The identifier itself is the cause for the callee, which can be this program.
         if (!result.Cause.IsEmpty)
@@ -141,7 +141,7 @@ internal sealed class Causes(string name, ReadOnlyMemory<byte> secret, CauseStat
         return new Guid(hash[..16]);
     }
 
-    private void Begin(ProgramMachine machine, Guid cause)
+    private void Begin(RuntimeMachine machine, Guid cause)
     {
         _current = cause;
         _hostCallsBefore = machine.HostCalls;

@@ -87,8 +87,10 @@ internal sealed class ChangeSearch(HistoryCursor cursor, HistoryStepper stepper,
     private (Sample Before, Sample After)? Scan(long end, bool includesFirst, long? stride)
     {
         var lines = new LineTracker(cursor, includesFirst);
-        (Sample? previous, (Sample, Sample)? change) = (null, null);
-        (long count, long due) = (0, 0);
+        Sample? previous = null;
+        (Sample, Sample)? change = null;
+        long count = 0;
+        long due = 0;
         stepper.ScanTo(end, () =>
         {
             if (!lines.Advance())
@@ -118,12 +120,11 @@ internal sealed class ChangeSearch(HistoryCursor cursor, HistoryStepper stepper,
                 change = (sample with { Fingerprint = null }, sample);
             else if (previous is { } earlier && earlier.Fingerprint != fingerprint && fingerprint is not null)
                 change = (earlier, sample);
-            (previous, due) = (
-                sample,
+            previous = sample;
+            due =
                 stride is { } every ? count + every
                 : cost < FreeCost ? 0
-                : cursor.Position + cost / ValuesPerInstruction
-            );
+                : cursor.Position + cost / ValuesPerInstruction;
         }
     }
 

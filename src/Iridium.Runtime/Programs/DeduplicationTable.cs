@@ -64,11 +64,9 @@ internal sealed class DeduplicationTable
             _senders.Add(id, sender = new SenderState { Id = id, IsNamedProgram = isNamedProgram });
             Bytes += SenderBytes;
         }
-        (sender.Number, sender.Acknowledged, sender.At) = (
-            Math.Max(sender.Number, number),
-            Math.Max(sender.Acknowledged, acknowledged),
-            at
-        );
+        sender.Number = Math.Max(sender.Number, number);
+        sender.Acknowledged = Math.Max(sender.Acknowledged, acknowledged);
+        sender.At = at;
         while (sender.Results is [{ } oldest, ..] && oldest.Number < sender.Acknowledged)
         {
             sender.Results.RemoveAt(0);

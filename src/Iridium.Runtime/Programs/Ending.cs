@@ -52,7 +52,7 @@ internal sealed class Ending(ProgramClock clock, ProgramSnapshot snapshot)
     public bool WasRequestedBy(Guid cause) => _causes.Contains(Causes.ToBytes(cause));
 
     /// <summary>Handles <c>end(me())</c>.</summary>
-    public void Begin(ProgramMachine machine, bool freesName)
+    public void Begin(RuntimeMachine machine, bool freesName)
     {
         _state ??= new EndingState
         {

@@ -127,7 +127,8 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
     /// <summary>Records a move if the program last ran on another node.</summary>
     public void NoteOwner(string alias, bool isFailover, long position)
     {
-        (uint previous, Node) = (Node, HashOf(alias));
+        uint previous = Node;
+        Node = HashOf(alias);
         if (previous != 0 && previous != Node)
             Record(
                 new ProgramEvent
@@ -206,7 +207,9 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
         List<ProgramEvent> events = gate.TakeCommit();
         if (events.Count == 0 && !_needsEntry)
             return null;
-        (_openReading, _needsEntry, _recordedSteps) = (null, false, Progress.Steps);
+        _openReading = null;
+        _needsEntry = false;
+        _recordedSteps = Progress.Steps;
         SequenceNr++;
         return new JournalEntry { Events = { events }, Progress = Progress.Current }.ToByteArray();
     }

@@ -36,7 +36,9 @@ internal sealed class HistoryCursor : IEngine, IRuntimeObserver
     /// <param name="reached">The fuel that the program is known to have used.</param>
     public HistoryCursor(IReadOnlyList<HistorySegment> segments, IEngine engine, long reached)
     {
-        (_segments, _engine, End) = (segments, engine, long.MaxValue);
+        _segments = segments;
+        _engine = engine;
+        End = long.MaxValue;
         Enter(segments.Count - 1);
         bool isBlocked = false;
         while (!isBlocked && (Runtime.IsRecovering || Position < reached))
@@ -65,7 +67,7 @@ internal sealed class HistoryCursor : IEngine, IRuntimeObserver
 
     public Machine Machine => Runtime.Execution.Current!.Machine;
 
-    /// <inheritdoc cref="ProgramMachine.Python"/>
+    /// <inheritdoc cref="RuntimeMachine.Python"/>
     public PythonMachine Python => Runtime.Execution.Current!.Python;
 
     public int Version => Runtime.Version;
@@ -112,7 +114,8 @@ internal sealed class HistoryCursor : IEngine, IRuntimeObserver
     /// <returns>False if the history ended first.</returns>
     public bool Scan(Func<bool> stopsHere, CancellationToken cancellationToken)
     {
-        (_stopsHere, _hasStopped) = (stopsHere, false);
+        _stopsHere = stopsHere;
+        _hasStopped = false;
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -132,13 +135,16 @@ internal sealed class HistoryCursor : IEngine, IRuntimeObserver
 
     RunResult IEngine.Run(Machine machine, long fuel, List<VmEffect> effects)
     {
-        (long used, long boundary) = (0, Boundary);
+        long used = 0;
+        long boundary = Boundary;
         RunResult result;
         do
         {
             _isAtBoundary = Position >= boundary;
+            if (!_isAtBoundary)
+                _hasStopped = _stopsHere();
             // Claiming all the slice's fuel makes the runtime return.
-            if (_isAtBoundary || (_hasStopped = _stopsHere()))
+            if (_isAtBoundary || _hasStopped)
                 return machine.State with { FuelUsed = int.MaxValue };
             result = Interpreter.Step(machine, 1, effects);
             used += result.FuelUsed;
@@ -200,7 +206,9 @@ internal sealed class HistoryCursor : IEngine, IRuntimeObserver
 
     private void Adopt(int segment, ProgramRuntime runtime, string output)
     {
-        (_segment, Runtime, runtime.Observer) = (segment, runtime, this);
+        _segment = segment;
+        Runtime = runtime;
+        runtime.Observer = this;
         _output.Clear().Append(output);
         Generation++;
     }

@@ -89,7 +89,7 @@ internal sealed class HistoryRecording : IRequestTracker
         bool isKnown = _byCause.TryGetValue(request.Cause, out RecordedStep? step);
         if (step is null)
         {
-            ProgramMachine program = Present.Execution.Current!;
+            RuntimeMachine program = Present.Execution.Current!;
             step = new RecordedStep(request, request.ToText(program)) { Handling = program.Calls!.HandledException };
             Items.Add(new Happening.Requested(step));
             if (request.Cause != Guid.Empty)

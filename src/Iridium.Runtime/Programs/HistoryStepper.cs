@@ -109,11 +109,17 @@ internal sealed class HistoryStepper(HistoryCursor cursor, CancellationToken can
     public bool Forward(Func<LineStop, bool> matches)
     {
         var lines = new LineTracker(cursor);
-        return cursor.Scan(
-                () => ++_scanned > MaxScanned || (lines.Advance() && matches(lines.Last!.Value)),
-                cancellationToken
-            )
-            && _scanned <= MaxScanned;
+        bool hasStopped = cursor.Scan(StopsHere, cancellationToken);
+        return hasStopped && _scanned <= MaxScanned;
+
+        bool StopsHere()
+        {
+            _scanned++;
+            if (_scanned > MaxScanned)
+                return true;
+            bool isNewLine = lines.Advance();
+            return isNewLine && matches(lines.Last!.Value);
+        }
     }
 
     /// <summary>Moves back by a number of stops that match.</summary>
@@ -122,7 +128,8 @@ internal sealed class HistoryStepper(HistoryCursor cursor, CancellationToken can
         long here = cursor.Position;
         return SearchBack(isAll =>
         {
-            var (lines, stops) = (new LineTracker(cursor, isAll), new Queue<LineStop>());
+            var lines = new LineTracker(cursor, isAll);
+            var stops = new Queue<LineStop>();
             ScanTo(here, () =>
             {
                 if (lines.Advance() && matches(lines.Last!.Value))
@@ -143,11 +150,13 @@ internal sealed class HistoryStepper(HistoryCursor cursor, CancellationToken can
     /// <param name="type">The exception's class.</param>
     public void BackToRaise(long start, long end, string type)
     {
-        (long? raised, long? last) = (null, null);
+        long? raised = null;
+        long? last = null;
         cursor.GoTo(end);
         SearchBack(isAll =>
         {
-            (var lines, long from) = (new LineTracker(cursor, includesCurrent: true), cursor.Position);
+            var lines = new LineTracker(cursor, includesCurrent: true);
+            long from = cursor.Position;
             SourcePoint.TakeRaised(cursor.Python.Values);
             // The runtime may replace the machine before the cursor's next turn.
             Vm.Values.ValueMachine running = cursor.Python.Values;

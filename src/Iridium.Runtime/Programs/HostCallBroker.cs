@@ -80,7 +80,7 @@ internal sealed class HostCallBroker(
 
     /// <summary>Starts the machine's request.</summary>
     /// <returns>False if a replay must first apply more events.</returns>
-    public bool TryStart(ProgramMachine machine, HostCallRequest request, RecordedLimits limits)
+    public bool TryStart(RuntimeMachine machine, HostCallRequest request, RecordedLimits limits)
     {
         bool seesEvents =
             request
@@ -139,7 +139,7 @@ internal sealed class HostCallBroker(
 
     /// <summary>Tells the tracker about the requests that are in flight.</summary>
     /// <param name="includesMessages">Whether the undelivered messages are among them.</param>
-    public void TrackInFlight(ProgramMachine machine, bool includesMessages)
+    public void TrackInFlight(RuntimeMachine machine, bool includesMessages)
     {
         foreach (Operation operation in Operations.InFlight)
             log.Tracker!.Requested(OutsideRequest.Of(operation));
@@ -149,7 +149,7 @@ internal sealed class HostCallBroker(
     }
 
     /// <summary>Emits the effects that were in flight when the previous activation ended.</summary>
-    public void Resume(ProgramMachine? machine, RecordedLimits limits)
+    public void Resume(RuntimeMachine? machine, RecordedLimits limits)
     {
         if (Pending is not null)
             _request = machine!.Calls!.ReadHostCall(limits.PayloadBytes);
@@ -162,7 +162,7 @@ internal sealed class HostCallBroker(
             .. Schedule.Outgoing.Select(message => (message.Number, (Action)(() => Transmit(message)))),
         ];
         effects.AddRange(
-            Operations.ProgramCalls.Select(call =>
+            Operations.PythonCalls.Select(call =>
                 (call.Message, (Action)(() => Operations.Emit(call, machine!, Acknowledged)))
             )
         );
@@ -180,7 +180,7 @@ internal sealed class HostCallBroker(
     /// Returns the result of the pending call if time, a delivery, a result or a cancellation has decided it, and
     /// starts the retries that are due.
     /// </summary>
-    public HostResultData? Poll(ProgramMachine? machine, RecordedLimits limits)
+    public HostResultData? Poll(RuntimeMachine? machine, RecordedLimits limits)
     {
         if (machine is null)
             return null;
@@ -219,11 +219,11 @@ internal sealed class HostCallBroker(
     }
 
     /// <summary>Returns whether an attempt of this host function is in flight.</summary>
-    private bool IsAttempting(ProgramMachine? machine, long number) =>
+    private bool IsAttempting(RuntimeMachine? machine, long number) =>
         (IsCallingHost && number == machine!.HostCalls + 1) || Operations.Find(number) is { Message: 0, RetryDue: 0 };
 
     /// <summary>Has the node look for the decision of a pending call. Any other number is ignored.</summary>
-    public void Check(ProgramMachine? machine, long number)
+    public void Check(RuntimeMachine? machine, long number)
     {
         if (IsAttempting(machine, number))
         {
@@ -241,7 +241,7 @@ internal sealed class HostCallBroker(
     }
 
     /// <summary>Follows up on the outcome of an attempt, after it has been applied or ignored.</summary>
-    public void EndAttempt(ProgramMachine? machine, long number, HostResultData result)
+    public void EndAttempt(RuntimeMachine? machine, long number, HostResultData result)
     {
         bool continues =
             (Pending is not null && number == machine!.HostCalls + 1) || Operations.Find(number) is not null;
@@ -254,7 +254,7 @@ internal sealed class HostCallBroker(
     /// <summary>
     /// Passes a cancellation on to the call that the program is blocked on, and keeps waiting for it.
     /// </summary>
-    public void CancelBlockingCall(ProgramMachine? machine)
+    public void CancelBlockingCall(RuntimeMachine? machine)
     {
         if (Pending is null || RequestOf(machine!) is not HostCallRequest.Call call)
             throw log.Diverged("it does not make a call that it had cancelled");
@@ -277,10 +277,10 @@ internal sealed class HostCallBroker(
 
     public bool IsWaitingForReply(long message) => _request is HostCallRequest.Call && Pending!.Message == message;
 
-    public HostResult ToEvent(ProgramMachine machine, HostResultData result) =>
+    public HostResult ToEvent(RuntimeMachine machine, HostResultData result) =>
         HostResult.Of(machine.HostCalls + 1, machine.Calls!.HashHostCall(), result, Pending!.FailedAttempts, log.Clock);
 
-    public void Complete(ProgramMachine? machine, HostResult result)
+    public void Complete(RuntimeMachine? machine, HostResult result)
     {
         if (Pending is null || result.Number != machine!.HostCalls + 1)
             throw log.Diverged("it does not make a host call that it had made");
@@ -307,7 +307,8 @@ internal sealed class HostCallBroker(
         bool isCancelled = result.Type == HostResultData.Cancelled.Type;
         // If the callee had already finished, the cancellation stays pending for the next request that blocks.
         bool isOwnCancellation = Pending.Message == 0 || Pending.IsCancelling || result.Message == Unsent;
-        if ((isCancelled || result.HasAbsorbedCancellation) && isOwnCancellation && CallOf(machine) is { } cancelled)
+        bool hasDeliveredCancellation = isCancelled || result.HasAbsorbedCancellation;
+        if (hasDeliveredCancellation && isOwnCancellation && CallOf(machine) is { } cancelled)
         {
             inbox.ClearCancellation(cancelled);
             cancelled.Interruption = Ending.IsCancelling ? Interruption.ByEnding : Interruption.ByCaller;
@@ -341,7 +342,7 @@ internal sealed class HostCallBroker(
     }
 
     /// <summary>The highest number that a host call, a timer or a deferred request has had.</summary>
-    public long LatestNumber(ProgramMachine machine) =>
+    public long LatestNumber(RuntimeMachine machine) =>
         machine.HostCalls + (Pending is null ? 0 : 1 + Pending.NumbersUsed);
 
     /// <summary>
@@ -349,7 +350,7 @@ internal sealed class HostCallBroker(
     /// idempotency key and its approval depend on that.
     /// </summary>
     /// <returns>The machine's new count of host calls.</returns>
-    public long UseNumbersUpTo(long latest, ProgramMachine machine)
+    public long UseNumbersUpTo(long latest, RuntimeMachine machine)
     {
         if (Pending is null)
             return latest;
@@ -364,7 +365,8 @@ internal sealed class HostCallBroker(
             gate.Emit(new ProgramEffect.Abandon(Pending!.Message, IsWithdrawn: Pending.IsCancelling));
         if (Pending is { Deferred: > 0 })
             Settlements.Add(Pending.Deferred);
-        (Pending, _request) = (null, null);
+        Pending = null;
+        _request = null;
     }
 
     /// <summary>Removes a timer that is due, and sets a schedule's timer again.</summary>
@@ -378,7 +380,7 @@ internal sealed class HostCallBroker(
         return timer;
     }
 
-    public void Fire(long number, ProgramMachine? machine)
+    public void Fire(long number, RuntimeMachine? machine)
     {
         ScheduledCall timer = TakeDue(number);
         if (timer.Call.Sender == 0)
@@ -400,7 +402,7 @@ internal sealed class HostCallBroker(
     /// Takes back the timers and operations of a call or step that was undone. What has left the program cannot be
     /// taken back.
     /// </summary>
-    public void Undo(ProgramMachine machine)
+    public void Undo(RuntimeMachine machine)
     {
         Operations.Undo(machine.HostCallsBefore);
         foreach (
@@ -466,36 +468,44 @@ internal sealed class HostCallBroker(
     private bool IsService => context.Template.ProgramKind == ProgramKind.Service;
 
     /// <summary>The call that the running code belongs to; null for top-level code and background tasks.</summary>
-    public Call? CallOf(ProgramMachine machine) =>
+    public Call? CallOf(RuntimeMachine machine) =>
         machine.Calls!.Loop.CurrentCall is not 0 and var task ? inbox.FindTask(task)
         : machine.IsInPlainCall ? inbox.First
         : null;
 
-    public string? TraceParentOf(ProgramMachine machine) =>
+    public string? TraceParentOf(RuntimeMachine machine) =>
         CallOf(machine) is { } call ? log.Observer?.TraceParentOf(call) : null;
 
-    private string CallKeyOf(ProgramMachine machine) =>
+    private string CallKeyOf(RuntimeMachine machine) =>
         CallOf(machine) is { Sender: not 0 } call ? call.Key.ToString() : "";
 
     /// <summary>
     /// Whether the blocked code is that of a cancelled call. A task that the call has created is not interrupted in its
     /// place.
     /// </summary>
-    private bool IsCancelled(ProgramMachine machine) =>
-        _request is HostCallRequest.HostFunction or HostCallRequest.Call or HostCallRequest.Sleep or LoopRequest.Wait
-        && CallOf(machine) is { } call
-        && (inbox.IsCancellationRequested(call) || IsCancelledByEnding(machine, call))
-        && (machine.Calls!.Loop.CurrentCall == 0 || machine.Calls.Loop.IsInTaskOfCall);
+    private bool IsCancelled(RuntimeMachine machine)
+    {
+        bool isInterruptible =
+            _request
+            is HostCallRequest.HostFunction
+                or HostCallRequest.Call
+                or HostCallRequest.Sleep
+                or LoopRequest.Wait;
+        if (!isInterruptible || CallOf(machine) is not { } call)
+            return false;
+        bool isRequested = inbox.IsCancellationRequested(call) || IsCancelledByEnding(machine, call);
+        return isRequested && (machine.Calls!.Loop.CurrentCall == 0 || machine.Calls.Loop.IsInTaskOfCall);
+    }
 
     /// <summary>Each call is cancelled once, so that its <c>finally</c> blocks can make requests.</summary>
-    private bool IsCancelledByEnding(ProgramMachine machine, Call call) =>
+    private bool IsCancelledByEnding(RuntimeMachine machine, Call call) =>
         call.Interruption != Interruption.ByEnding
         && (machine.IsInPlainCall ? Ending.IsCancelling : Ending.Phase == EndingPhase.Cancelling);
 
     /// <remarks>A replay has not read the request of a machine that was restored while it was blocked.</remarks>
-    private HostCallRequest RequestOf(ProgramMachine machine) => _request ?? machine.Calls!.ReadHostCall(int.MaxValue);
+    private HostCallRequest RequestOf(RuntimeMachine machine) => _request ?? machine.Calls!.ReadHostCall(int.MaxValue);
 
-    private HostResultData? Serve(ProgramMachine machine, LoopRequest request, RecordedLimits limits)
+    private HostResultData? Serve(RuntimeMachine machine, LoopRequest request, RecordedLimits limits)
     {
         switch (request)
         {
@@ -593,13 +603,13 @@ internal sealed class HostCallBroker(
         }
     }
 
-    private HostResultData EndSelf(ProgramMachine machine, HostCallRequest.End end)
+    private HostResultData EndSelf(RuntimeMachine machine, HostCallRequest.End end)
     {
         Ending.Begin(machine, end.FreesName);
         return HostResultData.None;
     }
 
-    private HostResultData? Send(ProgramMachine machine, HostCallRequest.Send send, RecordedLimits limits)
+    private HostResultData? Send(RuntimeMachine machine, HostCallRequest.Send send, RecordedLimits limits)
     {
         if (Validate(send.Program, send.Function) is { } invalid)
             return invalid;
@@ -652,7 +662,7 @@ internal sealed class HostCallBroker(
     }
 
     private HostResultData SetTimer(
-        ProgramMachine machine,
+        RuntimeMachine machine,
         ScheduledCall timer,
         HostCallRequest.Send send,
         RecordedLimits limits
@@ -671,7 +681,7 @@ internal sealed class HostCallBroker(
         return result;
     }
 
-    private HostResultData? Call(ProgramMachine machine, HostCallRequest.Call call, RecordedLimits limits)
+    private HostResultData? Call(RuntimeMachine machine, HostCallRequest.Call call, RecordedLimits limits)
     {
         if ((Validate(call.Program, call.Function) ?? FindDeadlock(Chain(machine), call.Program)) is { } invalid)
             return invalid;
@@ -695,29 +705,30 @@ internal sealed class HostCallBroker(
             : null;
 
     /// <summary>The programs that cannot continue before a blocking call returns.</summary>
-    private string[] Chain(ProgramMachine machine) =>
+    private string[] Chain(RuntimeMachine machine) =>
         IsService ? [.. BlockedCallers(machine, CallOf(machine)), _id.Name] : [];
 
     /// <summary>
     /// The same for an awaited call, which blocks this program only if <c>asyncio.run</c> waits for it. A task that
     /// nothing waits for blocks nobody.
     /// </summary>
-    private string[] AwaitingChain(ProgramMachine machine)
+    private string[] AwaitingChain(RuntimeMachine machine)
     {
         (long task, bool isMain) = machine.Calls!.Loop.FindWaiter();
         return isMain ? Chain(machine) : BlockedCallers(machine, inbox.FindTask(task));
     }
 
     /// <remarks>A task can outlive the timeout of its caller, who then no longer waits for it.</remarks>
-    private string[] BlockedCallers(ProgramMachine machine, Call? call) =>
+    private string[] BlockedCallers(RuntimeMachine machine, Call? call) =>
         call is { Chain.Count: > 0 }
         && (machine.IsInPlainCall || log.Clock.Now.ToUnixTimeMilliseconds() - call.At < machine.CallTimeout)
             ? [.. call.Chain]
             : [];
 
-    private HostResultData? Block(ProgramMachine machine, HostCallRequest request, PendingHostCall pending)
+    private HostResultData? Block(RuntimeMachine machine, HostCallRequest request, PendingHostCall pending)
     {
-        (Pending, _request) = (pending, request);
+        Pending = pending;
+        _request = request;
         TrackPending(machine);
         log.Observer?.HostCallStarted(machine.HostCalls + 1);
         NoteEffect(machine.Calls!.Effects, request);
@@ -728,10 +739,10 @@ internal sealed class HostCallBroker(
         return null;
     }
 
-    private Guid CauseOfPending(ProgramMachine machine) =>
+    private Guid CauseOfPending(RuntimeMachine machine) =>
         Pending!.Cause.IsEmpty ? Causes.OfNextHostCall(machine) : Causes.FromBytes(Pending.Cause);
 
-    private void TrackPending(ProgramMachine machine)
+    private void TrackPending(RuntimeMachine machine)
     {
         if (log.Tracker is not { } tracker || Pending is null)
             return;
@@ -764,7 +775,7 @@ internal sealed class HostCallBroker(
     /// <summary>
     /// A program that waits for the running call cannot end before it, so <c>end()</c> does not wait for it.
     /// </summary>
-    private HostCallRequest ForNode(ProgramMachine machine, HostCallRequest request) =>
+    private HostCallRequest ForNode(RuntimeMachine machine, HostCallRequest request) =>
         request is HostCallRequest.End end
         && CallOf(machine) is { } call
         && (call.Caller == end.Program || call.Chain.Contains(end.Program))
@@ -774,7 +785,7 @@ internal sealed class HostCallBroker(
             }
             : request;
 
-    private void EmitPending(ProgramMachine machine)
+    private void EmitPending(RuntimeMachine machine)
     {
         if (!log.IsLive)
             return;
@@ -806,13 +817,13 @@ internal sealed class HostCallBroker(
             );
     }
 
-    private void Skip(ProgramMachine machine)
+    private void Skip(RuntimeMachine machine)
     {
         SkipsHostCall = false;
         CompleteNow(machine, Skipped);
     }
 
-    private void CompleteNow(ProgramMachine machine, HostResultData result)
+    private void CompleteNow(RuntimeMachine machine, HostResultData result)
     {
         HostResult completed = ToEvent(machine, result);
         log.Record(new ProgramEvent { HostCallCompleted = completed });

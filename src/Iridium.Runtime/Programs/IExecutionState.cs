@@ -6,7 +6,7 @@ namespace Iridium.Runtime.Programs;
 internal interface IExecutionState
 {
     /// <summary>The machine of the current run; null for an interactive session before its first evaluation.</summary>
-    ProgramMachine? Current { get; }
+    RuntimeMachine? Current { get; }
 
     /// <summary>Running, Waiting, Restarting, or how the program ended.</summary>
     ProgramStatus Status { get; }

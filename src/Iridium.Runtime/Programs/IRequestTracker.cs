@@ -118,7 +118,7 @@ internal sealed record OutsideRequest(string Program, string Function, ByteStrin
     }
 
     /// <summary>Formats it as a call. The program must still be blocked on a request that blocks.</summary>
-    public string ToText(ProgramMachine program)
+    public string ToText(RuntimeMachine program)
     {
         var preview = new DataPreview(program.Machine);
         string arguments =

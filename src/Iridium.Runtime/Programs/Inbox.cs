@@ -206,7 +206,10 @@ internal sealed class Inbox
             Request = queued.IdempotencyKey.Length > 0 ? queued.RequestHash : 0,
         };
         if (_pending.TryGetValue(call.Key, out PendingCall? pending) && ReferenceEquals(pending.Call, queued))
-            (pending.Call, pending.Number) = (call, _tasksStarted + 1);
+        {
+            pending.Call = call;
+            pending.Number = _tasksStarted + 1;
+        }
         _tasks.Add(++_tasksStarted, call);
         Occurrences.Count(call, tasks: 1);
         return _tasksStarted;
@@ -288,10 +291,8 @@ internal sealed class Inbox
         _pending.Remove(call.Key);
         pending.IsCompleted = true;
         ClearCancellation(call);
-        (result.Number, result.At) = (
-            call.Number,
-            Math.Max(Math.Max(call.At, call.Due / TimeSpan.MicrosecondsPerMillisecond), now)
-        );
+        result.Number = call.Number;
+        result.At = Math.Max(Math.Max(call.At, call.Due / TimeSpan.MicrosecondsPerMillisecond), now);
         if (call.IdempotencyKey.Length > 0)
             result.Request = call.RequestHash;
         if (call.IsRetained)

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Google.Protobuf;
 using Iridium.Palladium;
+using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Protocol;
 using Iridium.Vm.Execution;
@@ -257,7 +258,7 @@ internal sealed partial class CallResult
                 HasAbsorbedCancellation = HasAbsorbedCancellation,
             };
 
-    private static string Shorten(string text) => text.Length <= MaxText ? text : $"{text[..MaxText]}…";
+    private static string Shorten(string text) => Excerpt.Of(text, MaxText);
 }
 
 internal static class ByteStrings

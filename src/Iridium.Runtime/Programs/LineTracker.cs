@@ -36,7 +36,8 @@ internal sealed class LineTracker
     /// </param>
     public LineTracker(HistoryCursor cursor, bool includesCurrent = false)
     {
-        (_cursor, _calls) = (cursor, cursor.CallsStarted);
+        _cursor = cursor;
+        _calls = cursor.CallsStarted;
         if (includesCurrent || cursor.Machine is not PythonMachine { Values: var values })
             return;
         foreach (SourcePoint point in SourcePoint.OfStack(values).Take(1))
@@ -61,16 +62,14 @@ internal sealed class LineTracker
             && (previous.Generation != _cursor.Generation || last.Coroutine == point.Coroutine);
         if (isSameFrame && Last!.Value.Point.Line == point.Line)
             return false;
-        (Last, _calls) = (
-            new LineStop(
-                _cursor.Position,
-                point,
-                _cursor.Generation,
-                isNewCall,
-                !isSameFrame && !point.IsFunctionStart
-            ),
-            _cursor.CallsStarted
+        Last = new LineStop(
+            _cursor.Position,
+            point,
+            _cursor.Generation,
+            isNewCall,
+            !isSameFrame && !point.IsFunctionStart
         );
+        _calls = _cursor.CallsStarted;
         return true;
     }
 }

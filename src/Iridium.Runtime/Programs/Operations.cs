@@ -40,7 +40,10 @@ internal sealed class Operations
         LoopState? restored
     )
     {
-        (_context, _log, _gate, _schedule) = (context, log, gate, schedule);
+        _context = context;
+        _log = log;
+        _gate = gate;
+        _schedule = schedule;
         _causes = causes;
         _settlements = settlements;
         if (restored is null)
@@ -64,7 +67,7 @@ internal sealed class Operations
     public bool IsCallingHost => _inFlight.Count > _byMessage.Count + _retries.Count;
 
     /// <summary>The calls to other programs, in no order.</summary>
-    public IReadOnlyCollection<Operation> ProgramCalls => _byMessage.Values;
+    public IReadOnlyCollection<Operation> PythonCalls => _byMessage.Values;
 
     /// <summary>When the earliest retry is due, on the monotonic clock.</summary>
     public long? NextRetry => _retries.Count == 0 ? null : _retries.Min.Due;
@@ -87,7 +90,7 @@ internal sealed class Operations
     /// <param name="chain">The programs that are blocked on it.</param>
     /// <returns>The reply to the machine: the operation's number, or an error.</returns>
     public HostResultData Start(
-        ProgramMachine machine,
+        RuntimeMachine machine,
         LoopRequest request,
         RecordedLimits limits,
         string? traceParent,
@@ -114,11 +117,9 @@ internal sealed class Operations
         };
         if (request is LoopRequest.StartCall call)
         {
-            (operation.Program, operation.Function, operation.Arguments) = (
-                call.Program,
-                call.Function,
-                call.Arguments.ToByteString()
-            );
+            operation.Program = call.Program;
+            operation.Function = call.Function;
+            operation.Arguments = call.Arguments.ToByteString();
             operation.Message = _schedule.NextMessageNumber();
             operation.Chain.AddRange(chain);
         }
@@ -126,7 +127,8 @@ internal sealed class Operations
         {
             if (function.TrySerialize(limits.PayloadBytes, out byte[] arguments) is { } unsendable)
                 return unsendable;
-            (operation.Function, operation.Arguments) = (function.Name, arguments.ToByteString());
+            operation.Function = function.Name;
+            operation.Arguments = arguments.ToByteString();
             operation.CallKey = callKey;
         }
         _log.Tracker?.Requested(OutsideRequest.Of(operation));
@@ -138,7 +140,7 @@ internal sealed class Operations
     }
 
     /// <summary>Has the node look for the decision of a host function, if that is pending.</summary>
-    public void Check(long number, ProgramMachine machine)
+    public void Check(long number, RuntimeMachine machine)
     {
         if (Find(number) is not { IsDeferred: true, RetryDue: > 0 } operation)
             return;
@@ -147,7 +149,7 @@ internal sealed class Operations
     }
 
     /// <summary>Repeats the host functions that an earlier activation had in flight, or pending.</summary>
-    public void ResumeFunctions(ProgramMachine machine)
+    public void ResumeFunctions(RuntimeMachine machine)
     {
         foreach (Operation deferred in _inFlight.Values.Where(operation => operation.IsDeferred))
             SetRetry(deferred, 0);
@@ -159,7 +161,7 @@ internal sealed class Operations
     /// Repeats the host functions whose delay has elapsed. No event records that, because a new activation repeats them
     /// anyway.
     /// </summary>
-    public void RetryDue(ProgramMachine machine)
+    public void RetryDue(RuntimeMachine machine)
     {
         while (NextRetry <= _log.Clock.Monotonic)
         {
@@ -177,7 +179,7 @@ internal sealed class Operations
                 .OrderBy(operation => operation.Number),
         ];
 
-    public void Emit(Operation operation, ProgramMachine machine, long acknowledged)
+    public void Emit(Operation operation, RuntimeMachine machine, long acknowledged)
     {
         if (!_log.IsLive)
             return;
@@ -259,7 +261,7 @@ internal sealed class Operations
     }
 
     /// <summary>Hands a result to the event loop.</summary>
-    public HostResultData Take(long number, ProgramMachine machine)
+    public HostResultData Take(long number, RuntimeMachine machine)
     {
         if (RemoveResult(number) is not { } result)
             return HostResultData.Cancelled;
@@ -396,14 +398,16 @@ internal sealed class Operations
             return;
         SetOverdue(operation, 0);
         SortedSet<long> messages = _messagesTo[operation.Program];
-        if (messages.Remove(operation.Message) && messages.Count == 0)
+        bool wasKnown = messages.Remove(operation.Message);
+        if (wasKnown && messages.Count == 0)
             _messagesTo.Remove(operation.Program);
     }
 
     private void SetRetry(Operation operation, long due)
     {
         _retries.Remove((operation.RetryDue, operation.Number));
-        if ((operation.RetryDue = due) > 0)
+        operation.RetryDue = due;
+        if (due > 0)
             _retries.Add((due, operation.Number));
     }
 

@@ -41,7 +41,8 @@ internal sealed class OutputGate(bool isDurable)
     public List<ProgramEvent> TakeCommit()
     {
         List<ProgramEvent> events = _events;
-        (_events, NeedsCommit) = ([], false);
+        _events = [];
+        NeedsCommit = false;
         _taken++;
         return events;
     }

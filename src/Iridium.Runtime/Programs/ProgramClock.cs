@@ -28,7 +28,11 @@ internal sealed class ProgramClock(ClockReading? restored)
         _wall = wall;
     }
 
-    public void Replay(ClockReading reading) => (_wall, _skew) = (reading.Wall, reading.Skew);
+    public void Replay(ClockReading reading)
+    {
+        _wall = reading.Wall;
+        _skew = reading.Skew;
+    }
 
     public long After(TimeSpan delay) => Monotonic + Math.Max(0, delay.Ticks / TimeSpan.TicksPerMicrosecond);
 

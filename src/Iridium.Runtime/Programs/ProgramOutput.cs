@@ -59,7 +59,8 @@ internal sealed class ProgramOutput(OutputGate gate, bool isDurable, long end, l
         if (_untaken.Count == 0)
             return [];
         List<OutputChunk> chunks = _untaken;
-        (_untaken, UntakenCharacters) = ([], 0);
+        _untaken = [];
+        UntakenCharacters = 0;
         return chunks;
     }
 

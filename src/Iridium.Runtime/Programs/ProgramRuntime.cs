@@ -46,7 +46,7 @@ internal sealed class ProgramRuntime
     private readonly ProgramOutput _output;
     private readonly HostCallBroker _host;
     private readonly RequestHandler _requests;
-    private readonly Executor _executor;
+    private readonly RuntimeExecutor _executor;
     private RuntimeCommit? _inFlight;
 
     private ProgramRuntime(ProgramContext context, ProgramSnapshot snapshot, long sequenceNr, long storedOutputEnd)
@@ -60,7 +60,7 @@ internal sealed class ProgramRuntime
         _output = new ProgramOutput(_gate, template.IsDurable, snapshot.OutputEnd, storedOutputEnd);
         _host = new HostCallBroker(context, _log, _gate, _inbox, snapshot);
         _requests = new RequestHandler(context, _inbox, _host.Schedule, _host.Ending, _log.Clock);
-        _executor = new Executor(context, _log, _gate, _inbox, _input, _output, _host, snapshot);
+        _executor = new RuntimeExecutor(context, _log, _gate, _inbox, _input, _output, _host, snapshot);
         Upgrades = new ProgramUpgrades(context, _log, _gate, _inbox, _input, _host, _executor, snapshot);
     }
 
@@ -118,7 +118,7 @@ internal sealed class ProgramRuntime
     /// When the latest of the calls to other programs that tasks await was started; null if there is none.
     /// </summary>
     public DateTimeOffset? AwaitsProgramSince =>
-        _host.Operations.ProgramCalls is { Count: > 0 } calls
+        _host.Operations.PythonCalls is { Count: > 0 } calls
             ? _log.Clock.ToWall(calls.Max(call => call.StartedAt))
             : null;
 
@@ -231,11 +231,9 @@ internal sealed class ProgramRuntime
     public bool HoldsSchedules { get; set; }
 
     private ScheduledCall? DueTimer =>
-        _host.NextTimer is { } timer
-        && timer.Due <= _log.Clock.Monotonic
-        && !(HoldsSchedules && timer.Recurrence is not null)
-            ? timer
-            : null;
+        _host.NextTimer is { } timer && timer.Due <= _log.Clock.Monotonic && !IsHeld(timer) ? timer : null;
+
+    private bool IsHeld(ScheduledCall timer) => HoldsSchedules && timer.Recurrence is not null;
 
     private long NextDeadline => Math.Min(_host.NextTimer?.Due ?? long.MaxValue, NextDeadlineWithoutTimers);
 
@@ -519,10 +517,10 @@ internal sealed class ProgramRuntime
         Tick(now);
     }
 
-    /// <inheritdoc cref="Executor.Evaluate"/>
+    /// <inheritdoc cref="RuntimeExecutor.Evaluate"/>
     public int Evaluate(Machine machine, IReadOnlyList<string> arguments) => _executor.Evaluate(machine, arguments);
 
-    /// <inheritdoc cref="Executor.Interrupt"/>
+    /// <inheritdoc cref="RuntimeExecutor.Interrupt"/>
     public void Interrupt() => _executor.Interrupt();
 
     /// <summary>Returns a snapshot that is not committed, together with the events that it has yet to apply.</summary>

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Iridium.Palladium;
+using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Upgrades;
 using Iridium.Vm.Execution;
@@ -45,7 +46,7 @@ internal sealed class ProgramUpgrades(
     Inbox inbox,
     ScriptInput input,
     HostCallBroker host,
-    Executor executor,
+    RuntimeExecutor executor,
     ProgramSnapshot snapshot
 )
 {
@@ -106,12 +107,10 @@ internal sealed class ProgramUpgrades(
         if (offer.Version <= context.Template.Version)
             return;
         // Later calls were meant for the new version. If it lacks their functions, they fail, and the upgrade does not.
-        (_offer, _queuedAtOffer) = (
-            offer,
-            new HashSet<Call>(
-                inbox.Queued.Where(call => call.AwaitsVersion != offer.Version),
-                ReferenceEqualityComparer.Instance
-            )
+        _offer = offer;
+        _queuedAtOffer = new HashSet<Call>(
+            inbox.Queued.Where(call => call.AwaitsVersion != offer.Version),
+            ReferenceEqualityComparer.Instance
         );
     }
 
@@ -134,8 +133,11 @@ internal sealed class ProgramUpgrades(
     {
         if (!IsDue)
             return false;
-        (UpgradeOffer offer, HashSet<Call> queued) = (_offer!, _queuedAtOffer!);
-        (_offer, _queuedAtOffer, _inheritedCall) = (null, null, null);
+        UpgradeOffer offer = _offer!;
+        HashSet<Call> queued = _queuedAtOffer!;
+        _offer = null;
+        _queuedAtOffer = null;
+        _inheritedCall = null;
         // The calls that have waited for the upgrade must not reach the host before a rejection is stored, or a crash
         // could let them run on both versions.
         log.RequireEntry();
@@ -196,7 +198,8 @@ internal sealed class ProgramUpgrades(
 
     public UpgradeOutcome? TakeOutcome()
     {
-        (UpgradeOutcome? outcome, _outcome) = (_outcome, null);
+        UpgradeOutcome? outcome = _outcome;
+        _outcome = null;
         return outcome;
     }
 
@@ -215,7 +218,7 @@ internal sealed class ProgramUpgrades(
     private static string ReasonOf(UpgradeResult.Rejected rejected)
     {
         string reason = $"{rejected.Reason}\n{rejected.Traceback}".TrimEnd();
-        return (reason.Length <= MaxReason ? reason : $"{reason[..MaxReason]}…").AsStored();
+        return Excerpt.Of(reason, MaxReason).AsStored();
     }
 
     private UpgradeOutcome Commit(UpgradeResult.Upgraded upgraded, ProgramVersion target, UpgradeHost staging)

@@ -35,7 +35,8 @@ internal sealed class ProgressCheck(Progress? restored)
     /// <returns>How the step differs from the recorded one; null if it does not.</returns>
     public string? Step(ReadOnlySpan<byte> outcome, long fuel)
     {
-        (Steps, _fuel) = (Steps + 1, fuel);
+        Steps = Steps + 1;
+        _fuel = fuel;
         _checksum = BitOperations.Crc32C(_checksum, Crc32.HashToUInt32(outcome)) + 1;
         while (_expected.TryPeek(out (Progress Progress, bool ChecksFuel) next) && next.Progress.Steps == Steps)
         {

@@ -100,7 +100,8 @@ internal sealed partial class Recurrence
                 ? !fields[^4].StartsWith('*')
                 : fields is not ["@hourly" or "@every_minute" or "@every_second"];
         DateTimeZone zone = DateTimeZoneProviders.Tzdb[Zone];
-        (DateTime from, bool isInclusive) = (after.UtcDateTime, false);
+        DateTime from = after.UtcDateTime;
+        bool isInclusive = false;
         while (true)
         {
             // Cronos gets local times marked as UTC, because its own conversion would read the node's time zone files.
@@ -114,14 +115,18 @@ internal sealed partial class Recurrence
             {
                 if (isFixedHour && local < end + zone.GetUtcOffset(interval.End).ToTimeSpan())
                     return end;
-                (from, isInclusive) = (end, true);
+                from = end;
+                isInclusive = true;
             }
             else if (
                 isFixedHour
                 && readings == 2
                 && zone.MapLocal(LocalDateTime.FromDateTime(local)).LateInterval.Equals(interval)
             )
-                (from, isInclusive) = (local - offset, false);
+            {
+                from = local - offset;
+                isInclusive = false;
+            }
             else
                 return local - offset;
         }

@@ -181,7 +181,7 @@ internal sealed class RequestHandler(
         return default;
     }
 
-    public Decision OnCancel(CancelCall cancel, CallResult? stored, Executor executor)
+    public Decision OnCancel(CancelCall cancel, CallResult? stored, RuntimeExecutor executor)
     {
         var key = CallKey.Parse(cancel.Key);
         if (inbox.FindPending(key) is not { } call)

@@ -41,15 +41,13 @@ internal static class Restoration
         state.CancelledTimers.Clear();
         if (state.Ending is { IsUndoable: true })
             state.Ending = null;
-        (state.Machine, state.Pending) = (
-            new MachineState
-            {
-                Machine = running.BeforeCall,
-                Fuel = running.Fuel,
-                HostCalls = running.HostCalls,
-            },
-            null
-        );
+        state.Machine = new MachineState
+        {
+            Machine = running.BeforeCall,
+            Fuel = running.Fuel,
+            HostCalls = running.HostCalls,
+        };
+        state.Pending = null;
         if (state.Loop is not { } loop)
             return;
         Replace(
@@ -74,22 +72,21 @@ internal static class Restoration
         past.LineIds.Clear();
         Replace(past.Senders, present.Senders);
         Replace(past.Outgoing, present.Outgoing);
-        (past.Machine.HostCalls, past.Machine.Fuel) = (present.Machine.HostCalls + NumberGap, present.Machine.Fuel + 1);
-        (past.Messages, past.DelayedCalls, past.RandomNumbers) = (
-            Math.Max(present.Messages, present.Clock.Wall + present.Clock.Skew) + MessageGap,
-            present.DelayedCalls,
-            present.RandomNumbers + NumberGap
-        );
-        (past.Progress, past.Clock, past.OutputEnd, past.Identity.Engine) = (
-            present.Progress,
-            present.Clock,
-            present.OutputEnd,
-            present.Identity.Engine
-        );
+        past.Machine.HostCalls = present.Machine.HostCalls + NumberGap;
+        past.Machine.Fuel = present.Machine.Fuel + 1;
+        past.Messages = Math.Max(present.Messages, present.Clock.Wall + present.Clock.Skew) + MessageGap;
+        past.DelayedCalls = present.DelayedCalls;
+        past.RandomNumbers = present.RandomNumbers + NumberGap;
+        past.Progress = present.Progress;
+        past.Clock = present.Clock;
+        past.OutputEnd = present.OutputEnd;
+        past.Identity.Engine = present.Identity.Engine;
         past.Identity.Node = present.Identity.Node;
         // The timers of the past fire again, and are new causes.
         past.Causes.Salt = present.Causes.Salt + NumberGap;
-        (past.Calls, past.Failures, past.Run) = (present.Calls, present.Failures, present.Run);
+        past.Calls = present.Calls;
+        past.Failures = present.Failures;
+        past.Run = present.Run;
         if (past.Pending is { Message: > 0 })
             past.Pending.Message = ++past.Messages;
         if (past.Loop is not { } loop)

@@ -149,7 +149,8 @@ internal sealed class RetryReplay : IRequestTracker
         bool isRetried = _attempt.Failure.Call is { } failed && FailedAttempt.IsSame(call, failed);
         if (isRetried)
             Result = result;
-        if (ended.IsFailure && (isRetried || ended.IsDelivered || !_failedBefore.Contains(call.Function)))
+        bool mustSucceed = isRetried || ended.IsDelivered || !_failedBefore.Contains(call.Function);
+        if (ended.IsFailure && mustSucceed)
             RefuseFailure(ended);
         else if (ended.IsDelivered)
             NewResults.Add((call, result));

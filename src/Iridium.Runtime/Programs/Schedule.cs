@@ -21,7 +21,8 @@ internal sealed class Schedule
             AddTimer(timer);
         foreach (ScheduledCall message in snapshot.Outgoing)
             AddOutgoing(message);
-        (Messages, _delayedCalls) = (snapshot.Messages, snapshot.DelayedCalls);
+        Messages = snapshot.Messages;
+        _delayedCalls = snapshot.DelayedCalls;
     }
 
     /// <summary>The number of the latest call or send to another program.</summary>
@@ -153,7 +154,8 @@ internal sealed class Schedule
     {
         snapshot.Timers.AddRange(Timers);
         snapshot.Outgoing.AddRange(Outgoing);
-        (snapshot.Messages, snapshot.DelayedCalls) = (Messages, _delayedCalls);
+        snapshot.Messages = Messages;
+        snapshot.DelayedCalls = _delayedCalls;
     }
 
     private static (long, long, long) OrderOf(ScheduledCall timer) => (timer.Due, Math.Abs(timer.Number), timer.Number);

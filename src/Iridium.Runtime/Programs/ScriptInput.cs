@@ -52,7 +52,8 @@ internal sealed class ScriptInput
     public void Reset()
     {
         _lines.Clear();
-        (Bytes, IsClosed) = (0, false);
+        Bytes = 0;
+        IsClosed = false;
     }
 
     public void Save(ProgramSnapshot snapshot)

@@ -70,7 +70,9 @@ internal sealed class Timeline(
     /// <summary>Returns the upgrade or restore whose snapshot starts a segment; null if there is none.</summary>
     private TimelineEntry? ChangeBefore(int segment)
     {
-        (int from, int to, HistorySegment next) = (VersionOf(segment - 1), VersionOf(segment), segments[segment]);
+        int from = VersionOf(segment - 1);
+        int to = VersionOf(segment);
+        HistorySegment next = segments[segment];
         VersionChange? restore = segments[segment - 1].FinalRestore;
         if (restore is null && from == to)
             return null;
@@ -163,7 +165,8 @@ internal sealed class Timeline(
         long last = next is null
             ? end
             : next.Position - (ChangeBefore(index + 1) is { Kind: TimelineEntryKind.Upgrade } ? 1 : 0);
-        (HistorySegment segment, long steps) = (segments[index], next?.Steps ?? long.MaxValue);
+        HistorySegment segment = segments[index];
+        long steps = next?.Steps ?? long.MaxValue;
         var key = new TimelineCache.Key(
             instance,
             segment.Time,
@@ -205,8 +208,12 @@ internal sealed class Timeline(
 
         public Recorder(HistorySegment segment, long endPosition, long endSteps)
         {
-            (_segment, _runtime, _limit, _now) = (segment, segment.Restore(), (endPosition, endSteps), segment.Time);
-            (_commits, _moves) = ([], []);
+            _segment = segment;
+            _runtime = segment.Restore();
+            _limit = (endPosition, endSteps);
+            _now = segment.Time;
+            _commits = [];
+            _moves = [];
             _clock = _runtime.Now;
             foreach (StoredEntry item in segment.Entries)
             {
@@ -215,7 +222,8 @@ internal sealed class Timeline(
                 foreach (ProgramEvent happened in entry.Events.Where(happened => happened.Moved is not null))
                     _moves.Enqueue((happened.Moved, item.Timestamp));
             }
-            (_runtime.Observer, _preview) = (this, new DataPreview(Machine.Create(Machine.Image)));
+            _runtime.Observer = this;
+            _preview = new DataPreview(Machine.Create(Machine.Image));
             if (segment.Snapshot is null)
                 Begin(TopLevelKey, _now, Entry(TimelineEntryKind.TopLevel, segment.Context.Template.File));
             else
@@ -509,7 +517,9 @@ internal sealed class Timeline(
             // call before it started.
             long fuel = _runtime.Execution.Fuel;
             AddMoves(_runtime.Steps, fuel - 1);
-            if (fuel < _limit.Position || _limit.Steps == long.MaxValue || (fuel == _limit.Position && entry.IsStep))
+            bool isWithinLimit =
+                fuel < _limit.Position || _limit.Steps == long.MaxValue || (fuel == _limit.Position && entry.IsStep);
+            if (isWithinLimit)
                 Marks.Add(new Mark(key, IsEnd: false, time, describe ?? (() => entry)));
         }
 
@@ -518,7 +528,8 @@ internal sealed class Timeline(
             if (_runtime.Steps >= _limit.Steps)
                 return;
             AddMoves(_runtime.Steps, long.MaxValue);
-            (long position, StoredEntry? commit) = (Position, Commit());
+            long position = Position;
+            StoredEntry? commit = Commit();
             _clock = _runtime.Now;
             _now = Latest(_now, commit?.Timestamp ?? _now);
             Marks.Add(

@@ -15,7 +15,7 @@ internal sealed class UpgradeHost(
     ProgramClock clock,
     Schedule schedule,
     Inbox inbox,
-    Executor executor,
+    RuntimeExecutor executor,
     long hostCalls
 ) : IUpgradeHost
 {

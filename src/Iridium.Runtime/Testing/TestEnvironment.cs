@@ -24,7 +24,8 @@ internal sealed class TestEnvironment : VirtualEnvironment
 
     public TestEnvironment(VirtualCluster cluster)
     {
-        (_cluster, _began) = (cluster, cluster.Now);
+        _cluster = cluster;
+        _began = cluster.Now;
         _schedule = new Schedule(new ProgramSnapshot(), _clock);
         _timers = new ProgramTimers(
             Id,
@@ -65,7 +66,7 @@ internal sealed class TestEnvironment : VirtualEnvironment
         _cluster.SetAlarm(RuntimeOptions.DefaultCallTimeout, () => Complete(number, HostResultData.Cancelled));
     }
 
-    public override HostResultData Perform(string function, ProgramCalls test)
+    public override HostResultData Perform(string function, PythonCalls test)
     {
         _clock.Advance(_cluster.Now);
         return function switch

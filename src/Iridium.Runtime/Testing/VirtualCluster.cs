@@ -274,10 +274,12 @@ internal sealed class VirtualCluster(
         (string name, ProgramRuntime program) = _programs.GetAt(index);
         if (program.NextWakeUp <= Now)
             program.Tick(Now);
-        (bool isBusy, long before) = (program.CanRun, program.Execution.Fuel);
+        bool isBusy = program.CanRun;
+        long before = program.Execution.Fuel;
         if (isBusy)
             program.RunSlice(Engine, SliceFuel, Now);
-        if ((_fuel += program.Execution.Fuel - before) > limits.Fuel)
+        _fuel += program.Execution.Fuel - before;
+        if (_fuel > limits.Fuel)
             throw new LimitException(
                 nameof(Limits.Fuel),
                 $"The programs of the test were ended after {limits.Fuel} instructions: see Limits.Fuel."

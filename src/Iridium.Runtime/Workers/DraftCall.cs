@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 using Iridium.Palladium.Debugging;
+using Iridium.Palladium.Errors;
 using Iridium.Runtime.Programs;
 using Iridium.Runtime.Protocol;
 using Iridium.Vm.Execution;
@@ -44,7 +45,7 @@ internal sealed class DraftCall(TryDraft request, ImageCache images, IEngine eng
         );
     }
 
-    private static string Shorten(string text) => text.Length > MaxText ? $"{text[..MaxText]}…" : text;
+    private static string Shorten(string text) => Excerpt.Of(text, MaxText);
 
     private static ImmutableArray<ProgramVariable> VariablesOf(ProgramRuntime copy) =>
         copy.Execution.Current is { } current

@@ -1,5 +1,6 @@
 using Iridium.Palladium;
 using Iridium.Palladium.Code;
+using Iridium.Palladium.Errors;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
 
@@ -61,7 +62,7 @@ internal sealed class DraftTestRun
     private static bool IsOwnTestFile(string path) =>
         path.Split('/') is [_] or ["tests", ..] && PythonTests.IsTestFile(path);
 
-    private static string? Shorten(string? text) => text?.Length > MaxText ? $"{text[..MaxText]}…" : text;
+    private static string? Shorten(string? text) => text is null ? null : Excerpt.Of(text, MaxText);
 
     private void Run(string path, MeteredEngine meter)
     {

@@ -173,7 +173,7 @@ internal sealed class FilterRunner(
         return Outcome(SearchVerdict.Match, "") with { Values = [.. values] };
     }
 
-    private CompiledQuery Compile(ProgramMachine program, string expression)
+    private CompiledQuery Compile(RuntimeMachine program, string expression)
     {
         CompiledQuery query = images.Compile(program.Machine.Image, program.Module, expression, out bool isNew);
         _fuel += isNew ? CompileFuel : 0;

@@ -100,12 +100,13 @@ internal sealed class HistoryRestorer(ProgramContext context, StoredHistory stor
         Replay(copy, cancellationToken);
         // The calls that an event has accepted belong to it, unless they ran only after the upgrade.
         long start = copy.Execution.Fuel;
-        while (
-            (!isBeforeUpgrade || copy.Execution.Current!.IsRunning)
-            && copy.Execution.Fuel - start < copy.Limits.CallFuel
-            && copy.RunCopy(engine, SliceFuel)
-        )
+        while (copy.Execution.Fuel - start < copy.Limits.CallFuel)
+        {
+            bool belongsToEvent = !isBeforeUpgrade || copy.Execution.Current!.IsRunning;
+            if (!belongsToEvent || !copy.RunCopy(engine, SliceFuel))
+                break;
             cancellationToken.ThrowIfCancellationRequested();
+        }
         if (copy.Execution.HasEnded)
             throw new RequestRejectedException($"'{context.Id}' had ended at {point}. Choose an earlier point.");
         byte[] snapshot = copy.Fork().Snapshot;

@@ -22,7 +22,7 @@ internal static class ProgramInspector
             slice++
         )
             runtime.RunSlice(debugger, 1, now);
-        ProgramMachine current = runtime.Execution.Current!;
+        RuntimeMachine current = runtime.Execution.Current!;
         return new StateInspected(
             kind == ProgramKind.Service ? [.. current.Calls!.Functions] : [],
             [.. runtime.Timers.Take(MaxTimers)],

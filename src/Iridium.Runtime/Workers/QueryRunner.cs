@@ -74,7 +74,8 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramContext context
             used += (_evaluation?.Fuel ?? 0) - before;
             if (response is null)
                 break;
-            (Requester requester, _evaluation) = (_queue.Dequeue().Requester, null);
+            Requester requester = _queue.Dequeue().Requester;
+            _evaluation = null;
             _known.Remove(KeyOf(requester));
             runtime.Respond(requester, response);
             // Compiling takes as long as a slice, but no fuel.
@@ -93,7 +94,7 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramContext context
         {
             if (_evaluation is null)
             {
-                ProgramMachine current = runtime.Execution.Current!;
+                RuntimeMachine current = runtime.Execution.Current!;
                 CompiledQuery query = images.Compile(
                     current.Machine.Image,
                     current.Module,

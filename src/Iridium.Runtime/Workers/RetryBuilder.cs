@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Google.Protobuf;
+using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Programs;
 
@@ -23,8 +24,7 @@ internal sealed class RetryBuilder(
 
     private Happening.Ended Failure => attempt.Failure;
 
-    public static string Shorten(string text) =>
-        (text.Length <= RetrySummary.MaxText ? text : $"{text[..(RetrySummary.MaxText - 1)]}…").AsStored();
+    public static string Shorten(string text) => Excerpt.Within(text, RetrySummary.MaxText).AsStored();
 
     /// <summary>Describes the failed call, so that it can be sent again.</summary>
     public RetryVerdict.Found Describe()

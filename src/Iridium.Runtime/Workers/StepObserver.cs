@@ -71,7 +71,8 @@ internal sealed class StepObserver(ProgramRuntime runtime) : IRuntimeObserver
     private string? SpanOf(Call call)
     {
         bool isLinked = call.CallMode != CallMode.Call;
-        if (!IsTracing || !runtime.IsLive || (!isLinked && call.TraceParent.Length == 0))
+        bool lacksParent = !isLinked && call.TraceParent.Length == 0;
+        if (!IsTracing || !runtime.IsLive || lacksParent)
             return null;
         _spans ??= [];
         if (_spans.TryGetValue(KeyOf(call), out string? known))

@@ -10,7 +10,7 @@ public sealed class MemoryEstimateTests
 {
     private const int Large = 3_000_000;
 
-    private readonly ProgramMachine _program;
+    private readonly RuntimeMachine _program;
 
     public MemoryEstimateTests()
     {
@@ -37,7 +37,7 @@ public sealed class MemoryEstimateTests
             PythonScript.Compile(Source).Verified,
             new Vm.Isa.Limits { HeapBytes = 16 << 20 }
         );
-        _program = new ProgramMachine(machine, new RecordedLimits(), tenant: "", module: "", new MachineState());
+        _program = new RuntimeMachine(machine, new RecordedLimits(), tenant: "", module: "", new MachineState());
         Finish();
     }
 

@@ -49,7 +49,7 @@ internal sealed class RuntimeDriver
     public DateTimeOffset? NextWakeUp => _programs.Values.Min(program => program.Runtime.NextWakeUp);
 
     public static Invoke Invocation(string function, params object?[] arguments) =>
-        new(function, ProgramCalls.Arguments(ValueReader.For(Naming.Default), arguments), CallMode.Call);
+        new(function, PythonCalls.Arguments(ValueReader.For(Naming.Default), arguments), CallMode.Call);
 
     public DrivenProgram Add(string name, string source, ProgramKind kind = ProgramKind.Service)
     {

@@ -9,7 +9,7 @@ namespace Iridium.Actors.Tests.Workers;
 [Trait("Category", "Long")]
 public sealed class HostileWorkerTests
 {
-    private static readonly byte[] One = ProgramCalls.Arguments(ValueReader.For(Naming.Default), [1]);
+    private static readonly byte[] One = PythonCalls.Arguments(ValueReader.For(Naming.Default), [1]);
 
     [Fact]
     public async Task A_worker_that_hangs_floods_or_breaks_the_protocol_is_replaced_and_the_call_runs_once()

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
 using Iridium.Node.Client;
+using Iridium.Node.Commands;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Tests.Client;

@@ -5,6 +5,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Iridium.Actors;
 using Iridium.Node.Client;
+using Iridium.Node.Commands;
 using Iridium.Node.Options;
 using Iridium.Node.Shell;
 using Iridium.Palladium;

@@ -2,8 +2,10 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Iridium.Node.Endpoints;
+using Iridium.Node.Options;
 using Iridium.Node.Shell;
 using Iridium.Node.Terminal;
+using Iridium.Node.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
@@ -27,7 +29,7 @@ public sealed class RemoteShellTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        ListenOptions? endpoint = null;
+        Microsoft.AspNetCore.Server.Kestrel.Core.ListenOptions? endpoint = null;
         builder
             .WebHost.UseKestrelCore()
             .ConfigureKestrel(kestrel =>

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Iridium.Node.Hosting;
+using Iridium.Node.Endpoints;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Tests.Hosting;

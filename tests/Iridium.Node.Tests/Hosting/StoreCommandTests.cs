@@ -1,3 +1,4 @@
+using Iridium.Node.Commands;
 using Iridium.Node.Hosting;
 using Iridium.Node.Options;
 

@@ -1,5 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
-using Iridium.Node.Hosting;
+using Iridium.Node.Endpoints;
 using Iridium.Node.Operations;
 using Iridium.Node.Options;
 

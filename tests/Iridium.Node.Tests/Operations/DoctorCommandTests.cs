@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using Akka.Configuration;
-using Iridium.Node.Hosting;
+using Iridium.Node.Endpoints;
 using Iridium.Node.Operations;
 using Iridium.Node.Options;
 

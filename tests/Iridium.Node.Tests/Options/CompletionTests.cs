@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Iridium.Node.Client;
+using Iridium.Node.Commands;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Tests.Options;

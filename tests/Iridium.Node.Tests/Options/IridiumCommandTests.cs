@@ -1,3 +1,4 @@
+using Iridium.Node.Commands;
 using Iridium.Node.Endpoints;
 using Iridium.Node.Options;
 

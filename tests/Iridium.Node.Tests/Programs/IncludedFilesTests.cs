@@ -1,4 +1,5 @@
 using Iridium.Node.Programs;
+using Iridium.Node.Shell;
 using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Tests.Programs;

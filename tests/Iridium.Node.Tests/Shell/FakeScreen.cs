@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 using Iridium.Node.Shell;
+using Iridium.Node.Text;
 
 namespace Iridium.Node.Tests.Shell;
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Iridium.Actors;
+using Iridium.Node.Options;
 using Iridium.Node.Shell;
 using Iridium.Vm.Execution;
 

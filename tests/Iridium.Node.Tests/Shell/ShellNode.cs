@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
 using Iridium.Actors;
-using Iridium.Node.Programs;
+using Iridium.Node.Options;
 using Iridium.Node.Shell;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

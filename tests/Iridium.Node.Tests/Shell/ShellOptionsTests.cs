@@ -1,6 +1,5 @@
 using Akka.Configuration;
 using Iridium.Node.Options;
-using Iridium.Node.Shell;
 
 namespace Iridium.Node.Tests.Shell;
 

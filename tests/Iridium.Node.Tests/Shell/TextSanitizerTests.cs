@@ -2,6 +2,7 @@ using System.Globalization;
 using FsCheck;
 using FsCheck.Fluent;
 using Iridium.Node.Shell;
+using Iridium.Node.Text;
 
 namespace Iridium.Node.Tests.Shell;
 

@@ -1,8 +1,8 @@
 using System.Text;
 using Iridium.Actors;
 using Iridium.Node.Options;
-using Iridium.Node.Programs;
 using Iridium.Node.Shell;
+using Iridium.Node.Text;
 using Iridium.Runtime.Prompt;
 using Iridium.Vm.Execution;
 

@@ -1,6 +1,6 @@
-using Iridium.Node.Shell;
 using Iridium.Node.Terminal;
 using Iridium.Node.Tests.Shell;
+using Iridium.Node.Text;
 
 namespace Iridium.Node.Tests.Terminal;
 

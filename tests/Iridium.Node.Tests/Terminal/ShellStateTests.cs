@@ -4,6 +4,7 @@ using FsCheck;
 using FsCheck.Fluent;
 using Iridium.Node.Shell;
 using Iridium.Node.Terminal;
+using Iridium.Node.Text;
 
 namespace Iridium.Node.Tests.Terminal;
 

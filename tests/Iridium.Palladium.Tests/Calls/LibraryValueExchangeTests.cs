@@ -101,9 +101,6 @@ public sealed class LibraryValueExchangeTests
 
     private static JsonElement AsResult(PythonProgram program) =>
         new ValueWriter(JsonSerializerOptions.Default).Write<JsonElement>(
-            DataReader.ToHostValue(
-                ProgramCalls.Serialize(program.Get<Value>("value"), maxBytes: 10_000),
-                isPublic: true
-            )
+            DataReader.ToHostValue(PythonCalls.Serialize(program.Get<Value>("value"), maxBytes: 10_000), isPublic: true)
         );
 }

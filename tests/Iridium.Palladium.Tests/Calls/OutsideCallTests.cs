@@ -42,7 +42,7 @@ public sealed class OutsideCallTests
         class Helper: pass
         """;
 
-    private static readonly byte[] NoArguments = ProgramCalls.Arguments(ValueReader.For(Naming.Default), []);
+    private static readonly byte[] NoArguments = PythonCalls.Arguments(ValueReader.For(Naming.Default), []);
 
     private static readonly HostFunctions Host = new HostFunctions()
         .Add("charge", () => 1)
@@ -62,7 +62,7 @@ public sealed class OutsideCallTests
     public void Only_the_main_modules_own_functions_can_be_called(string names, bool isCallable) =>
         Assert.All(names.Split(' '), name =>
         {
-            ProgramCalls calls = Start(Shop).Calls;
+            PythonCalls calls = Start(Shop).Calls;
             Exception? failure = Record.Exception(() => calls.Begin(name, NoArguments));
             if (isCallable)
                 Assert.Null(failure);
@@ -73,7 +73,7 @@ public sealed class OutsideCallTests
     [Fact]
     public void The_error_lists_the_programs_own_functions()
     {
-        ProgramCalls calls = Start(Shop).Calls;
+        PythonCalls calls = Start(Shop).Calls;
         Assert.Equal(["assigned", "audit", "cached", "partial", "plain", "wrapped"], calls.Functions.Order());
         Assert.Equal(
             "The program has no function 'charge'. It has pay.",
@@ -88,7 +88,7 @@ public sealed class OutsideCallTests
     [Fact]
     public void A_program_can_send_to_its_private_functions_and_such_a_call_can_be_undone()
     {
-        (PythonMachine machine, ProgramCalls calls) = Start(Shop);
+        (PythonMachine machine, PythonCalls calls) = Start(Shop);
         for (int call = 0; call < 2; call++)
         {
             calls.Begin("_private", NoArguments, isInternal: true);
@@ -124,7 +124,7 @@ public sealed class OutsideCallTests
             del garbage
             def count(): return len(Base.__subclasses__())
             """;
-        (PythonMachine measured, ProgramCalls calls) = Start(Source);
+        (PythonMachine measured, PythonCalls calls) = Start(Source);
         (PythonMachine untouched, _) = Start(Source);
         Assert.InRange(calls.MeasureLiveBytes(), 200_000, 650_000);
         Assert.Equal(["count"], calls.Functions);
@@ -176,7 +176,7 @@ public sealed class OutsideCallTests
         }
     }
 
-    private static (PythonMachine Machine, ProgramCalls Calls) Start(string source)
+    private static (PythonMachine Machine, PythonCalls Calls) Start(string source)
     {
         PythonScript script = PythonScript.Compile(
             source,
@@ -185,7 +185,7 @@ public sealed class OutsideCallTests
         );
         Assert.Empty(script.Errors);
         var machine = new PythonMachine(Verifier.Verify(script.Image!, library: StandardLibrary.Instance).Image!);
-        var calls = new ProgramCalls(machine, new Limits(), Naming.Default, Host);
+        var calls = new PythonCalls(machine, new Limits(), Naming.Default, Host);
         Run(machine);
         Assert.Null(machine.Values.Exceptions.Uncaught);
         return (machine, calls);

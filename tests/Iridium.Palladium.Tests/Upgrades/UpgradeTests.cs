@@ -207,7 +207,7 @@ public class UpgradeTests(ITestOutputHelper output)
     {
         var program = new UpgradedProgram("def expire(seat): pass");
         program.Held.Add(
-            new HeldCall("a timer", "expire", ProgramCalls.Arguments(ValueReader.For(Naming.Default), ["a1"]))
+            new HeldCall("a timer", "expire", PythonCalls.Arguments(ValueReader.For(Naming.Default), ["a1"]))
         );
         Assert.Contains(expected, program.Reject(source));
         program.Upgrade("def expire(seat, reason=''): pass");

@@ -175,7 +175,10 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
             {
                 // After a restart, a failover or a silent connection, the other pooled connections are useless too.
                 ReplacePool(pool);
-                if (transaction.MayHaveCommitted(error) || ++lostConnections == MaxAttempts)
+                if (transaction.MayHaveCommitted(error))
+                    throw;
+                lostConnections++;
+                if (lostConnections == MaxAttempts)
                     throw;
                 Logger.LogDebug(
                     "Repeating a transaction on {Store} that lost its connection: {Reason}",

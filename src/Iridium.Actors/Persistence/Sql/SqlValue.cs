@@ -11,7 +11,14 @@ internal readonly struct SqlValue
         long integer = 0,
         object? reference = null,
         ReadOnlyMemory<byte> bytes = default
-    ) => (Type, IsNull, Integer, Reference, Bytes) = (type, isNull, integer, reference, bytes);
+    )
+    {
+        Type = type;
+        IsNull = isNull;
+        Integer = integer;
+        Reference = reference;
+        Bytes = bytes;
+    }
 
     public SqlType Type { get; }
 

@@ -25,7 +25,8 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
 
     public SqliteSession(string path, bool canCreate, TimeSpan timeout, CancellationToken closing)
     {
-        (_timeout, _closing) = (timeout, closing);
+        _timeout = timeout;
+        _closing = closing;
         SqliteOpenMode mode = canCreate ? SqliteOpenMode.ReadWriteCreate : SqliteOpenMode.ReadWrite;
         _connection = new SqliteConnection(
             new SqliteConnectionStringBuilder
@@ -137,9 +138,12 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
             SqlValue[] arguments = statement.Arguments;
             for (int i = 0; i < arguments.Length; i++)
                 SqliteException.ThrowExceptionForRC(prepared.Bind(i + 1, arguments[i]), _handle);
-            int code;
-            while ((code = raw.sqlite3_step(prepared.Handle)) == raw.SQLITE_ROW)
+            int code = raw.sqlite3_step(prepared.Handle);
+            while (code == raw.SQLITE_ROW)
+            {
                 statement.Read(prepared);
+                code = raw.sqlite3_step(prepared.Handle);
+            }
             if (IsBusy(code))
                 return false;
             statement.Changes = raw.sqlite3_changes(_handle);

@@ -17,7 +17,8 @@ internal sealed class SqliteWorkers
     /// <param name="canReconnect">False if the data lives only as long as the connection.</param>
     public SqliteWorkers(int count, Func<SqliteSession> connect, bool canReconnect)
     {
-        (_connect, _canReconnect) = (connect, canReconnect);
+        _connect = connect;
+        _canReconnect = canReconnect;
         using (ExecutionContext.SuppressFlow())
         {
             _threads =

@@ -23,8 +23,12 @@ internal sealed class StoreLocation
 
     private readonly string _description;
 
-    private StoreLocation(SqlDialect dialect, string target, string description) =>
-        (Dialect, Target, _description) = (dialect, target, description);
+    private StoreLocation(SqlDialect dialect, string target, string description)
+    {
+        Dialect = dialect;
+        Target = target;
+        _description = description;
+    }
 
     public SqlDialect Dialect { get; }
 

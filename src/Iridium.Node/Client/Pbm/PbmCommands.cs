@@ -102,7 +102,9 @@ internal static class PbmCommands
             PbmArgument? argument = command.Arguments.FirstOrDefault(a =>
                 word == $"-{a.Letter}" || word == $"--{a.Name}"
             );
-            if (argument is not null && ++at == words.Count)
+            if (argument is not null)
+                at++;
+            if (argument is not null && at == words.Count)
                 throw Invalid($"`{word}` needs a value", name, $"give {argument.Meaning}");
             bool isOption = word.StartsWith('-') && argument is null;
             argument ??= isOption ? null : command.Arguments.FirstOrDefault(a => !arguments.ContainsKey(a.Name));

@@ -3,8 +3,10 @@ using System.Collections.Immutable;
 using System.IO.Pipelines;
 using System.Text;
 using System.Threading.Channels;
+using Iridium.Node.Options;
 using Iridium.Node.Shell;
 using Iridium.Node.Terminal;
+using Iridium.Node.Text;
 
 namespace Iridium.Node.Endpoints;
 

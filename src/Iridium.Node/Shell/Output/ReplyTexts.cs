@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Iridium.Actors;
-using Iridium.Node.Programs;
+using Iridium.Node.Text;
 using Iridium.Palladium;
 using static System.FormattableString;
 
@@ -153,7 +153,8 @@ internal static partial class ReplyTexts
 
     private static ImmutableArray<ScreenLine> Started(ShellReply.Started started)
     {
-        (Deployment deployment, string name) = (started.Deployment, started.Id.Name);
+        Deployment deployment = started.Deployment;
+        string name = started.Id.Name;
         if (deployment.IsNew && !started.IsNew)
             return Deployed(deployment);
         return

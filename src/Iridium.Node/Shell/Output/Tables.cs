@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Iridium.Actors;
+using Iridium.Node.Text;
 using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Shell;

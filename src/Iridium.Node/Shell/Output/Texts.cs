@@ -1,5 +1,6 @@
 using System.Globalization;
 using Iridium.Actors;
+using Iridium.Node.Text;
 using Iridium.Vm.Execution;
 
 namespace Iridium.Node.Shell;

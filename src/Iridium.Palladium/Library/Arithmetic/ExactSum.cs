@@ -54,7 +54,8 @@ internal sealed class ExactSum
             low = sum.Low;
         }
         // If the remainder is exactly half an ulp, the next partial sum breaks the tie.
-        if (index > 0 && (low < 0 && _parts[index - 1] < 0 || low > 0 && _parts[index - 1] > 0))
+        bool breaksTie = index > 0 && (low < 0 && _parts[index - 1] < 0 || low > 0 && _parts[index - 1] > 0);
+        if (breaksTie)
         {
             double twice = low * 2;
             double next = high + twice;

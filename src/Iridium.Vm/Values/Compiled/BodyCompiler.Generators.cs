@@ -162,8 +162,13 @@ internal sealed unsafe partial class BodyCompiler
         WritePerform(index);
     }
 
-    private bool TryReserveDirectYield(int index) =>
-        _body.AllowsDirectResumption && (_savedRegisters += KeptRegisters(index).Count()) <= MaxSavedRegisters;
+    private bool TryReserveDirectYield(int index)
+    {
+        if (!_body.AllowsDirectResumption)
+            return false;
+        _savedRegisters += KeptRegisters(index).Count();
+        return _savedRegisters <= MaxSavedRegisters;
+    }
 
     private void JumpUnlessDirectYield(Label label)
     {

@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Akka.Remote.Transport.DotNetty;
 using Iridium.Node.Options;
 
-namespace Iridium.Node.Hosting;
+namespace Iridium.Node.Endpoints;
 
 /// <summary>
 /// A node's certificate and its cluster's authority, from a folder that is laid out like a Kubernetes TLS secret.
@@ -58,10 +58,8 @@ internal sealed record NodeCertificate(X509Certificate2 Certificate, X509Certifi
         if (peer is null)
             return "there is no certificate";
         using var chain = new X509Chain();
-        (chain.ChainPolicy.TrustMode, chain.ChainPolicy.RevocationMode) = (
-            X509ChainTrustMode.CustomRootTrust,
-            X509RevocationMode.NoCheck
-        );
+        chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
+        chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
         chain.ChainPolicy.DisableCertificateDownloads = true;
         chain.ChainPolicy.CustomTrustStore.AddRange(Authorities);
         return chain.Build(peer)

@@ -1,6 +1,7 @@
 using System.CommandLine;
+using Iridium.Node.Options;
 
-namespace Iridium.Node.Options;
+namespace Iridium.Node.Commands;
 
 /// <summary>The syntax of <c>iridium certs</c> and <c>iridium doctor</c>.</summary>
 internal sealed class OperatorCommands

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 
-namespace Iridium.Node.Shell;
+namespace Iridium.Node.Text;
 
 /// <summary>A table whose columns are as wide as their widest cell and two spaces apart.</summary>
 internal sealed class TextTable(params TextTable.Column[] columns)

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Iridium.Node.Shell;
+namespace Iridium.Node.Text;
 
 /// <summary>
 /// Makes untrusted text safe for a terminal or a log. Control characters (C0, DEL, C1), bidirectional and invisible

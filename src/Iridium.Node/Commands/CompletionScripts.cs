@@ -1,4 +1,4 @@
-namespace Iridium.Node.Options;
+namespace Iridium.Node.Commands;
 
 /// <summary>
 /// The scripts that enable Tab completion of <c>iridium</c> in a system shell. They query the tool through

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Iridium.Node.Shell;
+namespace Iridium.Node.Text;
 
 /// <summary>The role of a span of text, which a screen maps to a color.</summary>
 public enum TextStyle

@@ -7,9 +7,9 @@ namespace Iridium.Runtime.Programs;
 
 /// <summary>
 /// Drives a program's machine: it runs it, replies to its requests, and ends and restarts runs. A service's calls are
-/// left to <see cref="CallRunner"/>.
+/// left to <see cref="RuntimeCallRunner"/>.
 /// </summary>
-internal sealed class Executor : IExecutionState
+internal sealed class RuntimeExecutor : IExecutionState
 {
     /// <summary>What starting or finishing a call counts against a slice's fuel.</summary>
     private const int StepFuel = 200;
@@ -31,7 +31,7 @@ internal sealed class Executor : IExecutionState
     private long _finalFuel;
     private bool _isClosed;
 
-    public Executor(
+    public RuntimeExecutor(
         ProgramContext context,
         EventLog log,
         OutputGate gate,
@@ -42,25 +42,21 @@ internal sealed class Executor : IExecutionState
         ProgramSnapshot snapshot
     )
     {
-        (_context, _log, _gate, _inbox, _input, _output, _host, _identity) = (
-            context,
-            log,
-            gate,
-            inbox,
-            input,
-            output,
-            host,
-            snapshot.Identity
-        );
+        _context = context;
+        _log = log;
+        _gate = gate;
+        _inbox = inbox;
+        _input = input;
+        _output = output;
+        _host = host;
+        _identity = snapshot.Identity;
         _random = new RandomSequence(_identity.Secret.Memory, snapshot.RandomNumbers);
         _id = _random.ProgramId;
         Failures = new FailureLog(log, output, snapshot.Failures);
-        Service = new CallRunner(context, log, gate, inbox, output, host, Failures, snapshot);
-        (RunExit, _recentRestarts, Run) = (
-            snapshot.Exit,
-            snapshot.RecentRestarts,
-            Kind == ProgramKind.Interactive ? 0 : Math.Max(1, snapshot.Run)
-        );
+        Service = new RuntimeCallRunner(context, log, gate, inbox, output, host, Failures, snapshot);
+        RunExit = snapshot.Exit;
+        _recentRestarts = snapshot.RecentRestarts;
+        Run = Kind == ProgramKind.Interactive ? 0 : Math.Max(1, snapshot.Run);
         if (context.Image is not null)
             Current = Load(snapshot.Machine ?? new MachineState());
         _finalFuel = Current?.Fuel ?? 0;
@@ -70,11 +66,11 @@ internal sealed class Executor : IExecutionState
             : [context.Template.File, .. context.Template.Arguments];
     }
 
-    public CallRunner Service { get; }
+    public RuntimeCallRunner Service { get; }
 
     public FailureLog Failures { get; }
 
-    public ProgramMachine? Current { get; private set; }
+    public RuntimeMachine? Current { get; private set; }
 
     public RunExit? RunExit { get; private set; }
 
@@ -111,12 +107,15 @@ internal sealed class Executor : IExecutionState
     public ProgramStatus Status =>
         HasEnded ? (ProgramStatus)RunExit!.Status
         : RestartDue is not null ? ProgramStatus.Restarting
-        : CanRun
+        : IsBusy ? ProgramStatus.Running
+        : ProgramStatus.Waiting;
+
+    /// <summary>Whether the program can run, or waits for a commit or a host call other than a sleep.</summary>
+    private bool IsBusy =>
+        CanRun
         || IsWaitingForCommit
         || (_host.Pending is not null && !_host.IsSleeping)
-        || _host.Operations.IsCallingHost
-            ? ProgramStatus.Running
-        : ProgramStatus.Waiting;
+        || _host.Operations.IsCallingHost;
 
     public long InputRequest => IsInRun && IsWaitingForLine ? _log.Progress.Steps + 1 : 0;
 
@@ -139,25 +138,23 @@ internal sealed class Executor : IExecutionState
 
     public bool IsWaitingForCommit => Service.IsWaitingForCommit;
 
-    public bool CanRun =>
-        IsInRun
-        && _host.Pending is null
-        && !IsWaitingForLine
-        && !IsWaitingForCommit
-        && (
-            Current!.IsRunning
-            || _inbox.Count > 0
-            || HasFailedToInitialize
-            || _newLimits is not null
-            || (Loop is { } loop && (Service.CanStep(loop) || Service.HasFinishedPhase(loop)))
-        );
+    public bool CanRun => IsInRun && !IsBlocked && HasWork;
+
+    private bool IsBetweenCalls => IsInRun && !Current!.IsRunning;
+
+    private bool IsBlocked => _host.Pending is not null || IsWaitingForLine || IsWaitingForCommit;
+
+    private bool HasWork =>
+        Current!.IsRunning || _inbox.Count > 0 || HasFailedToInitialize || _newLimits is not null || LoopHasWork;
+
+    private bool LoopHasWork => Loop is { } loop && (Service.CanStep(loop) || Service.HasFinishedPhase(loop));
 
     /// <summary>
     /// When the event loop's next timer lets the program run, on the monotonic clock; null if it can run already, or is
     /// busy.
     /// </summary>
     public long? LoopDeadline =>
-        IsInRun && !Current!.IsRunning && Loop?.NextTimer is { } due && due > _log.Clock.Monotonic ? due : null;
+        IsBetweenCalls && Loop?.NextTimer is { } due && due > _log.Clock.Monotonic ? due : null;
 
     /// <summary>Whether a service is between calls and steps, or a script waits for a line or sleeps.</summary>
     public bool CanUpgrade =>
@@ -205,7 +202,7 @@ internal sealed class Executor : IExecutionState
         if (!CanRun)
             return false;
         IsUnstarted = false;
-        ProgramMachine current = Current!;
+        RuntimeMachine current = Current!;
         if (!current.IsRunning)
         {
             fuel -= StepFuel;
@@ -252,8 +249,10 @@ internal sealed class Executor : IExecutionState
     public void SetLimits(RecordedLimits limits)
     {
         _newLimits = Kind == ProgramKind.Service && !limits.Equals(Limits) ? limits : null;
-        if (_newLimits is not null && IsInRun && !Current!.IsRunning && _inbox.Count == 0 && !Service.IsEnding)
-            ApplyNewLimits(Current);
+        if (_newLimits is null || !IsBetweenCalls)
+            return;
+        if (_inbox.Count == 0 && !Service.IsEnding)
+            ApplyNewLimits(Current!);
     }
 
     /// <summary>
@@ -261,7 +260,7 @@ internal sealed class Executor : IExecutionState
     /// </summary>
     public void Replace(Machine machine, long hostCalls, long randomNumbers)
     {
-        ProgramMachine old = Current!;
+        RuntimeMachine old = Current!;
         // A history's positions are amounts of fuel, and the states before and after the upgrade need different ones.
         var state = new MachineState
         {
@@ -270,9 +269,10 @@ internal sealed class Executor : IExecutionState
             CallBegan = machine.FuelUsed,
             HostCalls = hostCalls,
         };
-        Current = new ProgramMachine(machine, Limits, _context.Id.Tenant, old.Module, state);
+        Current = new RuntimeMachine(machine, Limits, _context.Id.Tenant, old.Module, state);
         Current.Calls!.Loop.NoteChange();
-        (_identity, _random.Position) = (new Identity(_identity) { Template = _context.Template.Hash }, randomNumbers);
+        _identity = new Identity(_identity) { Template = _context.Template.Hash };
+        _random.Position = randomNumbers;
         _arguments = [_context.Template.File, .. _context.Template.Arguments];
         Service.RequireSnapshot();
     }
@@ -334,7 +334,7 @@ internal sealed class Executor : IExecutionState
         TryExit(_host.Ending.Status, 0, isForced: true);
     }
 
-    /// <inheritdoc cref="CallRunner.SkipCall"/>
+    /// <inheritdoc cref="RuntimeCallRunner.SkipCall"/>
     public void SkipCall()
     {
         if (IsInRun)
@@ -351,11 +351,9 @@ internal sealed class Executor : IExecutionState
             Fuel = Fuel,
             HostCalls = Current?.HostCalls ?? 0,
         };
-        (Current, RunExit, _arguments) = (
-            new ProgramMachine(machine, Limits, _context.Id.Tenant, "", state),
-            null,
-            arguments
-        );
+        Current = new RuntimeMachine(machine, Limits, _context.Id.Tenant, "", state);
+        RunExit = null;
+        _arguments = arguments;
         _input.Reset();
         Run++;
         StartedRun();
@@ -380,7 +378,8 @@ internal sealed class Executor : IExecutionState
         if (!canEnd && !isAbrupt)
             throw _log.Diverged("it waits where it had ended");
         _log.Observer?.RunEnded(exit);
-        (_finalFuel, RunExit) = (Fuel, exit);
+        _finalFuel = Fuel;
+        RunExit = exit;
         if (exit.RecentRestarts.Count > 0)
             _recentRestarts = exit.RecentRestarts;
         _host.Cancel();
@@ -420,7 +419,8 @@ internal sealed class Executor : IExecutionState
         _isClosed = false;
         IsUnstarted = Kind == ProgramKind.Service && _log.IsLive;
         // Host calls keep counting, because the next run must not repeat the idempotency keys of the last.
-        (Current, RunExit) = (Load(new MachineState { Fuel = Fuel, HostCalls = Current!.HostCalls + 1 }), null);
+        Current = Load(new MachineState { Fuel = Fuel, HostCalls = Current!.HostCalls + 1 });
+        RunExit = null;
         Run++;
         if (_log.IsLive)
             StartedRun();
@@ -443,18 +443,21 @@ internal sealed class Executor : IExecutionState
             Node = _log.Node,
             Tenant = Identity.TenantOf(_log.Tenant),
         };
-        (snapshot.Machine, snapshot.RandomNumbers, snapshot.Exit) = (Current!.Save(), _random.Position, RunExit);
-        (snapshot.Failures, snapshot.Run) = (Failures.Count, Run);
+        snapshot.Machine = Current!.Save();
+        snapshot.RandomNumbers = _random.Position;
+        snapshot.Exit = RunExit;
+        snapshot.Failures = Failures.Count;
+        snapshot.Run = Run;
         snapshot.RecentRestarts.AddRange(_recentRestarts);
         Service.Save(snapshot);
     }
 
-    private ProgramMachine Load(MachineState state) => Load(state, Limits);
+    private RuntimeMachine Load(MachineState state) => Load(state, Limits);
 
-    private ProgramMachine Load(MachineState state, RecordedLimits limits) =>
-        ProgramMachine.Load(_context, _id, limits, state);
+    private RuntimeMachine Load(MachineState state, RecordedLimits limits) =>
+        RuntimeMachine.Load(_context, _id, limits, state);
 
-    private void Finish(ProgramMachine current, CallResult result, ref long fuel)
+    private void Finish(RuntimeMachine current, CallResult result, ref long fuel)
     {
         if (result.FailureKind == FailureKind.Limit && current.Calls!.WasUndone)
             _host.Undo(current);
@@ -465,7 +468,7 @@ internal sealed class Executor : IExecutionState
             fuel = 0;
     }
 
-    private bool TryContinueService(ProgramMachine current)
+    private bool TryContinueService(RuntimeMachine current)
     {
         if (HasFailedToInitialize)
             return TryExit(ProgramStatus.Failed, 1);
@@ -495,9 +498,10 @@ internal sealed class Executor : IExecutionState
     /// This waits for the calls that were queued at activation, because they may already have completed once, under the
     /// old limits.
     /// </remarks>
-    private void ApplyNewLimits(ProgramMachine current)
+    private void ApplyNewLimits(RuntimeMachine current)
     {
-        (RecordedLimits limits, _newLimits) = (_newLimits!, null);
+        RecordedLimits limits = _newLimits!;
+        _newLimits = null;
         MachineState state = current.Save();
         try
         {
@@ -515,7 +519,7 @@ internal sealed class Executor : IExecutionState
         Service.RequireSnapshot();
     }
 
-    private bool TryReply(ProgramMachine current, HostRequest request, ref long fuel)
+    private bool TryReply(RuntimeMachine current, HostRequest request, ref long fuel)
     {
         switch (request.Kind)
         {

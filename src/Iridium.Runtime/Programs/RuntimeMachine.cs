@@ -12,7 +12,7 @@ namespace Iridium.Runtime.Programs;
 /// One run of a program on the VM: its top-level code, then for a service one call after another, each within its
 /// limits.
 /// </summary>
-internal sealed class ProgramMachine
+internal sealed class RuntimeMachine
 {
     private const long MinMeasureInterval = 64 << 10;
 
@@ -35,31 +35,25 @@ internal sealed class ProgramMachine
 
     /// <summary>Wraps a machine that is new, restored or prepared by a prompt.</summary>
     /// <param name="state">Its <see cref="MachineState.Machine"/> is not read.</param>
-    public ProgramMachine(Machine machine, RecordedLimits limits, string tenant, string module, MachineState state)
+    public RuntimeMachine(Machine machine, RecordedLimits limits, string tenant, string module, MachineState state)
     {
-        (Machine, Module, _limits, _tenant, _fuelOffset) = (
-            machine,
-            module,
-            limits,
-            tenant,
-            state.Fuel - machine.FuelUsed
-        );
-        (IsRunning, Function, _callBegan) = (
-            state.IsRunning,
-            state.HasFunction ? state.Function : null,
-            // An imported state is untrusted, and a call that began in the future would never run out of fuel.
-            Math.Max(Math.Min(state.CallBegan, machine.FuelUsed), long.MinValue / 2)
-        );
+        Machine = machine;
+        Module = module;
+        _limits = limits;
+        _tenant = tenant;
+        _fuelOffset = state.Fuel - machine.FuelUsed;
+        IsRunning = state.IsRunning;
+        Function = state.HasFunction ? state.Function : null;
+        // An imported state is untrusted, and a call that began in the future would never run out of fuel.
+        _callBegan = Math.Max(Math.Min(state.CallBegan, machine.FuelUsed), long.MinValue / 2);
         if (machine is not PythonMachine python)
             return;
-        Calls = new ProgramCalls(python, Limits.Default, Naming.Default, host: null);
+        Calls = new PythonCalls(python, Limits.Default, Naming.Default, host: null);
         Calls.ResumeAt(module);
-        (Calls.HostCallCount, Calls.Step, StepArgument, HostCallsBefore) = (
-            state.HostCalls,
-            (LoopStep)state.Step,
-            state.StepArgument,
-            state.HostCallsBefore
-        );
+        Calls.HostCallCount = state.HostCalls;
+        Calls.Step = (LoopStep)state.Step;
+        StepArgument = state.StepArgument;
+        HostCallsBefore = state.HostCallsBefore;
         foreach (OutsideEffect effect in state.Effects)
             Calls.Effects.Add(effect.Function, effect.Program, effect.Count);
         Calls.Effects.WouldBeForgotten = state.UndoForgetsEffect;
@@ -76,7 +70,7 @@ internal sealed class ProgramMachine
     public string Module { get; }
 
     /// <summary>Null for assembly.</summary>
-    public ProgramCalls? Calls { get; }
+    public PythonCalls? Calls { get; }
 
     /// <summary>Whether top-level code, a function or a step of the event loop is running.</summary>
     public bool IsRunning { get; private set; }
@@ -115,7 +109,7 @@ internal sealed class ProgramMachine
     /// <exception cref="InvalidDataException">
     /// The snapshot does not fit the image, the limits or this engine.
     /// </exception>
-    public static ProgramMachine Load(ProgramContext context, Guid id, RecordedLimits limits, MachineState state)
+    public static RuntimeMachine Load(ProgramContext context, Guid id, RecordedLimits limits, MachineState state)
     {
         Template template = context.Template;
         VerifiedImage image = context.Image!;
@@ -130,7 +124,7 @@ internal sealed class ProgramMachine
         if (!state.Machine.IsEmpty)
         {
             RestoreResult restored = Snapshot.Restore(state.Machine.Span, image, machineLimits);
-            return new ProgramMachine(
+            return new RuntimeMachine(
                 restored.Machine ?? throw new InvalidDataException(restored.ToText()),
                 limits,
                 tenant,
@@ -138,7 +132,7 @@ internal sealed class ProgramMachine
                 state
             );
         }
-        var created = new ProgramMachine(
+        var created = new RuntimeMachine(
             Machine.Create(image, machineLimits, id),
             limits,
             tenant,
@@ -157,7 +151,9 @@ internal sealed class ProgramMachine
     /// <returns>Its result if it could not be started.</returns>
     public CallResult? Begin(Call call)
     {
-        (Function, _callBegan, HostCallsBefore) = (call.Function, Machine.FuelUsed, HostCalls);
+        Function = call.Function;
+        _callBegan = Machine.FuelUsed;
+        HostCallsBefore = HostCalls;
         try
         {
             Calls!.Begin(call.Function, call.Arguments.Memory, isInternal: call.Sender == 0);
@@ -182,12 +178,13 @@ internal sealed class ProgramMachine
     public void Begin(LoopStep step, long argument)
     {
         if (step != LoopStep.Adopt)
-            (Function, _callBegan, HostCallsBefore) = (
-                step == LoopStep.Run ? Calls!.Loop.FirstReady.Function : "",
-                Machine.FuelUsed,
-                HostCalls
-            );
-        (IsRunning, StepArgument) = (true, argument);
+        {
+            Function = step == LoopStep.Run ? Calls!.Loop.FirstReady.Function : "";
+            _callBegan = Machine.FuelUsed;
+            HostCallsBefore = HostCalls;
+        }
+        IsRunning = true;
+        StepArgument = argument;
         Calls!.BeginStep(step, argument);
     }
 
@@ -204,7 +201,7 @@ internal sealed class ProgramMachine
             RenewFuel();
     }
 
-    /// <inheritdoc cref="ProgramCalls.Checkpoint"/>
+    /// <inheritdoc cref="PythonCalls.Checkpoint"/>
     public void Checkpoint()
     {
         Calls!.Checkpoint();
@@ -231,7 +228,7 @@ internal sealed class ProgramMachine
         return Function is null || Step != LoopStep.None ? new CallResult() : ResultOf(Function, task: null);
     }
 
-    /// <inheritdoc cref="ProgramCalls.AbortIfOutOfMemory"/>
+    /// <inheritdoc cref="PythonCalls.AbortIfOutOfMemory"/>
     public CallResult? AbortIfOutOfMemory(HostCallRequest request) =>
         Calls!.AbortIfOutOfMemory(request) is { } exceeded ? Failed(exceeded) : null;
 
@@ -275,13 +272,16 @@ internal sealed class ProgramMachine
         if (Machine is AssemblyMachine assembly)
             return assembly.HeapBytes + (long)sizeof(int) * assembly.Stack.Length;
 
-        (long used, long charged) = (Python.Values.Meter.Used, Calls!.ChargedBytes);
+        long used = Python.Values.Meter.Used;
+        long charged = Calls!.ChargedBytes;
         // One instruction can replace garbage by as many live bytes, which only the total shows.
         long change = Math.Max(Math.Abs(used - _usedWhenMeasured), Math.Abs(charged - _chargedWhenMeasured));
         if (change >= Math.Max(_measureInterval, _liveBytes / 2))
         {
             long before = _liveBytes;
-            (_liveBytes, _usedWhenMeasured, _chargedWhenMeasured) = (Calls.MeasureLiveBytes(), used, charged);
+            _liveBytes = Calls.MeasureLiveBytes();
+            _usedWhenMeasured = used;
+            _chargedWhenMeasured = charged;
             _measureInterval =
                 _liveBytes - before > _measureInterval / 4
                     ? MinMeasureInterval
@@ -312,7 +312,9 @@ internal sealed class ProgramMachine
             state.Function = Function;
         if (!IsRunning || Function is null)
             return state;
-        (state.Step, state.StepArgument, state.HostCallsBefore) = ((int)Step, StepArgument, HostCallsBefore);
+        state.Step = (int)Step;
+        state.StepArgument = StepArgument;
+        state.HostCallsBefore = HostCallsBefore;
         state.BeforeCall = (Calls!.BeforeCall() ?? []).ToByteString();
         foreach ((string function, string program, long count) in Calls.Effects.All)
             state.Effects.Add(

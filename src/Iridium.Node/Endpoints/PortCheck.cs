@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Iridium.Node.Options;
 
-namespace Iridium.Node.Hosting;
+namespace Iridium.Node.Endpoints;
 
 /// <summary>
 /// Opens a node's listening ports. A default port that is in use is replaced by a free one; an explicit port that is in

@@ -14,7 +14,7 @@ namespace Iridium.Palladium.Exchange;
 /// <param name="limits">The limits of each call.</param>
 /// <param name="options">The naming and conversion of .NET objects.</param>
 /// <param name="host">Functions that the program may call; null for none.</param>
-internal sealed class ProgramCalls(
+internal sealed class PythonCalls(
     PythonMachine machine,
     Limits limits,
     JsonSerializerOptions options,
@@ -171,9 +171,9 @@ internal sealed class ProgramCalls(
     /// </summary>
     public byte[]? BeforeCall() => _undo?.BeforeCall(CallsOfCopy);
 
-    private ProgramCalls CallsOfCopy(PythonMachine copy)
+    private PythonCalls CallsOfCopy(PythonMachine copy)
     {
-        var calls = new ProgramCalls(copy, limits, options, host) { IsCopy = true };
+        var calls = new PythonCalls(copy, limits, options, host) { IsCopy = true };
         calls.ResumeAt(_module);
         return calls;
     }

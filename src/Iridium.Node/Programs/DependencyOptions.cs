@@ -1,8 +1,7 @@
 using System.CommandLine;
-using Iridium.Node.Programs;
 using Iridium.Palladium;
 
-namespace Iridium.Node.Options;
+namespace Iridium.Node.Programs;
 
 /// <summary>The options <c>--packages</c> and <c>--data</c> of the commands that compile Python.</summary>
 internal sealed class DependencyOptions

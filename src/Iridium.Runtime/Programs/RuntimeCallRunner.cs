@@ -7,7 +7,7 @@ namespace Iridium.Runtime.Programs;
 /// <summary>
 /// Begins a service's calls and the steps of its event loop, one at a time, and turns their outcomes into results.
 /// </summary>
-internal sealed class CallRunner
+internal sealed class RuntimeCallRunner
 {
     /// <summary>A caller that was passivated sooner than this asks again by itself at once.</summary>
     private const int WakeAfterMilliseconds = 1000;
@@ -26,7 +26,7 @@ internal sealed class CallRunner
     private long _inheritedCalls;
     private bool _needsSnapshot;
 
-    public CallRunner(
+    public RuntimeCallRunner(
         ProgramContext context,
         EventLog log,
         OutputGate gate,
@@ -37,17 +37,16 @@ internal sealed class CallRunner
         ProgramSnapshot snapshot
     )
     {
-        (_context, _log, _gate, _inbox, _output, _host, _failures) = (
-            context,
-            log,
-            gate,
-            inbox,
-            output,
-            host,
-            failures
-        );
+        _context = context;
+        _log = log;
+        _gate = gate;
+        _inbox = inbox;
+        _output = output;
+        _host = host;
+        _failures = failures;
         _driver = new LoopDriver { Streak = snapshot.Loop?.Streak ?? 0 };
-        (Calls, InitializationFailure) = (snapshot.Calls, snapshot.InitializationFailure);
+        Calls = snapshot.Calls;
+        InitializationFailure = snapshot.InitializationFailure;
     }
 
     /// <summary>The calls that have completed.</summary>
@@ -70,18 +69,14 @@ internal sealed class CallRunner
     private bool MustCancelTasks => _host.Ending.Phase == EndingPhase.Cancelling && _inbox.Count == 0;
 
     /// <summary>Whether there is something to begin apart from a queued call.</summary>
-    public bool CanStep(ProgramLoop loop) =>
-        _inbox.Occurrences.CanRelease
-        || (
-            loop.Exists
-            && (
-                LoopDriver.IsBusy(loop)
-                || _host.Operations.NextResult is not null
-                || _inbox.NextCancelledTask != 0
-                || loop.NextTimer <= _log.Clock.Monotonic
-                || (MustCancelTasks && loop.TaskCount > 0)
-            )
-        );
+    public bool CanStep(ProgramLoop loop) => _inbox.Occurrences.CanRelease || (loop.Exists && HasStep(loop));
+
+    private bool HasStep(ProgramLoop loop) =>
+        LoopDriver.IsBusy(loop)
+        || _host.Operations.NextResult is not null
+        || _inbox.NextCancelledTask != 0
+        || loop.NextTimer <= _log.Clock.Monotonic
+        || (MustCancelTasks && loop.TaskCount > 0);
 
     /// <summary>Whether the current phase of a graceful end has nothing left to wait for.</summary>
     public bool HasFinishedPhase(ProgramLoop loop)
@@ -94,7 +89,7 @@ internal sealed class CallRunner
             return loop.TaskCount == 0;
         Operations operations = _host.Operations;
         bool isInFlight =
-            operations.IsCallingHost || operations.ProgramCalls.Count > 0 || operations.NextResult is not null;
+            operations.IsCallingHost || operations.PythonCalls.Count > 0 || operations.NextResult is not null;
         return !isInFlight && _inbox.FindTask(_host.Ending.Caller) is null;
     }
 
@@ -106,7 +101,8 @@ internal sealed class CallRunner
     /// </summary>
     public void Resume()
     {
-        (_inheritedCalls, _inheritedFirst) = (Calls + _inbox.TaskCount + _inbox.Count, _inbox.First);
+        _inheritedCalls = Calls + _inbox.TaskCount + _inbox.Count;
+        _inheritedFirst = _inbox.First;
         foreach (string caller in _callersToWake ?? [])
             _gate.Emit(new ProgramEffect.WakeCaller(caller));
         _callersToWake = null;
@@ -114,7 +110,8 @@ internal sealed class CallRunner
 
     public void Save(ProgramSnapshot snapshot)
     {
-        (snapshot.Calls, snapshot.InitializationFailure) = (Calls, InitializationFailure);
+        snapshot.Calls = Calls;
+        snapshot.InitializationFailure = InitializationFailure;
         if (_driver.Streak > 0)
             (snapshot.Loop ??= new LoopState()).Streak = _driver.Streak;
     }
@@ -134,10 +131,14 @@ internal sealed class CallRunner
     /// Fails the call that is running or next, or the next host function of top-level code. It must precede
     /// <see cref="Resume"/>.
     /// </summary>
-    public void SkipCall(ProgramMachine current)
+    public void SkipCall(RuntimeMachine current)
     {
         _host.SkipsHostCall = current is { IsRunning: true, Function: null };
-        if (TrySkipOperations() || _host.SkipsHostCall || InitializationFailure is not null || TrySkipStep(current))
+        if (TrySkipOperations())
+            return;
+        if (_host.SkipsHostCall || InitializationFailure is not null)
+            return;
+        if (TrySkipStep(current))
             return;
         while (_inbox.First is { Function: "" } waiting)
             _inbox.Complete(_inbox.Dequeue(), new CallResult(), waiting.At);
@@ -155,7 +156,7 @@ internal sealed class CallRunner
     /// The previous activation may have got further into the first call than the journal shows, so that one counts as
     /// started.
     /// </remarks>
-    public bool HasStarted(Call call, ProgramMachine current) =>
+    public bool HasStarted(Call call, RuntimeMachine current) =>
         _inbox.IsTask(call)
         || (ReferenceEquals(_inbox.First, call) && (current.IsInPlainCall || ReferenceEquals(_inheritedFirst, call)));
 
@@ -172,7 +173,8 @@ internal sealed class CallRunner
 
     public bool TakeSnapshotRequest()
     {
-        (bool needed, _needsSnapshot) = (_needsSnapshot, false);
+        bool needed = _needsSnapshot;
+        _needsSnapshot = false;
         return needed;
     }
 
@@ -185,7 +187,7 @@ internal sealed class CallRunner
     }
 
     /// <summary>Handles the event loop's report that a task has returned or failed.</summary>
-    public void EndTask(ProgramMachine current, HostCallRequest ended)
+    public void EndTask(RuntimeMachine current, HostCallRequest ended)
     {
         switch (ended)
         {
@@ -222,7 +224,7 @@ internal sealed class CallRunner
 
     /// <summary>Begins the next call, or the next step of the event loop.</summary>
     /// <returns>False if a replay lacks the time by which to choose.</returns>
-    public bool TryBeginNext(ProgramMachine current)
+    public bool TryBeginNext(RuntimeMachine current)
     {
         if (IsCautious && _log.IsLive && _cautionBarrier is null)
         {
@@ -242,7 +244,8 @@ internal sealed class CallRunner
         }
         if (_inbox.TryParkFirst())
             return true;
-        (Call call, _inheritedFirst) = (_inbox.First!, null);
+        Call call = _inbox.First!;
+        _inheritedFirst = null;
         if (_log.IsLive && call is { At: > 0, Due: 0 })
             _log.Observer?.CallDequeued(
                 TimeSpan.FromMilliseconds(Math.Max(0, _log.Clock.Now.ToUnixTimeMilliseconds() - call.At))
@@ -260,7 +263,7 @@ internal sealed class CallRunner
     }
 
     /// <summary>Handles the end of the top-level code, a plain call or a step.</summary>
-    public void Finish(ProgramMachine current, CallResult result)
+    public void Finish(RuntimeMachine current, CallResult result)
     {
         if (current.Step == LoopStep.None)
             Finish(current, current.Function is null ? null : _inbox.Dequeue(), result);
@@ -288,7 +291,7 @@ internal sealed class CallRunner
     /// point</see>.
     /// </summary>
     /// <returns>False if it is the next call's turn.</returns>
-    private bool TryBeginStep(ProgramMachine current, ProgramLoop loop)
+    private bool TryBeginStep(RuntimeMachine current, ProgramLoop loop)
     {
         var inputs = new LoopInputs(_log.Clock.Monotonic)
         {
@@ -364,7 +367,7 @@ internal sealed class CallRunner
     }
 
     /// <summary>Treats the step of the event loop that is running or next as if it had exceeded a limit.</summary>
-    private bool TrySkipStep(ProgramMachine current)
+    private bool TrySkipStep(RuntimeMachine current)
     {
         if (
             _context.Template.ProgramKind != ProgramKind.Service
@@ -386,7 +389,7 @@ internal sealed class CallRunner
     /// <summary>
     /// Handles a step that has exceeded a limit and was undone, or that the event loop itself could not complete.
     /// </summary>
-    private void FailStep(ProgramMachine current, CallResult result)
+    private void FailStep(RuntimeMachine current, CallResult result)
     {
         bool isUndone = result.FailureKind != FailureKind.Raised;
         if (isUndone)
@@ -408,7 +411,7 @@ internal sealed class CallRunner
 
     /// <param name="call">Null for the top-level code.</param>
     /// <param name="hasAbsorbed">Whether the call's task was cancelled in time.</param>
-    private void Finish(ProgramMachine current, Call? call, CallResult result, bool hasAbsorbed = false)
+    private void Finish(RuntimeMachine current, Call? call, CallResult result, bool hasAbsorbed = false)
     {
         bool isCancelledByEnding =
             call?.Interruption == Interruption.ByEnding || _host.Ending.Phase == EndingPhase.CleaningUp;
@@ -425,24 +428,21 @@ internal sealed class CallRunner
         if (result.FailureKind == FailureKind.Limit)
             RequireSnapshot();
         // The caller that cancelled a call expects it to end that way.
-        if (result.Failure != 0 && call is { CallMode: not CallMode.Call } && result.Type != CallResult.Cancelled)
+        bool isUnexpected = result.Failure != 0 && result.Type != CallResult.Cancelled;
+        if (isUnexpected && call is { CallMode: not CallMode.Call })
             _failures.ReportUnobserved(call.Function, result);
         else if (
             (result.Failure != 0 && call is null) || result.FailureKind is FailureKind.Limit or FailureKind.Faulted
         )
             _failures.Report(call?.Function ?? "", result.Type, result.Message, result.Traceback);
         // Its caller has stopped waiting. A replay may apply that event earlier, so the failure is not counted.
-        else if (
-            result.Failure != 0
-            && _log.IsLive
-            && call is { IsRetained: true, IdempotencyKey: "" }
-            && result.Type != CallResult.Cancelled
-        )
+        else if (isUnexpected && _log.IsLive && call is { IsRetained: true, IdempotencyKey: "" })
             _failures.ReportUncounted(call.Function, result);
         _output.Flush(_log.Clock.Now);
         if (call is null)
         {
-            (InitializationFailure, _host.SkipsHostCall) = (result.Failure != 0 ? result : null, false);
+            InitializationFailure = result.Failure != 0 ? result : null;
+            _host.SkipsHostCall = false;
             return;
         }
         Calls++;

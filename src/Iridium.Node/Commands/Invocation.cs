@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
+using Iridium.Node.Options;
 using Iridium.Palladium;
 
-namespace Iridium.Node.Options;
+namespace Iridium.Node.Commands;
 
 /// <summary>A parsed command line.</summary>
 public abstract record Invocation

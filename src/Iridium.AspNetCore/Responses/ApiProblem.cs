@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 using Iridium.Palladium;
 using Iridium.Palladium.Errors;
 
-namespace Iridium.AspNetCore.Http;
+namespace Iridium.AspNetCore.Responses;
 
 /// <summary>The body of an error response (RFC 9457).</summary>
 internal sealed record Problem(string Type, string Title, int Status, string Detail)

@@ -3,10 +3,12 @@ using System.CommandLine;
 using System.CommandLine.Invocation;
 using System.Globalization;
 using Iridium.Node.Client;
+using Iridium.Node.Options;
+using Iridium.Node.Programs;
 using Iridium.Palladium;
 using Iridium.Vm.Assembly;
 
-namespace Iridium.Node.Options;
+namespace Iridium.Node.Commands;
 
 /// <summary>
 /// Parses the command line. System.CommandLine tokenizes it and prints help. Values remain strings until

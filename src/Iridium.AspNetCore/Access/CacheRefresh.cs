@@ -1,4 +1,4 @@
-namespace Iridium.AspNetCore.Http;
+namespace Iridium.AspNetCore.Access;
 
 /// <summary>
 /// Reads one cached value again. Once that has failed, requests use the old value without waiting, and one read at a

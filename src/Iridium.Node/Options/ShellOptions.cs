@@ -1,9 +1,8 @@
 using Akka.Configuration;
 using Iridium.Actors;
-using Iridium.Node.Options;
 using Iridium.Vm.Isa;
 
-namespace Iridium.Node.Shell;
+namespace Iridium.Node.Options;
 
 /// <summary>The settings of a session. <c>iridium.shell</c> in hocon/iridium.conf documents the keys.</summary>
 public sealed record ShellOptions

@@ -3,7 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Iridium.AspNetCore.Http;
+namespace Iridium.AspNetCore.Responses;
 
 /// <summary>The API's JSON format, which does not depend on the host's settings.</summary>
 internal static class ApiJson

@@ -1,0 +1,84 @@
+using Iridium.Palladium;
+
+namespace Iridium.Dashboard.Pages;
+
+/// <summary>What a failed request shows: the problem, or the form for signing in.</summary>
+internal static class ErrorPage
+{
+    /// <inheritdoc cref="ErrorRenderer"/>
+    public static Html Render(
+        HttpContext context,
+        IridiumDashboardOptions options,
+        DashboardRoute route,
+        Visit? visit,
+        Exception failure
+    )
+    {
+        int status = context.Response.StatusCode;
+        Html problem = ProblemOf(failure, seesCluster: visit?.SeesCluster ?? options.ProductName is null);
+        bool isFragment = HttpMethods.IsPost(context.Request.Method) || route.Path == "variables";
+        if (isFragment)
+            return problem;
+        if (status == StatusCodes.Status401Unauthorized && options.AllowsTokenSignIn)
+            return SignInForm(context, options);
+        return Layout.Render(
+            options,
+            visit,
+            "Error",
+            null,
+            H(
+                $"""
+                        <div class="card centered"><h1>{(
+                            status == StatusCodes.Status404NotFound ? "Not found" : "This page cannot be shown"
+                        )}</h1>{problem}
+                          <a class="button" href="{visit?.Link("") ?? "./"}">Go to the overview</a></div>
+                        """
+            ),
+            isLive: status >= 500
+        );
+    }
+
+    private static Html ProblemOf(Exception failure, bool seesCluster) =>
+        Parts.Problem(
+            failure switch
+            {
+                OperationCanceledException => "The request did not complete in time. A change may still take effect.",
+                NodeUnavailableException or StoreUnavailableException when !seesCluster =>
+                    "The service is unavailable at the moment. Try again shortly.",
+                DeploymentRejectedException { Plan: not null } =>
+                    "Nothing was deployed, because the plan has found a problem. Choose Show the plan to see it.",
+                ArgumentException => failure.Message.Split(" (Parameter '")[0],
+                _ => failure.Message,
+            },
+            (failure as UncaughtException)?.Traceback ?? (failure as LimitException)?.Traceback
+        );
+
+    private static Html SignInForm(HttpContext context, IridiumDashboardOptions options) =>
+        Layout.Render(
+            options,
+            null,
+            "Sign in",
+            "",
+            H(
+                $"""
+                <form class="card centered" method="post" action="sign-in" data-reload>
+                  <h1>Sign in</h1>
+                  <p class="muted">{HintOf(options)}</p>
+                  {(
+                    TokenSignIn.IsSignedIn(context) ? Parts.Problem("The token is invalid, revoked or expired.") : None
+                )}
+                  <label>Token <input name="token" type="password" required autofocus autocomplete="off"></label>
+                  <button class="primary">Sign in</button>
+                </form>
+                """
+            )
+        );
+
+    /// <summary>A product's customers get their tokens from that product.</summary>
+    private static Html HintOf(IridiumDashboardOptions options) =>
+        options.ProductName is { } product
+            ? H($"Paste your access token for {product}.")
+            : H(
+                $"Paste a token with the role <code>read</code>. An administrator creates one with <code>iridium token create</code>."
+            );
+}
