@@ -273,18 +273,17 @@ internal sealed class Retrier(NodeServices node, IProgramStore store)
         ProgramOrigin origin = program.Origin;
         if (origin.Deployment.Length == 0)
             return null;
-        OfferedVersion? latest = await node
-            .Upgrades.FindAsync(id, origin.Deployment, origin.Version - 1)
-            .ConfigureAwait(false);
-        bool wasRestored = latest?.Version <= program.State.HeldVersion && program.State.Rejection is null;
-        if (latest is not null && !wasRestored)
-            return latest;
-        DeploymentRecord? own = await store
-            .FindDeploymentAsync(id.Tenant, origin.Deployment, origin.Version)
-            .ConfigureAwait(false);
-        if (own is null)
+        // A retry usually follows a deploy, of which this node may not have heard yet.
+        Rollout? rollout = await Rollout.ReadAsync(store, id.Tenant, origin.Deployment).ConfigureAwait(false);
+        DeploymentRecord? target = rollout?.For(id);
+        bool wasRestored = target?.Version <= program.State.HeldVersion && program.State.Rejection is null;
+        if (target is null || target.Version < origin.Version || wasRestored)
+            target = await store
+                .FindDeploymentAsync(id.Tenant, origin.Deployment, origin.Version)
+                .ConfigureAwait(false);
+        if (target is null)
             return null;
-        StoredVersion code = await node.Catalog.GetVersionAsync(id.Tenant, own.Template.Hex).ConfigureAwait(false);
+        StoredVersion code = await node.Catalog.GetVersionAsync(id.Tenant, target.Template.Hex).ConfigureAwait(false);
         return await node.Upgrades.OfferAsync(id, code).ConfigureAwait(false);
     }
 

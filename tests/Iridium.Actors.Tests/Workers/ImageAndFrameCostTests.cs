@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using Iridium.Actors.Tests.Programs;
 using Iridium.Actors.Workers;
 using Iridium.Palladium;
+using Iridium.Palladium.Exchange;
 using Iridium.Vm.Image;
 using Microsoft.Extensions.Time.Testing;
 
@@ -51,19 +52,22 @@ public sealed class ImageAndFrameCostTests
     }
 
     [Fact]
-    public async Task The_time_for_converting_the_result_of_a_host_function_is_charged_to_the_tenant()
+    public async Task The_time_for_converting_a_host_call_is_charged_but_not_that_of_the_function()
     {
-        using var store = new TestStore();
-        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
-        await using TestNode node = await TestNode.StartAsync(store.Location, time: time, build: iridium =>
-            iridium.AddHostFunctions(host => host.Add("read", () => new SlowToConvert(time)))
-        );
-        await node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxFuelPerSecond = 1_000_000 });
-        IProgramHandle reader = await node.DeployAsync("reader", "import host\ndef go(): host.read()", tenant: "acme");
+        var time = new FakeTimeProvider();
+        HostFunctions functions = new HostFunctions().Add("read", () =>
+        {
+            time.Advance(TimeSpan.FromHours(1));
+            return new SlowToConvert(time);
+        });
+        byte[] none = PythonCalls.Arguments(ValueReader.For(Naming.Default), []);
+        var request = new HostCallRequest.HostFunction("read", none);
+        TimeSpan charged = TimeSpan.Zero;
+        var context = new HostCallContext(new IdempotencyKey(Guid.Empty)) { Meter = (time, used => charged += used) };
 
-        await reader.Call("go").WaitAsync(TimeSpan.FromSeconds(20));
+        HostResultData result = await HostCalls.CallAsync(functions, request, context, 1 << 20, CancellationToken.None);
 
-        Assert.True(node.Services.Tenants["acme"].CpuRate!.Delay > TimeSpan.Zero);
+        Assert.Equal(("", SlowToConvert.Duration), (result.Type, charged));
     }
 
     /// <remarks>A shared worker's own CPU time is not reported, so the time can only be the node's.</remarks>
@@ -88,12 +92,13 @@ public sealed class ImageAndFrameCostTests
 
     private sealed class SlowToConvert(FakeTimeProvider time)
     {
-        /// <summary>Takes longer than the burst that a tenant is allowed.</summary>
+        public static readonly TimeSpan Duration = TimeSpan.FromSeconds(12);
+
         public int Value
         {
             get
             {
-                time.Advance(TimeSpan.FromSeconds(12));
+                time.Advance(Duration);
                 return 1;
             }
         }

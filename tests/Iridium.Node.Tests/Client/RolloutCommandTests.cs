@@ -114,7 +114,8 @@ public sealed class RolloutCommandTests(Daemon node) : IClassFixture<Daemon>
         async Task SaveAsync(string rates, string expected)
         {
             await ReadUntilAsync(watcher.StandardError, "Watching");
-            node.Folder.File("rates.py", rates);
+            // The file is replaced, so that the watcher cannot find it empty.
+            File.Move(node.Folder.File("rates.new", rates), node.Folder.File("rates.py"), overwrite: true);
             await ReadUntilAsync(watcher.StandardOutput, expected);
         }
     }
