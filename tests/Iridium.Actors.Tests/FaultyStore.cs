@@ -15,7 +15,9 @@ internal sealed class FaultyStore
     /// <summary>A call of a member of <see cref="IProgramStore"/>.</summary>
     public sealed record Operation(string Name, object?[] Arguments)
     {
-        public ProgramCommit? Commit => Arguments.OfType<ProgramCommit>().FirstOrDefault();
+        public ProgramCommit? Commit =>
+            Arguments.OfType<ProgramCommit>().FirstOrDefault()
+            ?? Arguments.OfType<IReadOnlyList<ProgramCommit>>().FirstOrDefault()?[0];
 
         /// <summary>The keys whose results it reads.</summary>
         public IReadOnlyList<string> Keys =>

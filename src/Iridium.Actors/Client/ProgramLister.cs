@@ -155,7 +155,7 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
             WaitingAt = null,
         };
 
-    /// <param name="stored">Together they find the rows that may match the query.</param>
+    /// <param name="stored">One or two queries that find the rows that may match the query.</param>
     private async IAsyncEnumerable<ListedProgram> ReadAsync(
         ProgramQuery query,
         ProgramQuery[] stored,
@@ -166,10 +166,10 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
         ProgramQuery[] next = stored;
         for (int limit = FirstPage; ; limit = Page)
         {
-            IReadOnlyList<ProgramRecord> page = await store
-                .Database.ReadAsync(transaction => CatalogQueries.ListUnionAsync(transaction, tenant, next, limit))
-                .WaitAsync(cancellationToken)
-                .ConfigureAwait(false);
+            Task<IReadOnlyList<ProgramRecord>> reading = next is [var first, var second]
+                ? store.ListUnionAsync(tenant, first, second, limit)
+                : store.ListProgramsAsync(tenant, next[0], limit);
+            IReadOnlyList<ProgramRecord> page = await reading.WaitAsync(cancellationToken).ConfigureAwait(false);
             if (page.Count == 0)
                 yield break;
             ProgramDescription[] descriptions = await DescribeAsync(page, cancellationToken).ConfigureAwait(false);

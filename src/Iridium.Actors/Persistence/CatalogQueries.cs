@@ -12,21 +12,21 @@ internal static class CatalogQueries
         (left, right) => left.AsSpan().SequenceCompareTo(right)
     );
 
-    /// <summary>Reads one page of the rows that any of several queries finds.</summary>
-    /// <remarks>All read one snapshot, so a program that is activated or passivated meanwhile is not missed.</remarks>
+    /// <inheritdoc cref="IProgramStore.ListUnionAsync"/>
     public static async ValueTask<IReadOnlyList<ProgramRecord>> ListUnionAsync(
         SqlTransaction transaction,
         string tenant,
-        ProgramQuery[] queries,
+        ProgramQuery first,
+        ProgramQuery second,
         int limit
     )
     {
-        if (queries is [var only])
-            return await ListAsync(transaction, tenant, only, limit).ConfigureAwait(false);
-        List<ProgramRecord> all = [];
-        foreach (ProgramQuery query in queries)
-            all.AddRange(await ListAsync(transaction, tenant, query, limit).ConfigureAwait(false));
-        return [.. all.DistinctBy(row => row.Id).Order(ComparerOf(queries[0].Order)).Take(limit)];
+        ProgramRecord[] all =
+        [
+            .. await ListAsync(transaction, tenant, first, limit).ConfigureAwait(false),
+            .. await ListAsync(transaction, tenant, second, limit).ConfigureAwait(false),
+        ];
+        return [.. all.DistinctBy(row => row.Id).Order(ComparerOf(first.Order)).Take(limit)];
     }
 
     /// <remarks>

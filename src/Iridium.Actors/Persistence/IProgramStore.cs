@@ -73,6 +73,15 @@ internal interface IProgramStore : IAsyncDisposable
     /// </summary>
     Task<IReadOnlyList<ProgramRecord>> ListProgramsAsync(string tenant, ProgramQuery query, int limit);
 
+    /// <summary>Reads one page of the rows that either of two queries with the same order finds.</summary>
+    /// <remarks>Both read one snapshot, so a program that is activated or passivated meanwhile is not missed.</remarks>
+    Task<IReadOnlyList<ProgramRecord>> ListUnionAsync(
+        string tenant,
+        ProgramQuery first,
+        ProgramQuery second,
+        int limit
+    );
+
     /// <summary>
     /// Reads what recovery needs, consistently. If the latest snapshot is corrupt, the previous one is used.
     /// </summary>

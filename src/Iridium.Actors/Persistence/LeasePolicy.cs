@@ -25,10 +25,11 @@ internal static class LeasePolicy
     {
         if (view.Find(node.Id) is not null)
             return false;
-        // One port belongs to one process, so a member at the same address has replaced it.
-        bool isReplaced = view.Nodes.Any(peer =>
-            peer.Address.HasGlobalScope && peer.Address.ToString() == node.Address
-        );
+        // One port belongs to one process, so one of two at the same address has replaced the other. If the node still
+        // renews its lease, it is the successor, and the view is out of date.
+        bool isReplaced =
+            node.Age > 2 * RenewInterval
+            && view.Nodes.Any(peer => peer.Address.HasGlobalScope && peer.Address.ToString() == node.Address);
         return isReplaced
             || view.Removed.Contains(node.Id)
             || node.HasExited

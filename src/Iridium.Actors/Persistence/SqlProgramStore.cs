@@ -82,6 +82,13 @@ internal sealed class SqlProgramStore : IProgramStore
     public Task<IReadOnlyList<ProgramRecord>> ListProgramsAsync(string tenant, ProgramQuery query, int limit) =>
         _database.ReadAsync(transaction => CatalogQueries.ListAsync(transaction, tenant, query, limit));
 
+    public Task<IReadOnlyList<ProgramRecord>> ListUnionAsync(
+        string tenant,
+        ProgramQuery first,
+        ProgramQuery second,
+        int limit
+    ) => _database.ReadAsync(transaction => CatalogQueries.ListUnionAsync(transaction, tenant, first, second, limit));
+
     public Task<StoredProgram> LoadAsync(long instance) => _history.LoadAsync(instance);
 
     public Task<StoredHistory> LoadHistoryAsync(long instance, bool allowsDamage = false) =>

@@ -17,6 +17,10 @@ internal sealed class ServerConnection(
     private readonly Lock _lock = new();
     private Task<McpClient>? _client;
 
+    /// <summary>How Iridium names itself, as a client and as a server.</summary>
+    public static Implementation Identity =>
+        new() { Name = "iridium", Version = typeof(ServerConnection).Assembly.GetName().Version!.ToString(3) };
+
     /// <summary>Returns the client. All callers share one attempt to connect.</summary>
     public Task<McpClient> GetAsync()
     {
@@ -66,7 +70,7 @@ internal sealed class ServerConnection(
         await DisposeAsync(ended).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         var options = new McpClientOptions
         {
-            ClientInfo = Server.ToolServer.Identity,
+            ClientInfo = Identity,
             Handlers = { NotificationHandlers = [new(NotificationMethods.ToolListChangedNotification, (_, _) =>
                     {
                         toolsChanged();

@@ -15,9 +15,6 @@ internal sealed class ToolServer(CallerCalls calls, DeploymentTools deployments,
 {
     public static TimeSpan PollInterval { get; } = TimeSpan.FromMilliseconds(500);
 
-    public static Implementation Identity =>
-        new() { Name = "iridium", Version = typeof(ToolServer).Assembly.GetName().Version!.ToString(3) };
-
     /// <summary>Returns whether an exception has a message for the caller, and is no bug.</summary>
     public static bool IsExpected(Exception failure) =>
         failure is IridiumException or PythonException or ArgumentException or UnauthorizedAccessException;
@@ -40,7 +37,7 @@ internal sealed class ToolServer(CallerCalls calls, DeploymentTools deployments,
 
     public void Configure(McpServerOptions server)
     {
-        server.ServerInfo = Identity;
+        server.ServerInfo = Client.ServerConnection.Identity;
         server.Capabilities = new ServerCapabilities { Tools = new ToolsCapability() };
         server.Handlers.ListToolsHandler = (_, cancellationToken) => ListAsync(cancellationToken);
         server.Handlers.CallToolWithAlternateHandler = CallAsync;

@@ -12,15 +12,9 @@ internal sealed class DevCluster : IAsyncDisposable
 {
     private const int LinesShown = 10;
 
-    /// <summary>The environment variable that marks a child process.</summary>
-    private const string ChildVariable = "IRIDIUM_DEV_CHILD";
-
     private readonly List<Child> _children = [];
 
     private DevCluster() { }
-
-    /// <summary>Whether this process is one of the other nodes.</summary>
-    public static bool IsChild => Environment.GetEnvironmentVariable(ChildVariable) is { Length: > 0 };
 
     /// <param name="first">The address of the node that the others join.</param>
     /// <param name="options">The first node's settings.</param>
@@ -110,7 +104,7 @@ internal sealed class DevCluster : IAsyncDisposable
         start.Environment[SettingTable.Store.Variable] = options.Store;
         start.Environment[SettingTable.SecretKeys.Variable] = options.SecretKeys;
         start.Environment[NodeService.EndsWithInput] = "1";
-        start.Environment[ChildVariable] = "1";
+        start.Environment[NodeHocon.DevChildVariable] = "1";
         start.RedirectStandardInput = true;
         start.RedirectStandardOutput = true;
         start.RedirectStandardError = true;

@@ -19,8 +19,6 @@ namespace Iridium.Node.Hosting;
 /// <summary>Builds and runs the host of a node.</summary>
 internal static class NodeApplication
 {
-    public const string SystemName = "iridium";
-
     private const string ClusterEndpoint = "the cluster's endpoint";
 
     /// <summary>How long a graceful shutdown may take. It usually takes a second or two.</summary>
@@ -91,7 +89,7 @@ internal static class NodeApplication
                 : StoreCommand.LocationOf(options, () => resources.Folder);
         });
         runtime.AddMcpServers(options.McpServers);
-        builder.Services.AddAkka(SystemName, akka =>
+        builder.Services.AddAkka(NodeHocon.SystemName, akka =>
         {
             akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
                 .AddHocon(config, HoconAddMode.Prepend)

@@ -165,9 +165,7 @@ internal sealed class DoctorCommand(
         string protocol = config.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl", false)
             ? "akka.ssl.tcp"
             : "akka.tcp";
-        IEnumerable<string> join = settings.Join is { } peer
-            ? [$"{protocol}://{NodeApplication.SystemName}@{peer}"]
-            : [];
+        IEnumerable<string> join = settings.Join is { } peer ? [$"{protocol}://{NodeHocon.SystemName}@{peer}"] : [];
         foreach (
             string text in nodes
                 .Where(node => !node.IsJoining)
@@ -180,7 +178,7 @@ internal sealed class DoctorCommand(
             if (
                 nodes.Any(node => node.Address == text)
                 && Address.TryParse(text, out Address? member)
-                && member.System != NodeApplication.SystemName
+                && member.System != NodeHocon.SystemName
             )
             {
                 await CheckApplicationAsync(member);
@@ -189,8 +187,8 @@ internal sealed class DoctorCommand(
             string? problem =
                 !ActorPath.TryParseAddress(text, out Address? address) || address.Port is null
                     ? "this is not the address of a cluster member"
-                : address.System != NodeApplication.SystemName
-                    ? $"its system name is {address.System}, and this node's is {NodeApplication.SystemName}; "
+                : address.System != NodeHocon.SystemName
+                    ? $"its system name is {address.System}, and this node's is {NodeHocon.SystemName}; "
                         + $"they must be the same"
                 : address.Protocol != protocol ? $"it uses {address.Protocol}, and this node {protocol}; {TlsOnAll}"
                 : !PortCheck.IsLoopback(address.Host!) && PortCheck.IsLoopback(settings.Server.Endpoint.Host)
@@ -227,7 +225,7 @@ internal sealed class DoctorCommand(
                 "warning",
                 "peer",
                 $"{member} replies. Only nodes with the system name {member.System} can join it, and the "
-                    + $"tool's is {NodeApplication.SystemName}"
+                    + $"tool's is {NodeHocon.SystemName}"
             );
         }
         catch (Exception failure) when (failure is SocketException or TimeoutException)

@@ -74,11 +74,11 @@ public sealed class ConfigFile : FileSettings
         let text = (seed as HoconValue.Text)?.Characters ?? ""
         where
             !Address.TryParse(text, out Address? address)
-            || address is not { Host.Length: > 0, Port: > 0, System: Hosting.NodeApplication.SystemName }
+            || address is not { Host.Length: > 0, Port: > 0, System: NodeHocon.SystemName }
         select new UserError(
             $"akka.cluster.seed-nodes: {ValueKind.Shown(seed)} is not the address of a node",
             $"{seed.Position}",
-            $"write it as \"akka.tcp://{Hosting.NodeApplication.SystemName}@127.0.0.1:2254\""
+            $"write it as \"akka.tcp://{NodeHocon.SystemName}@127.0.0.1:2254\""
         );
 
     private static HoconValue.Object Read(string path, string where, int depth)

@@ -13,6 +13,11 @@ namespace Iridium.Node.Options;
 /// </summary>
 internal static class NodeHocon
 {
+    public const string SystemName = "iridium";
+
+    /// <summary>The environment variable that marks a child process.</summary>
+    public const string DevChildVariable = "IRIDIUM_DEV_CHILD";
+
     public const string StoreMembershipKey = "iridium.cluster.store-membership";
 
     private const string JoinTimeoutKey = "iridium.node.join-timeout";
@@ -56,7 +61,7 @@ internal static class NodeHocon
         if (!file.HasPath(StoreMembershipKey) && FindsClusterInStore(options, file))
             chosen[StoreMembershipKey] = "on";
         // The nodes of `iridium dev` start at once and compete for the cores, and their peer is known to be running.
-        if (!file.HasPath(JoinTimeoutKey) && Hosting.DevCluster.IsChild)
+        if (!file.HasPath(JoinTimeoutKey) && IsDevChild)
             chosen[JoinTimeoutKey] = "2m";
         var own = new Endpoint(options.PublicHost ?? options.Server.Endpoint.Host, port);
         string hocon = string.Concat(
@@ -81,4 +86,7 @@ internal static class NodeHocon
             return false;
         }
     }
+
+    /// <summary>Whether this process is one of the nodes that <c>iridium dev</c> has started.</summary>
+    private static bool IsDevChild => Environment.GetEnvironmentVariable(DevChildVariable) is { Length: > 0 };
 }

@@ -26,7 +26,8 @@ public sealed class LeasePolicyTests
         Assert.False(LeasePolicy.IsDead(Other, Alone));
         Assert.True(LeasePolicy.IsDead(Expired, Alone));
         Assert.True(LeasePolicy.IsDead(Other, Alone with { Removed = [2] }));
-        Assert.True(LeasePolicy.IsDead(Other, With(PeerAt(3, port: 2))));
+        Assert.False(LeasePolicy.IsDead(Other, With(PeerAt(3, port: 2))));
+        Assert.True(LeasePolicy.IsDead(Other with { Age = 3 * LeasePolicy.RenewInterval }, With(PeerAt(3, port: 2))));
     }
 
     [Fact]
@@ -39,6 +40,7 @@ public sealed class LeasePolicyTests
                 Other with
                 {
                     Address = local.ToString(),
+                    Age = 3 * LeasePolicy.RenewInterval,
                 },
                 new ClusterView(Alone.Self with { Address = local })
             )

@@ -61,7 +61,7 @@ public sealed class ImageAndFrameCostTests
             return new SlowToConvert(time);
         });
         byte[] none = PythonCalls.Arguments(ValueReader.For(Naming.Default), []);
-        var request = new HostCallRequest.HostFunction("read", none);
+        var request = new HostCallRequest.HostFunction("host.read", none);
         TimeSpan charged = TimeSpan.Zero;
         var context = new HostCallContext(new IdempotencyKey(Guid.Empty)) { Meter = (time, used => charged += used) };
 
