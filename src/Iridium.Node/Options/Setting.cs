@@ -1,5 +1,4 @@
 using Iridium.Actors;
-using Iridium.Node.Terminal;
 
 namespace Iridium.Node.Options;
 
