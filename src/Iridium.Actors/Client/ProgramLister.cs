@@ -118,16 +118,14 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
                 record,
                 await node.Catalog.GetTemplateAsync(tenant, record.Origin.Template.Hex).ConfigureAwait(false)
             );
-            ProgramDescription current = (
+            // An activation that has not claimed the row has committed nothing, and may stall without ever doing so.
+            bool isRowDecisive =
                 stored.Status is ProgramStatus.Faulted or ProgramStatus.Suspended
-                    ? null
-                    : active[record.Id].MaxBy(one => one.Node == owner?.Profile.Alias)
-            )
-                ?? (
-                    stored.Status != ProgramStatus.Running ? stored
-                    : owner is { IsReachable: true } ? stored with { Node = owner.Profile.Alias }
-                    : stored with { Status = ProgramStatus.Stalled, Node = owner?.Profile.Alias, Detail = NodeFailed }
-                );
+                || (requiresAnswers && record.State.Owner is null);
+            ProgramDescription? reported = isRowDecisive
+                ? null
+                : active[record.Id].MaxBy(one => one.Node == owner?.Profile.Alias);
+            ProgramDescription current = reported ?? WithOwner(stored, owner);
             bool isKnown = answered.Contains(record.State.Owner) && current.Status != ProgramStatus.Stalled;
             if (requiresAnswers && stored.Status == ProgramStatus.Running && !isKnown)
                 throw new NodeUnavailableException($"The node of '{record.Id}' does not answer, or cannot run it.");
@@ -140,6 +138,12 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
     public static bool NeedsNodes(ProgramQuery query) =>
         query.Status is < ProgramStatus.Faulted or ProgramStatus.Failed
         || query is { Status: null, WaitingAt: not null };
+
+    /// <summary>Describes a program that no node has reported.</summary>
+    private static ProgramDescription WithOwner(ProgramDescription stored, Peer? owner) =>
+        stored.Status != ProgramStatus.Running ? stored
+        : owner is { IsReachable: true } ? stored with { Node = owner.Profile.Alias }
+        : stored with { Status = ProgramStatus.Stalled, Node = owner?.Profile.Alias, Detail = NodeFailed };
 
     private static bool Matches(ProgramDescription program, ProgramQuery query) =>
         (query.Status is null || program.Status == query.Status)

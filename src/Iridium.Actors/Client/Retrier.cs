@@ -348,15 +348,7 @@ internal sealed class Retrier(NodeServices node, IProgramStore store)
         // A retry that has been made already changes nothing.
         if (plan.Changes.Count == 0)
             return true;
-        // A caller that woke before the callee's old activation has ended would get the failure from it once more.
-        DateTimeOffset released = node.Clock.Now + node.Options.Node.ListTimeout;
-        ProgramCommit[] commits =
-        [
-            plan.Changes[0].Commit,
-            .. plan
-                .Changes.Skip(1)
-                .Select(one => one.Commit with { State = one.Commit.State! with { WakeAt = released } }),
-        ];
+        ProgramCommit[] commits = [.. plan.Changes.Select(change => change.Commit)];
         if (!await store.TryCommitTogetherAsync(commits).ConfigureAwait(false))
             return false;
         await Task.WhenAll(plan.Changes.Select(change => ReleaseAsync(change.Before))).ConfigureAwait(false);

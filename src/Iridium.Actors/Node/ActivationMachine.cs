@@ -99,6 +99,7 @@ internal sealed class ActivationMachine
     private readonly ActivationTimers _timers;
     private readonly CommitGate _gate = new();
     private readonly Action<StepEffect> _perform;
+    private readonly Func<StepEffect, bool> _needsOwnership;
     private Phase _phase;
     private StepCheck _check = null!;
     private Subscriptions? _subscriptions;
@@ -132,6 +133,7 @@ internal sealed class ActivationMachine
         _inputs = new StepInputs(activation);
         _timers = new ActivationTimers(host);
         _perform = Perform;
+        _needsOwnership = _callers.NeedsOwnership;
     }
 
     private enum Phase
@@ -257,6 +259,9 @@ internal sealed class ActivationMachine
         // is active.
         bool mayBeRepeated = request is { Attempt: > 1, Body: Invoke } or { Body: BatchRequest };
         _mustCommitFirst |= mayBeRepeated && !_row.IsClaimed;
+        // A retry may have taken the row and left work in it. Only a commit reveals that, and ends this activation.
+        if (request.Body is Wake && IsDurable && _row.IsClaimed)
+            _row.RequireWrite();
         if (FindRejection(requester) is { } rejection)
             _callers.TurnAway(requester, rejection);
         else
@@ -558,6 +563,9 @@ internal sealed class ActivationMachine
         }
         if (request.Instance != 0 && request.Instance != _activation.Record.Instance)
         {
+            // Until its claim is committed, the other instance may be the one that has the name.
+            if (!_row.IsClaimed)
+                return new Busy("it is being activated");
             Coverage.Reach(RareBranch.RequestForDeletedInstance);
             return Failed.Deleted(_activation.Id);
         }
@@ -802,7 +810,10 @@ internal sealed class ActivationMachine
         if (IsLive)
             _host.SpendFuel(fuel);
         CheckProbation();
-        ImmutableArray<StepEffect> effects = IsDurable && IsNamed ? _gate.HoldDenials(result.Effects) : result.Effects;
+        bool mayBeReplaced = IsDurable && IsNamed && result.Commit is null;
+        ImmutableArray<StepEffect> effects = mayBeReplaced
+            ? _gate.HoldForNextCommit(result.Effects, _needsOwnership)
+            : result.Effects;
         if (_gate.NeedsCommit)
             _row.RequireWrite();
         if (result.Commit is { } commit)

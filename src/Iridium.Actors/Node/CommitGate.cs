@@ -18,7 +18,7 @@ internal sealed class CommitGate
     private const int MaxHeldSteps = 64;
 
     private readonly List<StepEffect> _held = [];
-    private readonly List<StepEffect> _denials = [];
+    private readonly List<StepEffect> _heldForNextCommit = [];
     private int _heldSteps;
 
     /// <summary>The commit that the store has not answered yet; null if there is none.</summary>
@@ -30,7 +30,7 @@ internal sealed class CommitGate
     public bool IsOpen => InFlight is null;
 
     /// <summary>Whether a reply waits for a commit that has not begun.</summary>
-    public bool NeedsCommit => _denials.Count > 0;
+    public bool NeedsCommit => _heldForNextCommit.Count > 0;
 
     /// <summary>Whether the program must wait for the commit before it takes another step.</summary>
     public bool IsFull => _heldSteps >= MaxHeldSteps;
@@ -40,20 +40,20 @@ internal sealed class CommitGate
         Invariant.Require(IsOpen, "At most one commit is in flight.");
         InFlight = commit;
         Results = results;
-        _held.AddRange(_denials);
-        _denials.Clear();
+        _held.AddRange(_heldForNextCommit);
+        _heldForNextCommit.Clear();
     }
 
-    /// <summary>
-    /// Holds the replies that deny knowing a call until the next commit has succeeded, and returns the other effects.
-    /// An activation that has been replaced knows nothing of its successor's calls, and only a commit reveals that.
-    /// </summary>
-    public ImmutableArray<StepEffect> HoldDenials(ImmutableArray<StepEffect> effects)
+    /// <summary>Holds some effects until the next commit has succeeded, and returns the others.</summary>
+    public ImmutableArray<StepEffect> HoldForNextCommit(
+        ImmutableArray<StepEffect> effects,
+        Func<StepEffect, bool> mustWait
+    )
     {
-        if (!effects.Any(IsDenial))
+        if (!effects.Any(mustWait))
             return effects;
-        _denials.AddRange(effects.Where(IsDenial));
-        return effects.RemoveAll(IsDenial);
+        _heldForNextCommit.AddRange(effects.Where(mustWait));
+        return effects.RemoveAll(mustWait.Invoke);
     }
 
     public void Hold(ImmutableArray<StepEffect> effects)
@@ -87,7 +87,4 @@ internal sealed class CommitGate
         _held.Clear();
         _heldSteps = 0;
     }
-
-    private static bool IsDenial(StepEffect effect) =>
-        effect is StepEffect.Respond { Response: Failed { Kind: FailureKind.CallNotFound } };
 }

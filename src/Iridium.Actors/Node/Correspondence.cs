@@ -47,6 +47,15 @@ internal sealed class Correspondence(Activation activation, IActivationHost host
         return unhandled;
     }
 
+    /// <summary>
+    /// Returns whether an effect is a reply that would be wrong if this activation had been replaced. Its successor may
+    /// know further calls, and a retry may have reopened one that has failed.
+    /// </summary>
+    public bool NeedsOwnership(StepEffect effect) =>
+        effect is StepEffect.Respond { Response: Failed failure } respond
+        && failure.Kind is FailureKind.CallNotFound or FailureKind.Raised or FailureKind.Limit
+        && _requesters.IsAboutCall(respond.Requester);
+
     /// <summary>Passes on a worker's response.</summary>
     public void Respond(StepEffect.Respond respond)
     {

@@ -27,6 +27,7 @@ internal sealed class Requesters
         int Attempt,
         bool WaitsForResult,
         bool IsUpgrade,
+        bool IsAboutCall,
         int InterimResponsesLeft
     );
 
@@ -48,10 +49,13 @@ internal sealed class Requesters
             request.Attempt,
             waits,
             request.Body is Upgrade,
+            request.Body is Invoke or GetResult or CancelCall,
             _byNumber.GetValueOrDefault(number).InterimResponsesLeft + MaxInterimResponses
         );
         return number;
     }
+
+    public bool IsAboutCall(long number) => _byNumber.GetValueOrDefault(number).IsAboutCall;
 
     /// <summary>Returns who a response is for, and forgets the request if no further response is due.</summary>
     /// <returns>Null if the request has had its final response or too many others, or never existed.</returns>

@@ -19,9 +19,18 @@ internal sealed class ProgramEntity : UntypedActor
     /// </summary>
     private const long ActivationMilliseconds = 100;
 
+    /// <summary>
+    /// A sender repeats its request much sooner than this. One that has not has given up, and its request must not take
+    /// effect long after later ones.
+    /// </summary>
+    private const long AbandonedMilliseconds = 10_000;
+
     private readonly Routes _routes;
     private readonly NodeEnvironment _environment;
-    private readonly List<(Request Request, IActorRef Sender)> _buffer = [];
+    private readonly List<(Request Request, IActorRef Sender, long ArrivedAt)> _buffer = [];
+
+    /// <summary>The instances that were known to have existed when the activation in flight began.</summary>
+    private long[] _knownInstances = [];
     private IActorRef? _vm;
     private Activate? _activating;
     private long _activatingSince;
@@ -79,54 +88,73 @@ internal sealed class ProgramEntity : UntypedActor
             _buffer.RemoveAll(earlier =>
                 earlier.Request.Correlation == request.Correlation && earlier.Sender.Equals(Sender)
             );
+        if (_buffer.Count == MaxBuffered)
+            RemoveAbandoned();
         if (_buffer.Count < MaxBuffered)
-            _buffer.Add((request, Sender));
-        if (
-            _activating is null
-            || (request.Attempt > 1 && _environment.Milliseconds - _activatingSince > ActivationMilliseconds)
-        )
-            Activate(_activating);
+            _buffer.Add((request, Sender, _environment.Milliseconds));
+        if (_activating is null)
+            BeginActivation();
+        else if (request.Attempt > 1 && _environment.Milliseconds - _activatingSince > ActivationMilliseconds)
+            AskNode(_activating);
     }
 
-    private void Activate(Activate? again = null)
+    private void RemoveAbandoned()
     {
-        _activating = again ?? new Activate(_buffer[0].Request.Program, _buffer[0].Request.Creation);
+        long earliest = _environment.Milliseconds - AbandonedMilliseconds;
+        _buffer.RemoveAll(one => one.ArrivedAt < earliest);
+    }
+
+    private void BeginActivation()
+    {
+        _knownInstances = [.. _buffer.Select(one => one.Request.Instance)];
+        AskNode(new Activate(_buffer[0].Request.Program, _buffer[0].Request.Creation));
+    }
+
+    private void AskNode(Activate activation)
+    {
+        _activating = activation;
         _activatingSince = _environment.Milliseconds;
-        _routes.LocalNode.Tell(_activating, Self);
+        _routes.LocalNode.Tell(activation, Self);
     }
 
     private void OnActivated()
     {
         _vm = Context.Watch(Sender);
         _activating = null;
-        foreach ((Request request, IActorRef sender) in _buffer.OrderBy(one => one.Request.Number))
+        RemoveAbandoned();
+        foreach ((Request request, IActorRef sender, _) in _buffer.OrderBy(one => one.Request.Number))
             _vm.Tell(request, sender);
         _buffer.Clear();
     }
 
     private void OnNotActivated(IResponse response, Creation? tried)
     {
-        if (_activating is not { } attempt)
+        if (_activating is null)
             return;
         _activating = null;
+        RemoveAbandoned();
         _buffer.RemoveAll(one =>
         {
-            // A request that can create more than the one that failed gets its own attempt.
-            if (response is Failed && RankOf(one.Request.Creation) > RankOf(tried))
+            if (ResponseTo(one.Request, response, tried) is not { } answer)
                 return false;
-            one.Sender.Tell(
-                one.Request.ReplyWith(
-                    response is Failed { Kind: FailureKind.NotFound } && one.Request.Instance != 0
-                        ? Failed.Deleted(attempt.Program)
-                        : response
-                )
-            );
+            one.Sender.Tell(one.Request.ReplyWith(answer));
             return true;
         });
         if (_buffer.Count > 0)
-            Activate();
+            BeginActivation();
         else
             Passivate();
+    }
+
+    /// <summary>Returns what a refused activation means for a request; null if that needs its own attempt.</summary>
+    private IResponse? ResponseTo(Request request, IResponse refusal, Creation? tried)
+    {
+        if (refusal is Failed && RankOf(request.Creation) > RankOf(tried))
+            return null;
+        if (refusal is not Failed { Kind: FailureKind.NotFound } || request.Instance == 0)
+            return refusal;
+        // Another instance may have been created after the store was read.
+        return _knownInstances.Contains(request.Instance) ? Failed.Deleted(request.Program) : null;
     }
 
     private void OnLost(IActorRef vm)
@@ -146,7 +174,7 @@ internal sealed class ProgramEntity : UntypedActor
 
     protected override void PostStop()
     {
-        foreach ((Request request, IActorRef sender) in _buffer)
+        foreach ((Request request, IActorRef sender, _) in _buffer)
             sender.Tell(request.ReplyWith(new Resend()), ActorRefs.NoSender);
     }
 

@@ -1,3 +1,4 @@
+using Iridium.Actors.Persistence;
 using Iridium.Simulator.World;
 
 namespace Iridium.Simulator.Workloads;
@@ -28,12 +29,16 @@ internal sealed class Clients(Simulation world)
         {
             IridiumTimeoutException or StoreUnavailableException or NodeUnavailableException => true,
             QuotaExceededException => true,
-            ProgramFaultedException => world.HasQuarantined,
+            // A placement can read a row before a rewind, and its code after it.
+            ProgramFaultedException => world.HasQuarantined || MayHaveMetRewind(began),
             // A request that is not for a program fails if its worker has ended twice.
             ProgramRejectedException => failure.Message.Contains("worker", StringComparison.Ordinal),
-            ProgramEndedException or CallNotFoundException => world.Store.MayHaveLost(began),
+            ProgramEndedException or CallNotFoundException => MayHaveMetRewind(began),
             _ => false,
         };
+
+    /// <summary>Until it renews its lease, a node can pass calls to programs that a rewind has taken back.</summary>
+    private bool MayHaveMetRewind(TimeSpan began) => world.Store.MayHaveLost(began - LeasePolicy.Duration);
 
     /// <summary>Repeats an idempotent operation on any node until it succeeds.</summary>
     /// <param name="program">The program that the operation is about, if any.</param>

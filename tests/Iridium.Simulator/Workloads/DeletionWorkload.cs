@@ -29,7 +29,8 @@ internal sealed class DeletionWorkload(Simulation world, Clients clients) : Work
         for (int key = Random.Next(2, 7); key > 0; key--)
         {
             ProgramId program = ProgramId.Create(Tenant, "clock", $"{key}");
-            _items.Add(program, World.Items.Next());
+            // All journals are searched for this text, and a short one can occur in another by chance.
+            _items.Add(program, $"{World.Items.Next()} of a clock");
             await Clients.CallOnceAsync<object?>(program, "add", _items[program]);
         }
     }

@@ -39,7 +39,7 @@ internal sealed class InMemoryWorkload(Simulation world, Clients clients) : Work
         string item = World.Items.Next();
         bool? isNew = await Clients.RetryAsync<bool?>(cache.Name, $"add({item})", async node =>
         {
-            if (IsLostUnnoticed(cache))
+            if (IsCutOff(cache))
                 return null;
             try
             {
@@ -74,11 +74,12 @@ internal sealed class InMemoryWorkload(Simulation world, Clients clients) : Work
         return World.AllNodes.Find(node => node.Id == owner);
     }
 
-    /// <summary>Callers learn of a loss from the store, which one node may never reach again.</summary>
-    private bool IsLostUnnoticed(ProgramId cache) =>
-        !World.IsBusy
-        && OwnerOf(cache) is { StoreOutage: not SimulatedStore.Outage.None } home
-        && (home.MayHaveLostMemory || World.Store.MayHaveLost(TimeSpan.Zero));
+    /// <summary>
+    /// One node may never reach the store again. Its in-memory programs cannot move, and they need the store for the
+    /// results of keyed calls, and to report their loss.
+    /// </summary>
+    private bool IsCutOff(ProgramId cache) =>
+        !World.IsBusy && OwnerOf(cache) is { StoreOutage: not SimulatedStore.Outage.None };
 
     private void CheckLoss(ProgramId cache)
     {
