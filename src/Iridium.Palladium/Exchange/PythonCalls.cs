@@ -124,22 +124,15 @@ internal sealed class PythonCalls(
     /// </summary>
     private void Note(string function, Value[] values)
     {
-        if (_undo is null || _undo.TryAddCall(function, values))
+        if (_undo is null)
             return;
         if (DataWriter.TryToBytes(new TupleObject(values)) is { } data)
-            _undo.Add(copy => copy.BeginAgain(function, data), data.Length);
+            _undo.AddCallWithObjects(copy => copy.BeginAgain(function, data), data.Length);
         else
             _undo.Close();
     }
 
-    /// <summary>Repeats a call that an undo log has recorded on its tape.</summary>
-    public void BeginAgain(string function, ArgumentTape tape, int position)
-    {
-        BeginCall();
-        Values.Meter.BeginInstruction();
-        machine.Begin(Values.FindVariable(function), tape.Read(Values.Meter, position));
-    }
-
+    /// <summary>Repeats a call that an undo log has recorded.</summary>
     private void BeginAgain(string function, byte[] data)
     {
         BeginCall();

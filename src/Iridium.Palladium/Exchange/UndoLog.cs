@@ -22,7 +22,7 @@ internal sealed class UndoLog(PythonMachine machine, long callFuel)
     /// The same for a program that is called with .NET objects: there are few of those, and each is called far more
     /// often.
     /// </summary>
-    private const int SpareBytesWithTape = 256 << 10;
+    private const int SpareBytesWithObjects = 256 << 10;
 
     /// <summary>The fuel per byte after which a new snapshot is cheaper than replaying.</summary>
     private const int FuelPerByte = 50;
@@ -38,7 +38,7 @@ internal sealed class UndoLog(PythonMachine machine, long callFuel)
     /// </summary>
     private readonly List<byte> _arguments = [];
 
-    private ArgumentTape? _tape;
+    private bool _isCalledWithObjects;
 
     /// <summary>Null while the steps begin with the program's start.</summary>
     private byte[]? _snapshot;
@@ -96,15 +96,12 @@ internal sealed class UndoLog(PythonMachine machine, long callFuel)
     }
 
     /// <summary>Records a call whose arguments were copied from .NET objects.</summary>
-    /// <returns>False, with no change, if the arguments must be serialized.</returns>
-    public bool TryAddCall(string function, ReadOnlySpan<Value> arguments)
+    /// <param name="step">Begins the call again in a copy.</param>
+    /// <param name="bytes">The size of the serialized arguments.</param>
+    public void AddCallWithObjects(Action<PythonCalls> step, int bytes)
     {
-        ArgumentTape tape = _tape ??= new ArgumentTape();
-        int position = tape.Length,
-            bytes = tape.TryAppend(arguments);
-        if (bytes >= 0)
-            Add(copy => copy.BeginAgain(function, tape, position), bytes);
-        return bytes >= 0;
+        _isCalledWithObjects = true;
+        Add(step, bytes);
     }
 
     /// <summary>Stops recording after an input that cannot be replayed.</summary>
@@ -115,7 +112,6 @@ internal sealed class UndoLog(PythonMachine machine, long callFuel)
     {
         _steps.Clear();
         _arguments.Clear();
-        _tape?.Clear();
         _snapshot = snapshot;
         _stepsBeforeCall = 0;
         CanUndo = true;
@@ -137,7 +133,7 @@ internal sealed class UndoLog(PythonMachine machine, long callFuel)
 
     private void Open()
     {
-        _bytesLeft = SnapshotBytes + (_tape is null ? SpareBytes : SpareBytesWithTape);
+        _bytesLeft = SnapshotBytes + (_isCalledWithObjects ? SpareBytesWithObjects : SpareBytes);
         _fuelEnd = machine.FuelUsed + Math.Min(FuelPerByte * _bytesLeft, Math.Min(callFuel / 2, MaxFuel));
     }
 

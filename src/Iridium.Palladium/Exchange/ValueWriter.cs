@@ -119,12 +119,6 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
             return own;
         if (TryWriteDirectly(value, type) is { } fast)
             return fast;
-        if (
-            value.Ref is DictObject dict
-            && options.IsReadOnly
-            && FlatRecord.Of(type, options)?.TryCreate(dict) is { } record
-        )
-            return record;
         try
         {
             if (value.IsNone && (!type.IsValueType || Nullable.GetUnderlyingType(type) is not null))
@@ -169,7 +163,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     }
 
     /// <returns>Null if the value needs a conversion.</returns>
-    public static object? TryWriteDirectly(Value value, Type type)
+    private static object? TryWriteDirectly(Value value, Type type)
     {
         if (type == typeof(string))
             return value.String;

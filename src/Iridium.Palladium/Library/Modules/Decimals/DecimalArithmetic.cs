@@ -13,8 +13,6 @@ internal static class DecimalArithmetic
     {
         if (SmallDecimals.Add(left, right, subtracts: false) is { } exact)
             return context.Finish(exact);
-        if (WideDecimals.Add(context, left, right) is { } wide)
-            return wide;
         if (FindSpecial(context, left, right) is { } special)
             return special;
         if (!left.IsFinite || !right.IsFinite)
@@ -74,8 +72,6 @@ internal static class DecimalArithmetic
     {
         if (SmallDecimals.Multiply(left, right) is { } exact)
             return context.Finish(exact);
-        if (WideDecimals.Multiply(context, left, right) is { } wide)
-            return wide;
         if (FindSpecial(context, left, right) is { } special)
             return special;
         bool isNegative = left.IsNegative != right.IsNegative;
@@ -97,8 +93,6 @@ internal static class DecimalArithmetic
     {
         if (SmallDecimals.Divide(left, right) is { } exact)
             return context.Finish(exact);
-        if (WideDecimals.Divide(context, left, right) is { } wide)
-            return wide;
         if (FindSpecial(context, left, right) is { } special)
             return special;
         bool isNegative = left.IsNegative != right.IsNegative;
@@ -221,10 +215,7 @@ internal static class DecimalArithmetic
     [ChargedByCaller("The operand, and any zeros that are appended.")]
     public static DecimalObject Rescale(DecimalObject number, long exponent, DecimalRounding rounding)
     {
-        if (
-            (SmallDecimals.Rescale(number, exponent, rounding) ?? WideDecimals.Rescale(number, exponent, rounding)) is
-            { } fast
-        )
+        if (SmallDecimals.Rescale(number, exponent, rounding) is { } fast)
             return fast;
         if (number.IsZero)
             return new DecimalObject(number.IsNegative, 0, exponent);

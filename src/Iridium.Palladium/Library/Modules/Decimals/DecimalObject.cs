@@ -93,9 +93,7 @@ internal sealed class DecimalObject : LibraryObject
 
     [ChargedByCaller("The number, with Charge.")]
     public int DigitCount =>
-        SmallDigits >= 0 ? SmallDecimals.CountDigits(SmallDigits)
-        : WideDecimals.TryGet(this, out UInt128 wide) ? WideDecimals.CountDigits(wide)
-        : PowersOfTen.CountDigits(Digits);
+        SmallDigits >= 0 ? SmallDecimals.CountDigits(SmallDigits) : PowersOfTen.CountDigits(Digits);
 
     public override long Bytes => 96 + DigitsBytes;
 
@@ -170,8 +168,6 @@ internal sealed class DecimalObject : LibraryObject
     {
         if (SmallDecimals.TryAlign(left, right, out long first, out long second))
             return first.CompareTo(second);
-        if (WideDecimals.TryAlign(left, right, out Int128 wideFirst, out Int128 wideSecond))
-            return wideFirst.CompareTo(wideSecond);
         if (left.IsNan || right.IsNan)
             return 2;
         int a =

@@ -136,8 +136,6 @@ internal static class JsonModule
             | (call[5].IsNone ? 0 : JsonHooks.Constant)
             | (call[6].IsNone ? 0 : JsonHooks.Pairs);
         bool isStrict = call.Truth(7);
-        if (hooks == JsonHooks.None && ShortJsonReader.TryRead(call.Meter, text) is { IsBound: true } value)
-            return value;
         var reader = new JsonReader(text, 0, hooks, isStrict);
         call.Meter.Take(reader.Bytes);
         return hooks == JsonHooks.None
