@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
 using Iridium.Actors;
@@ -29,6 +30,9 @@ internal sealed class DemoShop(IIridiumClient client, IIridiumCluster cluster)
 
     private static readonly TimeSpan JoinTimeout = TimeSpan.FromMinutes(1);
 
+    /// <summary>The shop gives up opening only when no request at all has succeeded for this long.</summary>
+    private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(5);
+
     private static readonly string[] Customers =
     [
         "ada",
@@ -55,6 +59,8 @@ internal sealed class DemoShop(IIridiumClient client, IIridiumCluster cluster)
     ];
 
     private static readonly string[] Items = ["tea", "tea", "coffee", "coffee", "mug", "kettle"];
+
+    private long _progressedAt = Stopwatch.GetTimestamp();
 
     /// <summary>Opens the shop, and sends customers until it is cancelled.</summary>
     /// <param name="nodes">The size of the cluster to wait for, so that the programs are spread over it.</param>
@@ -92,21 +98,51 @@ internal sealed class DemoShop(IIridiumClient client, IIridiumCluster cluster)
     public async Task OpenAsync(CancellationToken cancellationToken)
     {
         // A data directory that the user chose may hold the shop already, with the user's fix.
-        if (await client.GetDeploymentAsync("order", cancellationToken) is not null)
+        Deployment? known = await PersistAsync(
+            () => client.GetDeploymentAsync("order", cancellationToken),
+            cancellationToken
+        );
+        if (known is not null)
             return;
         var tests = FileBundle.Create([new("test_order.py", Encoding.UTF8.GetBytes(Read("test_order.py")))]);
         var options = new DeployOptions { Author = "the demo", Note = "Opens the shop" };
-        await client.DeployAsync("bank", SourceOf("bank.py"), options, cancellationToken);
-        await client.DeployAsync("cart", SourceOf("cart.py"), options, cancellationToken);
+        await DeployAsync("bank", SourceOf("bank.py"));
+        await DeployAsync("cart", SourceOf("cart.py"));
         ProgramSource order = SourceOf("order.py") with { Files = new ProgramFiles([tests]) };
-        await client.DeployAsync("order", order, options, cancellationToken);
+        await DeployAsync("order", order);
         var together = new ParallelOptions
         {
             MaxDegreeOfParallelism = ConcurrentOrders,
             CancellationToken = cancellationToken,
         };
         await Parallel.ForAsync(1, FirstOrders + 1, together, PlaceAsync);
+
+        Task DeployAsync(string name, ProgramSource source) =>
+            PersistAsync(() => client.DeployAsync(name, source, options, cancellationToken), cancellationToken);
     }
+
+    /// <summary>Repeats an idempotent request that a busy machine has not answered in time.</summary>
+    private async Task<T> PersistAsync<T>(Func<Task<T>> request, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            try
+            {
+                T result = await request();
+                Volatile.Write(ref _progressedAt, Stopwatch.GetTimestamp());
+                return result;
+            }
+            catch (IridiumException failure) when (IsTransient(failure) && !HasStalled())
+            {
+                await Task.Delay(Pace, cancellationToken);
+            }
+        }
+    }
+
+    private static bool IsTransient(IridiumException failure) =>
+        failure is IridiumTimeoutException or NodeUnavailableException or StoreUnavailableException;
+
+    private bool HasStalled() => Stopwatch.GetElapsedTime(Volatile.Read(ref _progressedAt)) > StallTimeout;
 
     private static ProgramSource SourceOf(string file) => new(Read(file), file);
 
@@ -124,18 +160,21 @@ internal sealed class DemoShop(IIridiumClient client, IIridiumCluster cluster)
         bool isLarge = number % 10 == 3;
         int cents = (isLarge ? 7800 : 450) + 440 * (number % 9);
         object[] arguments = [Customers[number % 11], flat + Addresses[number % Addresses.Length], cents];
-        CallId call = await client
-            .GetProgram("order", $"{1000 + number}")
-            .SendAsync("place", arguments, null, cancellationToken);
+        IProgramHandle order = client.GetProgram("order", $"{1000 + number}");
+        var once = new CallOptions { IdempotencyKey = "place" };
+        CallId call = await PersistAsync(
+            () => order.SendAsync("place", arguments, once, cancellationToken),
+            cancellationToken
+        );
         if (isLarge)
             return;
         try
         {
-            await client.GetResultAsync<string>(call, cancellationToken);
+            await PersistAsync(() => client.GetResultAsync<string>(call, cancellationToken), cancellationToken);
         }
-        catch (Palladium.UncaughtException) when (flat.Length > 0)
+        catch (Palladium.UncaughtException)
         {
-            // This is the failure that the visitor is to find.
+            // This is the failure that the visitor is to find, or the bank's timeout on a busy machine.
         }
     }
 

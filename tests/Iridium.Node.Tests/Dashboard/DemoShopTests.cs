@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Text.Json;
 using Iridium.Actors;
 using Iridium.Node.Demo;
@@ -14,7 +15,8 @@ public sealed class DemoShopTests(DashboardHost host) : IClassFixture<DashboardH
     {
         IIridiumClient shop = host.Acme.ForTenant("shop");
         using var patience = new CancellationTokenSource(3 * Daemon.Patience);
-        await new DemoShop(shop, host.Services.GetRequiredService<IIridiumCluster>()).OpenAsync(patience.Token);
+        IIridiumClient busy = LateReplies.Of(shop);
+        await new DemoShop(busy, host.Services.GetRequiredService<IIridiumCluster>()).OpenAsync(patience.Token);
         IDeploymentHandle orders = shop.GetDeploymentHandle("order");
         IProgramHandle bank = shop.GetProgram("bank");
         var failed = new ProgramQuery { Deployment = "order", Status = ProgramStatus.Failed };
@@ -41,6 +43,42 @@ public sealed class DemoShopTests(DashboardHost host) : IClassFixture<DashboardH
             using var poll = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
             while (!await condition())
                 await poll.WaitForNextTickAsync(patience.Token);
+        }
+    }
+
+    /// <summary>
+    /// A busy machine: the first deploy through a client, and the first send through each of its handles, take effect
+    /// and then time out.
+    /// </summary>
+    public class LateReplies : DispatchProxy
+    {
+        private object _target = null!;
+        private bool _hasTimedOut;
+
+        public static T Of<T>(T target)
+            where T : class
+        {
+            T proxy = Create<T, LateReplies>();
+            ((LateReplies)(object)proxy)._target = target;
+            return proxy;
+        }
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
+        {
+            object? result = targetMethod!.Invoke(_target, args);
+            if (result is IProgramHandle program)
+                return Of(program);
+            bool isChange = targetMethod.Name is nameof(IIridiumClient.DeployAsync) or nameof(IProgramHandle.SendAsync);
+            if (_hasTimedOut || !isChange)
+                return result;
+            _hasTimedOut = true;
+            return TimeOutAsync((dynamic)result!);
+        }
+
+        private static async Task<T> TimeOutAsync<T>(Task<T> request)
+        {
+            await request;
+            throw new IridiumTimeoutException("The node did not reply within 30 s.");
         }
     }
 }
