@@ -61,6 +61,36 @@ public sealed class BillingTests(BillingApplication application) : IClassFixture
     }
 
     [Fact]
+    public async Task A_call_that_takes_too_long_is_reported_as_accepted()
+    {
+        using HttpClient merchant = await SignUpAsync("slow");
+        const string source = "import asyncio\nasync def subscribe(name): await asyncio.Event().wait()";
+        (await merchant.PutAsJsonAsync("/iridium/deployments/subscription", new { source })).EnsureSuccessStatusCode();
+
+        Task<HttpResponseMessage> reply = merchant.PostAsync("/subscriptions/ada?plan=basic", null);
+        using var polls = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
+        while (!reply.IsCompleted)
+        {
+            application.Time.Advance(TimeSpan.FromSeconds(1));
+            await polls.WaitForNextTickAsync();
+        }
+
+        Assert.Equal(HttpStatusCode.Accepted, (await reply).StatusCode);
+    }
+
+    [Fact]
+    public async Task A_merchant_whose_script_loops_is_not_given_an_operators_command()
+    {
+        using HttpClient merchant = await SignUpAsync("looping");
+        const string source = "def subscribe(name):\n    while True: pass";
+        (await merchant.PutAsJsonAsync("/iridium/deployments/subscription", new { source })).EnsureSuccessStatusCode();
+
+        HttpResponseMessage reply = await merchant.PostAsync("/subscriptions/ada?plan=basic", null);
+
+        Assert.Contains("The script exceeded its limit: Fuel.", await reply.Content.ReadAsStringAsync());
+    }
+
+    [Fact]
     public async Task The_portal_embeds_the_dashboard_under_the_name_of_the_product()
     {
         using HttpClient merchant = await SignUpAsync("portal");

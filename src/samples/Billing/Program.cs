@@ -79,13 +79,24 @@ app.MapPost(
             {
                 return Results.Ok(await subscription.SubscribeAsync(plan));
             }
+            catch (CallTimeoutException)
+            {
+                // The call has not been aborted, so the customer may still be charged.
+                return Results.Accepted();
+            }
+            catch (LimitException exceeded)
+            {
+                // The messages about limits tell an operator what to do, so the merchant gets others.
+                string problem = $"The script exceeded its limit: {exceeded.Limit}.";
+                return Results.Problem(problem, statusCode: StatusCodes.Status422UnprocessableEntity);
+            }
             catch (PythonException failure)
             {
                 return Results.Problem(failure.Message, statusCode: StatusCodes.Status422UnprocessableEntity);
             }
-            catch (QuotaExceededException limit)
+            catch (QuotaExceededException)
             {
-                return Results.Problem(limit.Message, statusCode: StatusCodes.Status429TooManyRequests);
+                return Results.Problem("A limit has been reached.", statusCode: StatusCodes.Status429TooManyRequests);
             }
         }
     )
