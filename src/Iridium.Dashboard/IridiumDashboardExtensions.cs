@@ -69,6 +69,8 @@ public static class IridiumDashboardExtensions
         Action("query", IridiumRoles.Read, ProgramActions.QueryAsync, isAudited: false);
         Action("input", IridiumRoles.Call, ProgramActions.WriteInputAsync);
         Action("move", IridiumRoles.Admin, ProgramActions.MoveAsync, isClusterWide: true);
+        Action("try-retry", IridiumRoles.Admin, RetryActions.TryAsync, isAudited: false);
+        Action("retry", IridiumRoles.Admin, RetryActions.RetryAsync);
         Action("dismiss", IridiumRoles.Admin, ProgramActions.DismissAsync);
         Action("cancel", IridiumRoles.Call, ProgramActions.CancelAsync);
         Action("try-batch", IridiumRoles.Admin, BatchPage.TryAsync, isAudited: false);

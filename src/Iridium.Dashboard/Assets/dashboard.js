@@ -191,6 +191,16 @@
     if (main().dataset.live === 'true') await show(location.href);
   }
 
+  async function copy(button) {
+    // A browser denies the clipboard to a page without HTTPS, and to a frame that has no permission.
+    try {
+      await navigator.clipboard.writeText(button.dataset.copy);
+      button.classList.add('copied');
+    } catch {
+      prompt('Copy this text:', button.dataset.copy);
+    }
+  }
+
   const addressOf = form => `${form.getAttribute('action')}?${new URLSearchParams([...new FormData(form)].filter(([, value]) => value))}`;
 
   function filter(form) {
@@ -252,6 +262,8 @@
     } else if (event.target.closest('[data-stop]')) {
       search++;
       setSearching(false);
+    } else if (event.target.closest('[data-copy]')) {
+      await copy(event.target.closest('[data-copy]'));
     } else if (event.target.closest('[data-theme-toggle]')) {
       root.dataset.theme = root.dataset.theme === 'dark' ? 'light' : 'dark';
       storage?.setItem('iridium-theme', root.dataset.theme);

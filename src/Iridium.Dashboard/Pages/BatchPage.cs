@@ -165,8 +165,8 @@ internal static class BatchPage
                 $"""
                 <tr><td>{ProgramLink(visit, program.Id.Name)}</td><td>{Status(program.Status)}</td>
                   <td class="wide grow muted">{(
-                    program.Status == ProgramStatus.Failed
-                        ? program.LastFailure?.Message
+                    program is { Status: ProgramStatus.Failed, LastFailure: { } failure }
+                        ? visit.Wording.Of(failure)
                         : program.WaitingAt?.ToString()
                 )}</td></tr>
                 """

@@ -91,7 +91,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
             <div class="columns debugger" data-place="{place}">
               <div>{(frame is null ? Card("Source", NoLine()) : Card($"{frame.File}:{frame.Line}", Source(frame)))}
                 <div class="late">{(history.Output.Length == 0 ? None
-                  : Card("Output so far", H($"""<div class="output" tabindex="0"><pre>{history.Output[^Math.Min(history.Output.Length, 4000)..]}</pre></div>""")))}</div></div>
+                  : Card("Output so far", H($"""<div class="output" tabindex="0"><pre>{visit.Wording.Of(history.Output[^Math.Min(history.Output.Length, 4000)..])}</pre></div>""")))}</div></div>
               <div><div id="locals">{(frame is not { IsTopLevel: false } ? None
                   : Card("Local variables", (variables with { Frame = selected }).Render(history.GetVariables(frame: selected), "No local variable has a value yet.")))}</div>
                 <div id="globals">{Card("Program variables", variables.Render(history.GetVariables(), "No variable has a value yet."))}</div>
@@ -153,9 +153,9 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
         return When(
             entry.Failure is not null,
             $"""
-            <div class="notice bad"><strong>{entry.Failure!.Message}</strong> <span class="muted">was raised by this line, in {Waterfall.TextOf(
+            <div class="notice bad"><strong>{visit.Wording.Of(entry.Failure!)}</strong> <span class="muted">was raised by this line, in {Waterfall.TextOf(
                 entry
-            )}, {Time(entry.Failure.Time)}.
+            )}, {Time(entry.Failure!.Time)}.
               To find where a value came from, use the clock next to its variable.</span></div>
             """
         );

@@ -82,7 +82,7 @@ internal static class DeploymentsPage
         var sources = new VersionSources(visit, shown, code, earlier, map);
         Html rejections = Each(status.Rejections, one =>
             H(
-                $"""<li><span class="grow"><a href="{visit.Link("program", ("name", one.Program))}">{one.Program}</a><pre class="error">{one.Reason}</pre></span></li>"""
+                $"""<li><span class="grow"><a href="{visit.Link("program", ("name", one.Program))}">{one.Program}</a><pre class="error">{visit.Wording.Of(one.Reason)}</pre></span></li>"""
             )
         );
         return Layout.Render(

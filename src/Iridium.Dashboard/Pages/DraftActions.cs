@@ -35,7 +35,10 @@ internal static class DraftActions
                 <div class="notice {tone}" data-problem="{(error.File == source.File ? "" : error.File)}"
                   data-line="{error.Line}" data-column="{error.Column}" data-length="{error.Length}">
                   <button type="button">{error.File}:{error.Line}</button>
-                  <span>{error.Kind}: {error.Message}{When(error.Hint is not null, $"; {error.Hint}")}</span></div>
+                  <span>{error.Kind}: {visit.Wording.Of(error.Message)}{When(
+                    error.Hint is not null,
+                    $"{visit.Wording.Of($"; {error.Hint}")}"
+                )}</span></div>
                 """
             );
     }
@@ -55,7 +58,7 @@ internal static class DraftActions
         string subject = trial.IsNewInstance ? "On a new instance" : "On the copy";
         Html outcome = trial switch
         {
-            { Error: { } error } => Problem(error, trial.Traceback),
+            { Error: { } error } => Problem(visit.Wording.Of(error), visit.Wording.Of(trial.Traceback)),
             { Result: { } result } => Done(H($"<strong>{subject}, the call returns</strong><pre>{result}</pre>")),
             _ => H($"""<div class="notice">{subject}, the call gets this far, and then waits.</div>"""),
         };
@@ -65,7 +68,7 @@ internal static class DraftActions
         Html changes = Each(trial.Variables.Where(variable => variable.Before != variable.After), Change);
         Html output = When(
             trial.Output.Length > 0,
-            $"{PlanView.Row(Badge("Printed", ""), H($"<pre>{trial.Output}</pre>"))}"
+            $"{PlanView.Row(Badge("Printed", ""), H($"<pre>{visit.Wording.Of(trial.Output)}</pre>"))}"
         );
         return H($"""{outcome}<ul class="plan">{requests}{changes}{output}</ul>""");
 
@@ -106,7 +109,7 @@ internal static class DraftActions
             """
         );
 
-        static Html Test(TestOutcome outcome)
+        Html Test(TestOutcome outcome)
         {
             Html badge =
                 outcome.HasFailed ? Badge("Failed", "bad")
@@ -114,7 +117,7 @@ internal static class DraftActions
                 : Badge("Skipped", "");
             Html failure = When(
                 outcome.HasFailed,
-                $"""<pre class="error">{outcome.Traceback ?? outcome.Message}</pre><pre>{outcome.Output}</pre>"""
+                $"""<pre class="error">{visit.Wording.Of(outcome.Traceback ?? outcome.Message)}</pre><pre>{visit.Wording.Of(outcome.Output)}</pre>"""
             );
             return PlanView.Row(
                 badge,

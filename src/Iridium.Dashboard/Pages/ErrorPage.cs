@@ -15,7 +15,9 @@ internal static class ErrorPage
     )
     {
         int status = context.Response.StatusCode;
-        Html problem = ProblemOf(failure, seesCluster: visit?.SeesCluster ?? options.ProductName is null);
+        Wording wording = visit?.Wording ?? new Wording(isForOperator: options.ProductName is null);
+        string? traceback = (failure as UncaughtException)?.Traceback ?? (failure as LimitException)?.Traceback;
+        Html problem = Parts.Problem(wording.Of(failure), wording.Of(traceback));
         bool isFragment = HttpMethods.IsPost(context.Request.Method) || route.Path == "variables";
         if (isFragment)
             return problem;
@@ -37,21 +39,6 @@ internal static class ErrorPage
             isLive: status >= 500
         );
     }
-
-    private static Html ProblemOf(Exception failure, bool seesCluster) =>
-        Parts.Problem(
-            failure switch
-            {
-                OperationCanceledException => "The request did not complete in time. A change may still take effect.",
-                NodeUnavailableException or StoreUnavailableException when !seesCluster =>
-                    "The service is unavailable at the moment. Try again shortly.",
-                DeploymentRejectedException { Plan: not null } =>
-                    "Nothing was deployed, because the plan has found a problem. Choose Show the plan to see it.",
-                ArgumentException => failure.Message.Split(" (Parameter '")[0],
-                _ => failure.Message,
-            },
-            (failure as UncaughtException)?.Traceback ?? (failure as LimitException)?.Traceback
-        );
 
     private static Html SignInForm(HttpContext context, IridiumDashboardOptions options) =>
         Layout.Render(

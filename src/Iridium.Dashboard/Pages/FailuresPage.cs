@@ -79,7 +79,7 @@ internal static class FailuresPage
                 current,
                 ""
             )}</div></div>
-            <div class="notice bad"><strong>{group.Message}</strong></div>
+            <div class="notice bad"><strong>{visit.Wording.Of(group)}</strong></div>
             <dl class="card facts">{Fact("Deployment", deployment)}{Fact(
                 "Versions",
                 string.Join(", ", group.Versions.Select(version => $"v{version}"))
@@ -198,7 +198,7 @@ internal static class FailuresPage
         return H(
             $"""
             <span class="grow"><a class="heading" href="{link}">{TitleOf(group)}</a> {tenant} {before}
-              <span class="clip {(before.IsEmpty ? "error" : "past")}">{group.Message}</span>
+              <span class="clip {(before.IsEmpty ? "error" : "past")}">{visit.Wording.Of(group)}</span>
               <span class="muted clip">Last {Time(group.LastAt)}{last}</span></span>
             """
         );

@@ -67,7 +67,7 @@ internal static class JobsPage
             )}">Jobs</a> / </span>{TitleOf(job)}</h1>
               {StatusOf(job)}<div class="row end grow">{cancel}</div></div>
             <div id="result" data-keep aria-live="polite"></div><div>{(
-                job.Error is null ? None : Problem(job.Error)
+                job.Error is null ? None : Problem(visit.Wording.OfCluster(job.Error))
             )}</div>
             <dl class="card facts">{Fact("Progress", H($"{Meter(job)} {job.Processed:N0} of {job.Total:N0}"))}
               {Fact("Succeeded", H($"{job.Succeeded:N0}"))}{Fact("Failed", H($"{job.Failed:N0}"))}{Fact(
@@ -106,7 +106,7 @@ internal static class JobsPage
                     $"{outcome.Status}",
                     ToneOf(outcome.Status)
                 )}</td>
-                  <td class="detail">{outcome.Detail}</td></tr>
+                  <td class="detail">{visit.Wording.Of(outcome.Detail)}</td></tr>
                 """
             )
         );

@@ -78,10 +78,10 @@ internal static class NotebookPages
         Html content = H(
             $"""
             <pre class="cell code" tabindex="0" data-python>{code}</pre>{When(!calls.IsEmpty, $"""<ul class="list">{calls}</ul>""")}
-            {Block(result.Output, "")}{Block(result.Value, "returned")}
+            {Block(visit.Wording.Of(result.Output), "")}{Block(result.Value, "returned")}
             {(
                 result.Error is { } error
-                    ? Block(error.Traceback.Length > 0 ? error.Traceback : error.Message, "error")
+                    ? Block(visit.Wording.Of(error.Traceback.Length > 0 ? error.Traceback : error.Message), "error")
                     : None
             )}
             """

@@ -19,7 +19,7 @@ internal static partial class OutputView
                 : ([], false);
         Html entries = Each(ToEntries(page), entry =>
             H(
-                $"""<pre class="log" data-at="{entry.Time.UtcDateTime:O}" data-level="{entry.Level}"><span>{entry.Text}</span></pre>"""
+                $"""<pre class="log" data-at="{entry.Time.UtcDateTime:O}" data-level="{entry.Level}"><span>{visit.Wording.Of(entry.Text.ToString())}</span></pre>"""
             )
         );
         Html earlier = When(

@@ -38,7 +38,9 @@ internal static class OverviewPage
         {
             // The nodes matter most during an outage.
             Html failures = Each(recent.Take(ShownFailures), one => FailureRow(visit, one));
-            body = H($"{Problem(outage.Message)}{Charts(live)}{FailureCard(failures, Period.Parse(Live), None)}");
+            body = H(
+                $"{Problem(visit.Wording.Of(outage))}{Charts(live)}{FailureCard(failures, Period.Parse(Live), None)}"
+            );
         }
         Html scope = When(
             visit.SeesCluster,
@@ -195,7 +197,7 @@ internal static class OverviewPage
                 "program",
                 recent.Program
             )}">{recent.Program.Name}</a>
-              <span class="clip error">{recent.Failure.Message}</span></span>{Time(recent.Failure.Time)}</li>
+              <span class="clip error">{visit.Wording.Of(recent.Failure)}</span></span>{Time(recent.Failure.Time)}</li>
             """
         );
 

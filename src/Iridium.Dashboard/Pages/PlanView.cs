@@ -10,7 +10,8 @@ internal static class PlanView
     private const int MaxShown = 10;
 
     public static Html Render(Visit visit, DeploymentPlan plan) =>
-        plan.StartFailure is { } failure ? Problem("The top-level code fails in a new instance.", failure)
+        plan.StartFailure is { } failure
+            ? Problem("The top-level code fails in a new instance.", visit.Wording.Of(failure))
         : plan is { FromVersion: 0, HasFailures: true } ? H($"{Verdict(plan)}{Failures(visit, plan)}")
         : plan.FromVersion == 0
             ? H(
@@ -23,7 +24,7 @@ internal static class PlanView
             {Verdict(plan)}
             {Failures(visit, plan)}
             <ul class="plan">{Each(plan.Items, Item)}{Each(plan.Rejections.GroupBy(rejection => rejection.Reason).Take(MaxShown), same => Row(Badge("Rejected", "bad"), H($"""
-              {LinkTo(visit, same.First().Program)}{When(same.Count() > 1, $" and {same.Count() - 1} more")}<pre class="error">{same.Key}</pre>
+              {LinkTo(visit, same.First().Program)}{When(same.Count() > 1, $" and {same.Count() - 1} more")}<pre class="error">{visit.Wording.Of(same.Key)}</pre>
               """)))}</ul>
             {When(!plan.Differences.IsEmpty, $"""
               <h3>{plan.FixedCalls + plan.ChangedCalls:N0} of {plan.ReplayedCalls:N0} recent calls would have gone differently</h3>
@@ -75,7 +76,7 @@ internal static class PlanView
     private static Html Failure(Visit visit, NewFailure failure)
     {
         Html example = H($"{LinkTo(visit, failure.Program)} <code>{failure.Call}</code>");
-        string error = $"{failure.Location}  {failure.Error}".TrimStart();
+        string error = $"{failure.Location}  {visit.Wording.Of(failure.Error)}".TrimStart();
         return Row(
             Badge(failure.Calls == 1 ? "Fails" : $"{failure.Calls} fail", "bad"),
             H($"""{example}<pre class="error">{error}</pre>""")
@@ -101,7 +102,7 @@ internal static class PlanView
                 ? Badge(count == 1 ? "Fixed" : $"{count} fixed", "good")
                 : Badge(count == 1 ? "Differs" : $"{count} differ", "warn"),
             H(
-                $"{LinkTo(visit, difference.Program)} <code>{difference.Call}</code><pre>{Each(difference.Description.Split(" -> ", 2).Index(), Outcome)}</pre>"
+                $"{LinkTo(visit, difference.Program)} <code>{difference.Call}</code><pre>{Each(visit.Wording.Of(difference.Description).Split(" -> ", 2).Index(), Outcome)}</pre>"
             )
         );
 

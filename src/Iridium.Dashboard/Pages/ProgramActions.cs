@@ -45,6 +45,7 @@ internal static class ProgramActions
             {(isAdmin && program.Status == ProgramStatus.Faulted ? Button(visit.Link("resume", id), "Resume", $"Let {id.Name} run again? It may crash its node again.") : None)}
             {(isAdmin && program.Status == ProgramStatus.Faulted
                 ? Button(visit.Link("resume", id, ("skip", 1)), "Skip the call", $"Fail the call that caused the fault, and let {id.Name} run again?") : None)}
+            {RetryActions.RenderButton(visit, program)}
             {(isAdmin && program.OpenFailures > 0 ? Button(visit.Link("dismiss", id), "Dismiss", $"Mark the failures of {id.Name} as dealt with?") : None)}
             {(isAdmin && !program.HasEnded ? Button(visit.Link("terminate", id), "Terminate", $"Terminate {id.Name}? It stops for good, and its data is kept.", "danger") : None)}
             {(isAdmin && id.Node is null ? Button(visit.Link("delete", id), "Delete", $"Delete {id.Name} with its state and history? This cannot be undone.", "danger") : None)}

@@ -45,7 +45,7 @@ internal static class ProgramPage
         catch (IridiumException unreadable)
         {
             // An operator must be able to delete or resume a program whose state cannot be read.
-            problem = Problem(unreadable.Message);
+            problem = Problem(visit.Wording.Of(unreadable));
         }
         Html variables = state is null
             ? Loading
@@ -70,11 +70,11 @@ internal static class ProgramPage
               {Fact("Calls", H($"{program.Calls:N0}{When(program.Pending > 0, $" completed, {program.Pending:N0} pending")}"))}{Fact("Fuel", H($"{program.Fuel:N0}"))}{Fact("Created", Time(program.CreatedAt))}
               {(program.Labels.Count == 0 ? None : Fact("Labels", LabelLinks(visit, program)))}
               {(program.WaitingAt is null ? None : Fact("Waits at", program.WaitingAt.ToString()))}
-              {(program.Detail is null ? None : Fact("Now", program.Detail))}
+              {(program.Detail is null ? None : Fact("Now", DetailOf(visit, program)))}
             </dl>
             <div>{problem}{(program.LastFailure is { } failure ? FailureNotice(visit, program, failure, isOld: laterVersion == program.Version) : None)}
               {When(program.Rejection is not null, $"""
-                <div class="notice warn"><strong>It rejected version {program.Rejection!.Version}, and stays on version {program.Version}.</strong><pre>{program.Rejection.Reason}</pre></div>
+                <div class="notice warn"><strong>It rejected version {program.Rejection!.Version}, and stays on version {program.Version}.</strong><pre>{visit.Wording.Of(program.Rejection.Reason)}</pre></div>
                 """)}</div>
             <div class="columns">
               <div>{Card("Timeline", timeline is null ? Loading : Timeline(visit, program, timeline, skip))}{await OutputView.RenderAsync(visit, program)}
@@ -134,7 +134,7 @@ internal static class ProgramPage
             $"""
             <div class="notice {(
                 isOld ? "" : "bad"
-            )}"><div class="row"><span class="grow"><strong>{failure.Message}</strong>
+            )}"><div class="row"><span class="grow"><strong>{visit.Wording.Of(failure)}</strong>
               <span class="muted">{When(failure.Function.Length > 0, $"in {failure.Function}(), ")}{Time(
                 failure.Time
             )}{When(isOld, $", before version {program.Version}")}</span></span>
@@ -144,10 +144,16 @@ internal static class ProgramPage
             )}</div>
               {When(
                 failure.Traceback.Length > 0,
-                $"<details><summary>Traceback</summary><pre>{failure.Traceback}</pre></details>"
+                $"<details><summary>Traceback</summary><pre>{visit.Wording.Of(failure.Traceback)}</pre></details>"
             )}</div>
             """
         );
+
+    /// <summary>A running program has its call as its detail. Any other has the reason why it is held back.</summary>
+    private static string DetailOf(Visit visit, ProgramDescription program) =>
+        program.Status is ProgramStatus.Running or ProgramStatus.Waiting or ProgramStatus.Failed
+            ? program.Detail!
+            : visit.Wording.OfCluster(program.Detail!);
 
     private static Html WaitingRow(ProgramFrame frame) =>
         H(

@@ -248,7 +248,7 @@ internal sealed class ProgramsPage
         );
         Html detail = program.LastFailure is { } failure
             ? H(
-                $"""{Time(failure.Time)} <span class="{(program.Status == ProgramStatus.Failed ? "error" : "past")}">{failure.Message}</span>"""
+                $"""{Time(failure.Time)} <span class="{(program.Status == ProgramStatus.Failed ? "error" : "past")}">{_visit.Wording.Of(failure)}</span>"""
             )
             : H(
                 $"""<span class="muted">{string.Join(", ", program.Labels.Select(label => $"{label.Key}={label.Value}"))}</span>"""

@@ -77,7 +77,7 @@ internal sealed class Waterfall
             )
             : H($"""<code class="clip">{text}</code>""");
         Html outcome =
-            entry.Failure is { } failure ? H($"""<span class="error clip">{failure.Message}</span>""")
+            entry.Failure is { } failure ? H($"""<span class="error clip">{_visit.Wording.Of(failure)}</span>""")
             : entry.End is null
                 ? Badge(
                     !IsInFlight(entry) ? "Unfinished"
@@ -98,7 +98,7 @@ internal sealed class Waterfall
             <li class="is-{KindOf(entry).ToLowerInvariant()} {state} {(isNested ? "nested" : "")}">
               <span class="what"><span class="kind">{KindOf(
                 entry
-            )}</span><span class="grow">{name}{outcome}</span></span>
+            )}</span><span class="grow">{name}{outcome}</span>{CopyButton(entry)}</span>
               <a class="bar" href="{debug}" title="Began {entry.Time.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC. Open in the debugger" aria-label="Debug {text}">
                 <svg aria-hidden="true"><rect x="{left:0.##}%" width="{Math.Max(
                 0.1,
@@ -106,6 +106,16 @@ internal sealed class Waterfall
             ):0.##}%" y="3" height="8"/></svg></a>
               <span class="muted num">{(duration is { } known ? Duration(known) : "")}</span></li>
             """
+        );
+    }
+
+    /// <summary>The whole row is a link, so its text cannot be selected.</summary>
+    private static Html CopyButton(TimelineEntry entry)
+    {
+        string text = entry.Result is null ? TextOf(entry) : $"{TextOf(entry)} → {entry.Result}";
+        return When(
+            entry.HasArguments,
+            $"""<button class="copy" data-copy="{text}" title="Copy" aria-label="Copy {entry.Name} with its arguments and result">{Icon("M9 9h11v11H9zM5 15H4V4h11v1")}</button>"""
         );
     }
 

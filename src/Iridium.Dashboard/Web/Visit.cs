@@ -43,6 +43,9 @@ internal sealed class Visit(
 
     public bool SeesCluster => caller.BoundTenants.IsEmpty;
 
+    /// <summary>Every error that a page shows goes through this.</summary>
+    public Wording Wording => field ??= new Wording(isForOperator: SeesCluster);
+
     /// <summary>The program or deployment that the request is about.</summary>
     public string Name =>
         Text("name")

@@ -38,6 +38,50 @@ public sealed class FleetBrowserTests(DashboardHost host) : IClassFixture<Dashbo
     }
 
     [Fact]
+    public async Task A_failed_program_is_retried_from_its_page_after_a_dry_run()
+    {
+        const string Source = """
+            from iridium import call, instance
+            async def pay(key: str):
+                await call(instance("till").book, key)
+                return {"DE": "DHL"}["AT"]
+            """;
+        IIridiumClient client = host.Acme.ForTenant("single");
+        await client.DeployAsync("till", new ProgramSource("keys = []\ndef book(key): keys.append(key)", "till.py"));
+        await DeployAsync(Source);
+        await client.GetProgram("sale").SendAsync("pay", ["tea"]);
+        await using DashboardTab tab = await SignInAsync();
+        await tab.Page.GoToAsync($"{host.Address}tokens/program?name=sale&tenant=single");
+
+        await tab.ClickAsync(".title button", "Retry");
+        await tab.ShowsAsync("#result", "It would fail again: KeyError");
+
+        await DeployAsync(Source.Replace("book, key", "book, 'coffee'"));
+        await tab.ClickAsync(".title button", "Retry");
+        await tab.ShowsAsync("#result .bad", "the new code would");
+        await tab.ReviewAsync("retry-rejected");
+
+        await DeployAsync(Source.Replace("DE", "AT"));
+        await tab.ClickAsync(".title button", "Retry");
+        await tab.ShowsAsync("#result", "It would return 'DHL'");
+        await tab.ShowsAsync("#result li", "book('tea')");
+        await tab.ShowsAsync(".title .badge", "Failed");
+        await tab.ReviewAsync("retry-preview");
+        await tab.ClickAsync("#result button", "Retry on version 3");
+        await tab.ShowsAsync(".timeline .is-retry", "retried pay()");
+        await tab.ShowsAsync(".title .badge", "Idle");
+        await tab.ReviewAsync("retry-done");
+        Assert.Equal(["tea"], await client.GetProgram("till").QueryAsync<string[]>("keys"));
+
+        await tab.Page.EvaluateExpressionAsync("navigator.clipboard.writeText = async text => window.copied = text; 0");
+        await tab.ClickAsync(".is-call:not(.failed) [data-copy]");
+        Assert.Equal("pay('tea') → 'DHL'", await tab.Page.EvaluateExpressionAsync<string>("window.copied"));
+        tab.AssertNoProblems();
+
+        Task DeployAsync(string source) => client.DeployAsync("sale", new ProgramSource(source, "sale.py"));
+    }
+
+    [Fact]
     public async Task An_approver_reads_a_notebook_and_approves_a_pending_call()
     {
         await host.Acme.DeployAsync(

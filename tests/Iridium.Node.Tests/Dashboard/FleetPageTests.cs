@@ -63,6 +63,47 @@ public sealed class FleetPageTests(DashboardHost host) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_customer_reads_why_a_call_failed_and_only_an_operator_reads_the_command_that_helps()
+    {
+        IIridiumClient client = host.Acme.ForTenant("customer");
+        var limits = new TenantLimits { MaxFuelPerCall = 100_000 };
+        await host.Services.GetRequiredService<IIridiumTenants>().SetLimitsAsync("customer", limits);
+        await client.DeployAsync("app", new ProgramSource("def spin():\n    while True: pass", "app.py"));
+        await client.GetProgram("app").SendAsync("spin", []);
+        FailureGroup group = await client
+            .Failures.SubscribeAsync(after: 0)
+            .FirstAsync()
+            .AsTask()
+            .WaitAsync(Tests.Client.Daemon.Patience);
+        IssuedToken bound = await host
+            .Services.GetRequiredService<IIridiumTokens>()
+            .CreateAsync("customer", IridiumRoles.Admin, "customer");
+        using var customer = new HttpClient { BaseAddress = _http.BaseAddress };
+        customer.DefaultRequestHeaders.Add("Iridium-Dashboard", "1");
+        customer.DefaultRequestHeaders.Authorization = new("Bearer", bound.Secret);
+
+        foreach (
+            string page in (string[])["./?", "failures?", $"failure?id={group.Id}&", "programs?", "program?name=app&"]
+        )
+        {
+            Assert.Contains("iridium tenants limits", await _http.GetStringAsync($"{page}tenant=customer"));
+            string shown = await customer.GetStringAsync(page);
+            Assert.Contains("it needs more than 100,000 fuel", shown);
+            Assert.DoesNotContain("iridium tenants", shown);
+        }
+        Assert.Contains("Make it do less.", await SpinAsync());
+        await client.ExportAsync(Stream.Null, new ExportOptions { Deployment = "app", Move = true });
+        Assert.Contains("is suspended. Contact support.", await SpinAsync());
+
+        async Task<string> SpinAsync()
+        {
+            using var form = new FormUrlEncodedContent([]);
+            using HttpResponseMessage reply = await customer.PostAsync("call?name=app&function=spin", form);
+            return await reply.Content.ReadAsStringAsync();
+        }
+    }
+
+    [Fact]
     public async Task A_search_continues_in_slices_that_keep_its_counts_and_miss_no_program()
     {
         const int Count = 130;
