@@ -5,12 +5,12 @@ namespace Iridium.Palladium;
 
 /// <remarks>
 /// The event loop. It has no thread of its own: each thread that calls the program, or waits for an async call, runs
-/// its steps, by the rules of <see cref="LoopDriver"/>.
+/// the steps that the <see cref="LoopDriver{TFailure}"/> begins.
 /// </remarks>
-public sealed partial class PythonProgram
+public sealed partial class PythonProgram : ILoopHost<Exception>
 {
     /// <summary>After this many steps in a row, other callers get their turn.</summary>
-    private const int MaxStreak = LoopDriver.MaxStreak;
+    private const int MaxStreak = LoopDriver<Exception>.MaxStreak;
 
     /// <summary>The tasks, the timers and the host calls in flight that a program may have, each.</summary>
     private const int MaxTasks = 20_000;
@@ -28,9 +28,15 @@ public sealed partial class PythonProgram
     /// </summary>
     private const int RequestFuel = 24;
 
-    private readonly LoopDriver _driver = new();
+    private readonly LoopDriver<Exception> _driver;
 
     private LocalTasks? _tasks;
+
+    /// <summary>The async call that the running step belongs to; 0 if there is none.</summary>
+    private long _stepOwner;
+
+    /// <summary>The value of <see cref="FuelUsed"/> when the running step began.</summary>
+    private long _fuelBeforeStep;
 
     /// <summary>
     /// The price of undoing steps, and of being able to. The machine must not be charged, because an undo would reset
@@ -51,6 +57,30 @@ public sealed partial class PythonProgram
     private long Microseconds =>
         (_host.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 
+    PythonCalls ILoopHost<Exception>.Program => _calls;
+
+    LoopInputs ILoopHost<Exception>.ReadInputs()
+    {
+        long now = _calls.Loop.NextTimer is null ? 0 : Math.Max(Microseconds, _waitedUntil);
+        long result = Tasks.NextResult;
+        return new LoopInputs(now) { Result = result == 0 ? null : (result, 0) };
+    }
+
+    void ILoopHost<Exception>.BeginStep(LoopStep step, long argument) => BeginStep(step, argument);
+
+    void ILoopHost<Exception>.UndoRequests() => _tasks?.Undo();
+
+    bool ILoopHost<Exception>.TryFailCall(long call, Exception failure)
+    {
+        LocalTasks.Caller? caller = Tasks.Remove(call);
+        caller?.SetException(failure);
+        return caller is not null;
+    }
+
+    void ILoopHost<Exception>.FailAllCalls(Exception failure) => Tasks.FailAll(failure);
+
+    void ILoopHost<Exception>.Report(Exception failure, bool isOfLoop) => PrintError($"{failure.Message}\n");
+
     /// <summary>
     /// Runs the coroutine that a call has returned as a task. The lock is released while the task waits, and is held
     /// again at the end.
@@ -65,14 +95,13 @@ public sealed partial class PythonProgram
         var caller = new LocalTasks.Caller(value => Convert<T>(value)) { Usage = usage };
         long call = Tasks.Add(caller);
         long began = _callBegan;
-        (LoopStep Step, long Argument) next = (LoopStep.Adopt, call);
+        BeginStep(LoopStep.Adopt, call);
         for (int streak = 1; ; streak++)
         {
             Task changed = Tasks.Changed;
-            if (next.Step == LoopStep.None)
-                next = NextStep();
-            if (next.Step != LoopStep.None)
-                await RunStep(next, call, usage, began, blocks, cancellationToken).ConfigureAwait(false);
+            bool hasStep = streak == 1 || _driver.TryBeginStep();
+            if (hasStep)
+                await FinishStep(call, usage, began, blocks, cancellationToken).ConfigureAwait(false);
             if (caller.Task.IsCompleted)
                 return (T)(await caller.Task.ConfigureAwait(false))!;
             TimeSpan left = _limits.Time - _host.Time.GetElapsedTime(began);
@@ -80,20 +109,19 @@ public sealed partial class PythonProgram
             if (cancellationToken.IsCancellationRequested || left <= TimeSpan.Zero || isOutOfFuel)
             {
                 Tasks.Remove(call);
-                await RunStep((LoopStep.Cancel, call), 0, usage, began, blocks, CancellationToken.None)
-                    .ConfigureAwait(false);
+                BeginStep(LoopStep.Cancel, call);
+                await FinishStep(0, usage, began, blocks, CancellationToken.None).ConfigureAwait(false);
                 await CatchUp(FuelUsed - usage.Fuel, blocks).ConfigureAwait(false);
                 cancellationToken.ThrowIfCancellationRequested();
                 throw isOutOfFuel ? _calls.LimitFor(Fault.None) : TimedOut();
             }
-            if (next.Step == LoopStep.None)
+            if (!hasStep)
                 await WaitUnlocked(Task.WhenAny(changed, caller.Task), left, blocks, cancellationToken)
                     .ConfigureAwait(false);
             else if (streak % MaxStreak == 0)
                 await WaitUnlocked(Task.CompletedTask, left, blocks, cancellationToken).ConfigureAwait(false);
             if (caller.Task.IsCompleted)
                 return (T)(await caller.Task.ConfigureAwait(false))!;
-            next = default;
         }
     }
 
@@ -145,53 +173,48 @@ public sealed partial class PythonProgram
         CallUsage? usage = null;
         for (int count = 1; count <= 10 * MaxStreak && FuelUsed - fuelBefore < _limits.Fuel; count++)
         {
-            if (NextStep() is not { Step: not LoopStep.None } next)
+            bool hasStep = _driver.TryBeginStep();
+            if (!hasStep)
                 return;
-            await RunStep(next, 0, usage ??= new CallUsage(), _host.Time.GetTimestamp(), blocks, CancellationToken.None)
-                .ConfigureAwait(false);
+            usage ??= new CallUsage();
+            await FinishStep(0, usage, _callBegan, blocks, CancellationToken.None).ConfigureAwait(false);
         }
     }
 
-    private (LoopStep Step, long Argument) NextStep()
+    /// <summary>A step gets the fuel that its call has left, or else a whole <see cref="Limits.Fuel"/>.</summary>
+    private void BeginStep(LoopStep step, long argument)
     {
-        ProgramLoop loop = _calls.Loop;
-        long now = loop.NextTimer is null ? 0 : Math.Max(Microseconds, _waitedUntil);
-        long result = Tasks.NextResult;
-        return _driver.Choose(loop, new LoopInputs(now) { Result = result == 0 ? null : (result, 0) });
+        _stepOwner = step switch
+        {
+            LoopStep.Adopt => argument,
+            LoopStep.Run => _calls.Loop.FirstReady.Call,
+            _ => 0,
+        };
+        _fuelBeforeStep = FuelUsed;
+        if (step != LoopStep.Adopt)
+            BeginBudget(_limits.Fuel - (Tasks.UsageOf(_stepOwner)?.Fuel ?? 0));
+        _calls.BeginStep(step, argument);
     }
 
-    /// <param name="driver">
+    /// <param name="runner">
     /// The call whose caller runs the step. Its time and token apply only to its own tasks.
     /// </param>
-    /// <param name="ofDriver">
-    /// Pays for a step that belongs to no waiting call. Such a step may take a whole <see cref="Limits.Fuel"/>.
-    /// </param>
-    private async ValueTask RunStep(
-        (LoopStep Step, long Argument) next,
-        long driver,
-        CallUsage ofDriver,
+    /// <param name="ofRunner">Pays for a step that belongs to no waiting call.</param>
+    private async ValueTask FinishStep(
+        long runner,
+        CallUsage ofRunner,
         long began,
         bool blocks,
         CancellationToken cancellationToken
     )
     {
-        long owner = next.Step switch
-        {
-            LoopStep.Adopt => next.Argument,
-            LoopStep.Run => _calls.Loop.FirstReady.Call,
-            _ => 0,
-        };
-        bool isOwn = owner != 0 && owner == driver;
-        CallUsage? ofOwner = Tasks.UsageOf(owner);
-        CallUsage usage = ofOwner ?? ofDriver;
-        long before = FuelUsed;
-        if (next.Step != LoopStep.Adopt)
-            BeginBudget(_limits.Fuel - (ofOwner?.Fuel ?? 0));
+        bool isOwn = _stepOwner != 0 && _stepOwner == runner;
+        CallUsage usage = Tasks.UsageOf(_stepOwner) ?? ofRunner;
+        long before = _fuelBeforeStep;
         if (isOwn)
             _callBegan = began;
         try
         {
-            _calls.BeginStep(next.Step, next.Argument);
             _machine.Values.Output = usage.Output;
             await Finish(blocks, isOwn ? cancellationToken : CancellationToken.None).ConfigureAwait(false);
             usage.Output = _machine.Values.Output;
@@ -202,24 +225,12 @@ public sealed partial class PythonProgram
             if (!isUndone)
                 _calls.Abandon();
             else if (failure is not LimitException)
-                _calls.RollBack();
+                _driver.Undo();
             if (isUndone)
-            {
-                Tasks.Undo();
                 _undoFuel += _machine.Values.Meter.Used / UndoneBytesPerFuel;
-            }
-            StepFailure outcome = LoopDriver.Recover(_calls, next.Argument, isUndone);
-            if (Tasks.Remove(outcome.Call) is { } caller)
-                caller.SetException(failure);
-            else if (!outcome.IsDeferred)
-                PrintError($"{failure.Message}\n");
-            if (outcome.HasDroppedAll)
-                Tasks.FailAll(failure);
-            if (outcome.Next != LoopStep.None)
-            {
-                await RunStep((outcome.Next, 0), 0, new CallUsage(), began, blocks, CancellationToken.None)
-                    .ConfigureAwait(false);
-            }
+            bool hasNextStep = _driver.FailStep(failure, isUndone);
+            if (hasNextStep)
+                await FinishStep(0, new CallUsage(), began, blocks, CancellationToken.None).ConfigureAwait(false);
         }
         usage.Fuel += FuelUsed - before;
     }
@@ -231,7 +242,7 @@ public sealed partial class PythonProgram
         CancellationToken cancellationToken
     )
     {
-        if (_calls.AbortIfOutOfMemory(request) is { } exceeded)
+        if (_driver.AbortIfOutOfMemory(request) is { } exceeded)
             throw exceeded;
         HostResultData reply = HostResultData.None;
         switch (request)

@@ -50,6 +50,7 @@ public sealed partial class PythonProgram
         _host = host;
         Engine = host.Engine ?? new JitEngine(static compile => Task.Run(compile));
         _calls = new PythonCalls(_machine, limits, host.Json, functions);
+        _driver = new LoopDriver<Exception>(this);
         _machine.Values.SetVariable("__name__", name);
     }
 
@@ -66,10 +67,10 @@ public sealed partial class PythonProgram
     internal IEngine Engine { get; set; }
 
     /// <summary>Runs the top-level code, once, before any call.</summary>
-    internal ValueTask RunTopLevelCode(bool blocks, CancellationToken cancellationToken)
+    internal async ValueTask RunTopLevelCode(bool blocks, CancellationToken cancellationToken)
     {
         BeginBudget(_limits.Fuel);
-        return Finish(blocks, cancellationToken);
+        await Finish(blocks, cancellationToken, isTopLevel: true).ConfigureAwait(false);
     }
 
     /// <summary>Calls a function of the script.</summary>
@@ -244,23 +245,16 @@ public sealed partial class PythonProgram
                 await CatchUp(fuelBefore, blocks).ConfigureAwait(false);
             BeginBudget(_limits.Fuel);
             _calls.Begin(function, arguments);
-            await Finish(blocks, cancellationToken).ConfigureAwait(false);
-            if (_calls.BeginCollecting())
-                await Finish(blocks, cancellationToken).ConfigureAwait(false);
+            TurnState state = await Finish(blocks, cancellationToken).ConfigureAwait(false);
             T result =
-                _calls.HasReturnedCoroutine ? await RunTask<T>(blocks, cancellationToken).ConfigureAwait(false)
-                : _calls.Exit() is { } exit ? throw exit
-                : Convert<T>(_machine.Values.Result);
+                state == TurnState.ReturnedCoroutine
+                    ? await RunTask<T>(blocks, cancellationToken).ConfigureAwait(false)
+                    : Convert<T>(_machine.Values.Result);
             if (_calls.Loop.Exists)
                 await CatchUp(fuelBefore, blocks).ConfigureAwait(false);
             if (_calls.ChargedBytes - bytesBefore >= LargeCallBytes)
                 _calls.ReleaseGarbage();
             return result;
-        }
-        catch (LimitException) when (_calls is { Step: LoopStep.None, WasUndone: true })
-        {
-            _tasks?.Undo();
-            throw;
         }
         catch (HostFailureException)
         {
@@ -297,8 +291,7 @@ public sealed partial class PythonProgram
     {
         if (!_needsRollBack)
             return;
-        _calls.RollBack();
-        _tasks?.Undo();
+        _driver.Undo();
         _needsRollBack = false;
     }
 
@@ -310,34 +303,25 @@ public sealed partial class PythonProgram
         _tasks?.Mark(_calls.HostCallCount);
     }
 
-    /// <summary>Runs until the call completes.</summary>
-    private async ValueTask Finish(bool blocks, CancellationToken cancellationToken)
+    /// <summary>Runs the machine and replies to its requests, until the driver ends the call or step.</summary>
+    private async ValueTask<TurnState> Finish(bool blocks, CancellationToken cancellationToken, bool isTopLevel = false)
     {
+        TimeSpan left = _limits.Time;
         while (true)
         {
-            long fuel = Math.Min(_machine.Limits.SliceFuel, _fuelEnd - _machine.FuelUsed);
-            if (fuel <= 0)
-                throw _calls.Abort(Fault.None);
-            RunResult result = Engine.Run(_machine, fuel, _effects);
-            if (_effects.Count > 0)
-                Perform();
-            if (result.Stop is Stop.Halted)
-                return;
-            if (result.Stop == Stop.Crashed)
-                throw _calls.Abort(result.Fault);
-            if (result.Ended)
-                throw _calls.Failure();
-            if (cancellationToken.IsCancellationRequested)
-            {
-                _calls.Abandon();
-                cancellationToken.ThrowIfCancellationRequested();
-            }
-            TimeSpan left = _limits.Time - _host.Time.GetElapsedTime(_callBegan);
-            // Fail immediately if the sleep is certain to exceed the time limit.
-            if (left <= (_calls.Sleep ?? TimeSpan.Zero))
-                throw TooLate();
+            long fuel = _fuelEnd - _machine.FuelUsed;
+            TurnState state = _driver.Continue(fuel, isTopLevel, out PythonException? failure);
+            if (state != TurnState.Running)
+                return failure is null ? state : throw failure;
             if (_machine.PendingRequest is not { } request)
+            {
+                RunResult result = Engine.Run(_machine, Math.Min(_machine.Limits.SliceFuel, fuel), _effects);
+                if (_effects.Count > 0)
+                    Perform();
+                if (!result.Ended)
+                    left = CheckTimeLeft(cancellationToken);
                 continue;
+            }
             if (_calls.Loop.Exists)
             {
                 _undoFuel = _undoFuel + RequestFuel;
@@ -386,9 +370,22 @@ public sealed partial class PythonProgram
         }
     }
 
+    /// <summary>Aborts the call or step if it was canceled, or has no time left.</summary>
+    private TimeSpan CheckTimeLeft(CancellationToken cancellationToken)
+    {
+        if (cancellationToken.IsCancellationRequested)
+        {
+            _calls.Abandon();
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+        TimeSpan left = _limits.Time - _host.Time.GetElapsedTime(_callBegan);
+        // Fail immediately if the sleep is certain to exceed the time limit.
+        return left > (_calls.Sleep ?? TimeSpan.Zero) ? left : throw TooLate();
+    }
+
     private LimitException TooLate()
     {
-        _calls.AbortForTime();
+        _driver.AbortForTime();
         return TimedOut(_calls.Effects.ToText());
     }
 

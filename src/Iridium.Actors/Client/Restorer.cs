@@ -118,8 +118,13 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
             To = restored.Version,
             Point = past.Number,
         };
+        // The program is fenced, so no further call can start.
+        IReadOnlyList<long> started = await store.PendingCalls.ListStartedAsync(fenced.Instance).ConfigureAwait(false);
         (RuntimeCommit taken, bool hasLostEvents) = await tools
-            .AskAsync<PastRestored>(new RestorePast(history, past.Snapshot, change, now), CancellationToken.None)
+            .AskAsync<PastRestored>(
+                new RestorePast(history, past.Snapshot, [.. started], change, now),
+                CancellationToken.None
+            )
             .ConfigureAwait(false);
         if (
             new StepCheck(isDurable: true, stored.LastSequence, stored.OutputEnd, fuel: 0).Check(taken) is { } violation

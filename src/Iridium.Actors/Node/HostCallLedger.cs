@@ -129,11 +129,14 @@ internal sealed class HostCallLedger(
             // No other activation continues a program that is in memory only.
             if (_isStarted || !activation.Template.IsDurable)
                 return;
-            PendingCallTable table = await GetTableAsync().ConfigureAwait(false);
-            _hasRows = true;
-            _isStarted = await table
-                .MarkStartedAsync(RowOf(PendingCallTable.Started), node.Owner)
-                .ConfigureAwait(false);
+            if (!effect.MayHaveStarted)
+            {
+                PendingCallTable table = await GetTableAsync().ConfigureAwait(false);
+                _hasRows = true;
+                _isStarted = await table
+                    .MarkStartedAsync(RowOf(PendingCallTable.Started), node.Owner)
+                    .ConfigureAwait(false);
+            }
             if (!_isStarted)
                 throw Fail(
                     "HostOutcomeUnknown",

@@ -117,6 +117,14 @@ internal sealed class PendingCallTable(SqlDatabase database)
         return marks.Count > 0;
     }
 
+    /// <summary>Returns the numbers of all such calls of a program.</summary>
+    public Task<IReadOnlyList<long>> ListStartedAsync(long instance) =>
+        database.QueryAsync(
+            $"SELECT number FROM iridium_pending WHERE instance = $1 AND kind = {Started}",
+            row => row.Long(),
+            instance
+        );
+
     /// <summary>Adds a pending call unless its row exists.</summary>
     /// <returns>The row, which may have been decided already.</returns>
     /// <exception cref="QuotaExceededException">The tenant would store more than it may.</exception>

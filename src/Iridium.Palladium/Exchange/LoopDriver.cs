@@ -1,3 +1,5 @@
+using Iridium.Vm.Execution;
+
 namespace Iridium.Palladium.Exchange;
 
 /// <summary>
@@ -18,28 +20,31 @@ internal readonly record struct LoopInputs(long Now)
     public long? CallAt { get; init; }
 }
 
-/// <summary>What a host must do about a step that has failed.</summary>
-/// <param name="Call">The async call that fails with it; 0 if there is none.</param>
-/// <param name="Next">The step that must follow at once, if any.</param>
-internal readonly record struct StepFailure(long Call, LoopStep Next = LoopStep.None)
+/// <summary>How far the running call or step has come.</summary>
+internal enum TurnState
 {
-    /// <summary>Whether all tasks were dropped, so that all calls fail and all host calls are abandoned.</summary>
-    public bool HasDroppedAll { get; init; }
+    /// <summary>It has fuel left. The host replies to the machine's request, or runs the machine.</summary>
+    Running,
 
-    /// <summary>Whether a later step will fail in its place, so that there is nothing to report yet.</summary>
-    public bool IsDeferred => Next == LoopStep.WakeAll;
+    /// <summary>The call continues as a task. The host gives it a number, and begins its first step.</summary>
+    ReturnedCoroutine,
+
+    Completed,
+
+    Failed,
 }
 
 /// <summary>
-/// The rules by which every host runs a program's event loop between calls: which step is next, and what follows a step
-/// that has failed. <see cref="PythonCalls.Abort"/> decides whether that step is undone.
+/// Drives a program's calls and its event loop for every host. It decides which step is next, when a call or step has
+/// ended or is out of fuel, what is undone, and who gets a failure. It never waits: a host calls
+/// <see cref="Continue"/> after each slice and each reply, so it can block, await or journal in between.
 /// </summary>
 /// <remarks>
 /// The conditions of <c>until()</c> are checked first. Then ready tasks run, so that a call sees the effects of the one
 /// before it. Then the inputs follow one at a time: cancellations, and in the order of their times, results of host
 /// calls, timers and calls.
 /// </remarks>
-internal sealed class LoopDriver
+internal sealed class LoopDriver<TFailure>(ILoopHost<TFailure> host)
 {
     /// <summary>
     /// After this many steps in a row an input gets its turn, so that a task that never waits cannot starve calls and
@@ -50,33 +55,106 @@ internal sealed class LoopDriver
     /// <summary>The ready tasks that have run since an input had its turn. A durable program stores it.</summary>
     public int Streak { get; set; }
 
-    /// <summary>Whether the loop has something to do that needs no input.</summary>
-    public static bool IsBusy(ProgramLoop loop) => loop.HasReady || loop.NeedsCheck;
+    /// <summary>Begins the next step of the event loop.</summary>
+    /// <returns>False if it is the next call's turn, or there is nothing to do.</returns>
+    public bool TryBeginStep()
+    {
+        (LoopStep step, long argument) = Choose(host.Program.Loop, host.ReadInputs());
+        if (step == LoopStep.None)
+            return false;
+        host.BeginStep(step, argument);
+        return true;
+    }
+
+    /// <summary>Ends the running top-level code, call or step if it has finished, failed or used its fuel.</summary>
+    /// <param name="isTopLevel">Whether top-level code runs. It has no result, and may end with an exit.</param>
+    /// <param name="failure">For <see cref="TurnState.Failed"/>. A step's goes to <see cref="FailStep"/>.</param>
+    public TurnState Continue(long fuelLeft, bool isTopLevel, out PythonException? failure)
+    {
+        PythonCalls program = host.Program;
+        RunResult state = program.State;
+        failure = state switch
+        {
+            { Ended: false } => fuelLeft > 0 ? null : program.Abort(Fault.None),
+            { Stop: Stop.Crashed } => program.Abort(state.Fault),
+            { Stop: not Stop.Halted } => program.Failure(),
+            _ => isTopLevel ? null : program.Exit(),
+        };
+        if (failure is LimitException)
+            FollowAbort();
+        if (failure is not null)
+            return TurnState.Failed;
+        if (!state.Ended)
+            return TurnState.Running;
+        if (isTopLevel || program.Step != LoopStep.None)
+            return TurnState.Completed;
+        if (program.HasReturnedCoroutine)
+            return TurnState.ReturnedCoroutine;
+        bool isCollecting = program.BeginCollecting();
+        return isCollecting ? Continue(fuelLeft, isTopLevel, out failure) : TurnState.Completed;
+    }
+
+    /// <inheritdoc cref="PythonCalls.AbortIfOutOfMemory"/>
+    public LimitException? AbortIfOutOfMemory(HostCallRequest request)
+    {
+        LimitException? exceeded = host.Program.AbortIfOutOfMemory(request);
+        if (exceeded is not null)
+            FollowAbort();
+        return exceeded;
+    }
+
+    /// <inheritdoc cref="PythonCalls.AbortForTime"/>
+    public void AbortForTime()
+    {
+        host.Program.AbortForTime();
+        FollowAbort();
+    }
+
+    /// <summary>Undoes the latest call or step, although it has exceeded no limit.</summary>
+    public void Undo()
+    {
+        host.Program.RollBack();
+        host.UndoRequests();
+    }
 
     /// <summary>Handles a step that has exceeded a limit, or that the event loop itself could not complete.</summary>
-    /// <param name="calls">The program, whose latest step has failed.</param>
-    /// <param name="argument">The argument of that step.</param>
     /// <param name="isUndone">Whether the program is as it was before the step.</param>
-    public static StepFailure Recover(PythonCalls calls, long argument, bool isUndone)
+    /// <returns>Whether another step has begun, which must run before anything else.</returns>
+    public bool FailStep(TFailure failure, bool isUndone)
     {
-        switch (calls.Step)
+        PythonCalls program = host.Program;
+        switch (program.Step)
         {
             case LoopStep.Adopt:
-                return new StepFailure(argument);
+                host.TryFailCall(program.StepArgument, failure);
+                return false;
             case LoopStep.Run when isUndone:
-                return new StepFailure(calls.Loop.FirstReady.Call, LoopStep.Abort);
+                bool hasCaller = host.TryFailCall(program.Loop.FirstReady.Call, failure);
+                if (!hasCaller)
+                    host.Report(failure, isOfLoop: false);
+                host.BeginStep(LoopStep.Abort, 0);
+                return true;
             // Each task then checks its own condition, and only the one that is at fault exceeds the limit again.
             case LoopStep.Check when isUndone:
-                return new StepFailure(0, LoopStep.WakeAll);
+                host.BeginStep(LoopStep.WakeAll, 0);
+                return true;
             default:
                 // The memory is full, or the program has corrupted its loop. The same step would fail for ever.
-                calls.DropTasks();
-                return new StepFailure(0) { HasDroppedAll = true };
+                program.DropTasks();
+                host.Report(failure, isOfLoop: true);
+                host.FailAllCalls(failure);
+                return false;
         }
     }
 
-    /// <returns><see cref="LoopStep.None"/> if it is the next call's turn, or there is nothing to do.</returns>
-    public (LoopStep Step, long Argument) Choose(ProgramLoop loop, in LoopInputs inputs)
+    /// <summary><see cref="PythonCalls.Abort"/> has decided whether to undo, and the host's requests follow.</summary>
+    private void FollowAbort()
+    {
+        if (host.Program.WasUndone)
+            host.UndoRequests();
+    }
+
+    private (LoopStep Step, long Argument) Choose(ProgramLoop loop, in LoopInputs inputs)
     {
         if (loop.NeedsCheck)
             return (LoopStep.Check, 0);

@@ -83,6 +83,9 @@ internal sealed class ProgramLoop
         PendingWork("_conditions") is DictObject { Count: > 0 }
         && Instance!.GetAttribute("_is_checked") is { IsBoolean: true, Bits: 0 };
 
+    /// <summary>Whether the loop has something to do that needs no input.</summary>
+    public bool IsBusy => HasReady || NeedsCheck;
+
     /// <summary>The tasks that have not finished.</summary>
     public int TaskCount => Tasks?.Count ?? 0;
 
@@ -140,19 +143,17 @@ internal sealed class ProgramLoop
     /// Finds who waits for the executing task, directly or through other tasks, <c>gather</c> and the like.
     /// </summary>
     /// <returns>The number of that async call, or 0; and whether it is a blocked <c>asyncio.run</c> instead.</returns>
-    public (long Call, bool IsMain) FindWaiter()
-    {
-        var future = Instance?.GetAttribute("_current").Ref as InstanceObject;
-        for (int depth = 0; depth < MaxWaiters && future?.GetAttribute("_state").String == "pending"; depth++)
-        {
-            if (Instance!.GetAttribute("_main").Ref == future)
-                return (0, true);
-            if (IsTaskOfCall(future))
-                return (CallOf(future), false);
-            future = TaskThatAwaits(future) ?? future.GetAttribute("_waiter").Ref as InstanceObject;
-        }
-        return (0, false);
-    }
+    public (long Call, bool IsMain) FindWaiter() =>
+        FindWaiter(Instance?.GetAttribute("_current").Ref as InstanceObject);
+
+    /// <summary>Like <see cref="FindWaiter()"/>, for the host call in flight that has this number.</summary>
+    public (long Call, bool IsMain) FindWaiterOf(long hostCall) =>
+        Exists
+        && Variable(TasksModule.LoopModule, "operations").Ref is DictObject operations
+        && operations.TryFind(Meter.Unlimited(), hostCall, out int index)
+        && index >= 0
+            ? FindWaiter(operations.ItemAt(index).Ref as InstanceObject)
+            : (0, false);
 
     /// <summary>Notes that the program's own code runs, which can change the conditions of <c>until()</c>.</summary>
     public void NoteChange()
@@ -312,6 +313,19 @@ internal sealed class ProgramLoop
     {
         if (owner.GetAttribute(name).IsBound)
             owner.SetAttribute(Meter.Unlimited(), name, value);
+    }
+
+    private (long Call, bool IsMain) FindWaiter(InstanceObject? future)
+    {
+        for (int depth = 0; depth < MaxWaiters && future?.GetAttribute("_state").String == "pending"; depth++)
+        {
+            if (Instance!.GetAttribute("_main").Ref == future)
+                return (0, true);
+            if (IsTaskOfCall(future))
+                return (CallOf(future), false);
+            future = TaskThatAwaits(future) ?? future.GetAttribute("_waiter").Ref as InstanceObject;
+        }
+        return (0, false);
     }
 
     private object? PendingWork(string attribute) => Instance?.GetAttribute(attribute).Ref;

@@ -424,6 +424,12 @@ internal sealed class PythonCalls(
     /// <summary>The step of the event loop that is running or ran last. A call resets it.</summary>
     public LoopStep Step { get; set; }
 
+    /// <summary>The argument of the latest step.</summary>
+    public long StepArgument { get; set; }
+
+    /// <summary>Why the machine has stopped.</summary>
+    public RunResult State => machine.State;
+
     /// <summary>Whether the latest <see cref="Abort"/> restored the program.</summary>
     public bool WasUndone { get; private set; }
 
@@ -438,7 +444,9 @@ internal sealed class PythonCalls(
             EndCall();
         }
         _undo?.Add(copy => copy.BeginStep(step, argument));
-        Loop.Begin(Step = step, argument);
+        Step = step;
+        StepArgument = argument;
+        Loop.Begin(step, argument);
     }
 
     /// <summary>

@@ -1,3 +1,4 @@
+using Google.Protobuf.Collections;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Runtime.Protocol;
@@ -41,6 +42,8 @@ internal sealed class HostCallBroker(
     public Causes Causes { get; } = new(context.Id.Name, snapshot.Identity.Secret.Memory, snapshot.Causes);
 
     public ProgramTimers Timers => field ??= new ProgramTimers(_id, log.Clock, Schedule, inbox);
+
+    public CallChains Chains { get; } = new(context, log, inbox, snapshot);
 
     public Settlements Settlements { get; } = new(log, gate);
 
@@ -262,12 +265,45 @@ internal sealed class HostCallBroker(
         Emit(Schedule.PostCancellation(call.Program, call.Function, Pending.Message));
     }
 
+    /// <inheritdoc cref="CallChains.FindLateWaits"/>
+    public IReadOnlyList<LateWait> FindLateWaits(RuntimeMachine machine)
+    {
+        bool isInCall = _request is HostCallRequest.Call;
+        return isInCall || Operations.PythonCalls.Count > 0
+            ? Chains.FindLateWaits(machine, Pending, isInCall, Operations.PythonCalls)
+            : [];
+    }
+
+    /// <summary>Tells a callee which programs are now blocked on its call.</summary>
+    public void AnnounceWait(RuntimeMachine? machine, LateWait wait)
+    {
+        if (Operations.FindByMessage(wait.Message) is { } awaited)
+            Announce(awaited.Program, awaited.Function, awaited.Chain);
+        else if (Pending?.Message == wait.Message && RequestOf(machine!) is HostCallRequest.Call blocking)
+            Announce(blocking.Program, blocking.Function, Pending.Chain);
+        else
+            throw log.Diverged("it does not make a call that another program had waited for");
+
+        void Announce(string program, string function, RepeatedField<string> known)
+        {
+            Restoration.Replace(known, wait.Chain);
+            var notice = new Call
+            {
+                Function = function,
+                Mode = (int)CallMode.OneWay,
+                Cancels = wait.Message,
+                Chain = { wait.Chain },
+            };
+            Transmit(Schedule.Post(program, notice));
+        }
+    }
+
     /// <inheritdoc cref="Operations.Inquire"/>
     public void Inquire(long number) => Emit(Operations.Inquire(number));
 
     public void NoteDelivered(long message, RecordedLimits limits)
     {
-        if (Schedule.FindUndelivered(message) is { Cancels: not 0 } cancellation)
+        if (Schedule.FindUndelivered(message) is { Cancels: not 0, Chain.Count: 0 } cancellation)
             Operations.BeginGracePeriod(cancellation.Cancels, TimeSpan.FromMilliseconds(limits.CallTimeout));
         Schedule.Delivered(message);
     }
@@ -301,6 +337,7 @@ internal sealed class HostCallBroker(
                 Deferred = result.IsDeferred ? result.Number : 0,
                 NumbersUsed = Pending.NumbersUsed,
                 Cause = Pending.Cause,
+                MayHaveStarted = Pending.MayHaveStarted,
             };
             return;
         }
@@ -308,7 +345,7 @@ internal sealed class HostCallBroker(
         // If the callee had already finished, the cancellation stays pending for the next request that blocks.
         bool isOwnCancellation = Pending.Message == 0 || Pending.IsCancelling || result.Message == Unsent;
         bool hasDeliveredCancellation = isCancelled || result.HasAbsorbedCancellation;
-        if (hasDeliveredCancellation && isOwnCancellation && CallOf(machine) is { } cancelled)
+        if (hasDeliveredCancellation && isOwnCancellation && inbox.RunningCall(machine) is { } cancelled)
         {
             inbox.ClearCancellation(cancelled);
             cancelled.Interruption = Ending.IsCancelling ? Interruption.ByEnding : Interruption.ByCaller;
@@ -431,6 +468,7 @@ internal sealed class HostCallBroker(
         Schedule.Save(snapshot);
         Operations.Save(snapshot);
         Causes.Save(snapshot);
+        Chains.Save(snapshot);
         Ending.Save(snapshot);
         snapshot.Pending = Pending;
         snapshot.CancelledTimers.AddRange(_cancelledTimers);
@@ -467,17 +505,11 @@ internal sealed class HostCallBroker(
 
     private bool IsService => context.Template.ProgramKind == ProgramKind.Service;
 
-    /// <summary>The call that the running code belongs to; null for top-level code and background tasks.</summary>
-    public Call? CallOf(RuntimeMachine machine) =>
-        machine.Calls!.Loop.CurrentCall is not 0 and var task ? inbox.FindTask(task)
-        : machine.IsInPlainCall ? inbox.First
-        : null;
-
     public string? TraceParentOf(RuntimeMachine machine) =>
-        CallOf(machine) is { } call ? log.Observer?.TraceParentOf(call) : null;
+        inbox.RunningCall(machine) is { } call ? log.Observer?.TraceParentOf(call) : null;
 
     private string CallKeyOf(RuntimeMachine machine) =>
-        CallOf(machine) is { Sender: not 0 } call ? call.Key.ToString() : "";
+        inbox.RunningCall(machine) is { Sender: not 0 } call ? call.Key.ToString() : "";
 
     /// <summary>
     /// Whether the blocked code is that of a cancelled call. A task that the call has created is not interrupted in its
@@ -491,7 +523,7 @@ internal sealed class HostCallBroker(
                 or HostCallRequest.Call
                 or HostCallRequest.Sleep
                 or LoopRequest.Wait;
-        if (!isInterruptible || CallOf(machine) is not { } call)
+        if (!isInterruptible || inbox.RunningCall(machine) is not { } call)
             return false;
         bool isRequested = inbox.IsCancellationRequested(call) || IsCancelledByEnding(machine, call);
         return isRequested && (machine.Calls!.Loop.CurrentCall == 0 || machine.Calls.Loop.IsInTaskOfCall);
@@ -510,7 +542,7 @@ internal sealed class HostCallBroker(
         switch (request)
         {
             case LoopRequest.StartCall call:
-                string[] chain = AwaitingChain(machine);
+                string[] chain = Chains.OfAwaitedCall(machine, machine.Calls!.Loop.FindWaiter());
                 return Validate(call.Program, call.Function)
                     ?? FindDeadlock(chain, call.Program)
                     ?? Operations.Start(
@@ -683,7 +715,8 @@ internal sealed class HostCallBroker(
 
     private HostResultData? Call(RuntimeMachine machine, HostCallRequest.Call call, RecordedLimits limits)
     {
-        if ((Validate(call.Program, call.Function) ?? FindDeadlock(Chain(machine), call.Program)) is { } invalid)
+        string[] chain = Chains.OfBlockingCall(machine);
+        if ((Validate(call.Program, call.Function) ?? FindDeadlock(chain, call.Program)) is { } invalid)
             return invalid;
         return Block(
             machine,
@@ -697,33 +730,7 @@ internal sealed class HostCallBroker(
     }
 
     private static HostResultData? FindDeadlock(string[] chain, string program) =>
-        chain.Contains(program)
-            ? HostResultData.Error(
-                "RuntimeError",
-                $"deadlock: {program} waits for itself: {string.Join(" > ", chain)} > {program}"
-            )
-            : null;
-
-    /// <summary>The programs that cannot continue before a blocking call returns.</summary>
-    private string[] Chain(RuntimeMachine machine) =>
-        IsService ? [.. BlockedCallers(machine, CallOf(machine)), _id.Name] : [];
-
-    /// <summary>
-    /// The same for an awaited call, which blocks this program only if <c>asyncio.run</c> waits for it. A task that
-    /// nothing waits for blocks nobody.
-    /// </summary>
-    private string[] AwaitingChain(RuntimeMachine machine)
-    {
-        (long task, bool isMain) = machine.Calls!.Loop.FindWaiter();
-        return isMain ? Chain(machine) : BlockedCallers(machine, inbox.FindTask(task));
-    }
-
-    /// <remarks>A task can outlive the timeout of its caller, who then no longer waits for it.</remarks>
-    private string[] BlockedCallers(RuntimeMachine machine, Call? call) =>
-        call is { Chain.Count: > 0 }
-        && (machine.IsInPlainCall || log.Clock.Now.ToUnixTimeMilliseconds() - call.At < machine.CallTimeout)
-            ? [.. call.Chain]
-            : [];
+        CallChains.FindDeadlock(chain, program) is { } deadlock ? HostResultData.Error("RuntimeError", deadlock) : null;
 
     private HostResultData? Block(RuntimeMachine machine, HostCallRequest request, PendingHostCall pending)
     {
@@ -777,7 +784,7 @@ internal sealed class HostCallBroker(
     /// </summary>
     private HostCallRequest ForNode(RuntimeMachine machine, HostCallRequest request) =>
         request is HostCallRequest.End end
-        && CallOf(machine) is { } call
+        && inbox.RunningCall(machine) is { } call
         && (call.Caller == end.Program || call.Chain.Contains(end.Program))
             ? end with
             {
@@ -797,7 +804,7 @@ internal sealed class HostCallBroker(
                     new Invoke(call.Function, call.Arguments, CallMode.Call)
                     {
                         Cause = CauseOfPending(machine),
-                        Chain = Chain(machine),
+                        Chain = Chains.OfBlockingCall(machine),
                         TraceParent = TraceParentOf(machine),
                     },
                     AcknowledgedBy(call.Program)
@@ -811,6 +818,7 @@ internal sealed class HostCallBroker(
                 {
                     Key = Causes.KeyOf(CauseOfPending(machine), machine.Calls!.HashHostCall()),
                     IsDeferred = Pending!.Deferred > 0,
+                    MayHaveStarted = Pending.MayHaveStarted,
                     CallKey = CallKeyOf(machine),
                     TraceParent = TraceParentOf(machine) ?? "",
                 }
@@ -847,6 +855,7 @@ internal sealed class HostCallBroker(
             Cause = Causes.FromBytes(message.Call.Cause),
             Cancels = message.Call.Cancels,
             IsInquiry = message.Call.IsInquiry,
+            Chain = message.Call.Chain.Count > 0 ? [.. message.Call.Chain] : null,
             Schedule = message.Call.Schedule,
             Overlap = (Overlap)message.Call.Overlap,
             TraceParent = message.Call.TraceParent is "" ? null : message.Call.TraceParent,

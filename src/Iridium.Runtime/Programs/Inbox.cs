@@ -21,6 +21,7 @@ internal sealed class Inbox
     private readonly List<CallKey> _cancellations = [];
     private List<(CallKey Key, CallResult Result)> _untaken = [];
     private long _tasksStarted;
+    private int _tasksWithChain;
 
     public Inbox(OutputGate gate, ProgramSnapshot snapshot)
     {
@@ -65,6 +66,9 @@ internal sealed class Inbox
 
     /// <summary>The async calls that have started and have no result.</summary>
     public int TaskCount => _tasks.Count;
+
+    /// <summary>Whether programs were blocked on any of the async calls when it was made.</summary>
+    public bool HasTasksWithChain => _tasksWithChain > 0;
 
     public bool HasCancellations => _cancellations.Count > 0;
 
@@ -211,11 +215,17 @@ internal sealed class Inbox
             pending.Number = _tasksStarted + 1;
         }
         _tasks.Add(++_tasksStarted, call);
-        Occurrences.Count(call, tasks: 1);
+        CountTask(call, 1);
         return _tasksStarted;
     }
 
     public Call? FindTask(long number) => _tasks.GetValueOrDefault(number);
+
+    /// <summary>The call that the running code belongs to; null for top-level code and background tasks.</summary>
+    public Call? RunningCall(RuntimeMachine machine) =>
+        machine.Calls!.Loop.CurrentCall is not 0 and var task ? FindTask(task)
+        : machine.IsInPlainCall ? First
+        : null;
 
     public bool IsTask(Call call) => _pending.GetValueOrDefault(call.Key) is { Number: not 0 };
 
@@ -223,7 +233,7 @@ internal sealed class Inbox
     {
         if (!_tasks.Remove(number, out Call? call))
             return null;
-        Occurrences.Count(call, tasks: -1);
+        CountTask(call, -1);
         return call;
     }
 
@@ -354,10 +364,17 @@ internal sealed class Inbox
     private void AddTask(long number, Call call)
     {
         _tasks.Add(number, call);
-        Occurrences.Count(call, tasks: 1);
+        CountTask(call, 1);
         Track(call);
         if (_pending.TryGetValue(call.Key, out PendingCall? pending))
             pending.Number = number;
+    }
+
+    private void CountTask(Call call, int sign)
+    {
+        Occurrences.Count(call, tasks: sign);
+        if (call.Chain.Count > 0)
+            _tasksWithChain += sign;
     }
 
     private void Track(Call call)

@@ -195,6 +195,7 @@ internal sealed class Operations
                     TraceParent = operation.TraceParent,
                     Key = Causes.KeyOf(Causes.FromBytes(operation.Cause), operation.Checksum),
                     IsDeferred = operation.IsDeferred,
+                    MayHaveStarted = operation.MayHaveStarted,
                     CallKey = operation.CallKey,
                 }
             );

@@ -35,6 +35,11 @@ internal abstract record ProgramEffect
         /// <summary>Whether an earlier attempt has left the call pending, so that it only needs its decision.</summary>
         public bool IsDeferred { get; init; }
 
+        /// <summary>
+        /// Whether the call may have started in the history that a restore has undone. The store has no mark of that.
+        /// </summary>
+        public bool MayHaveStarted { get; init; }
+
         /// <summary>The key of the call that the program is in; empty if no caller can ask for its result.</summary>
         public string CallKey { get; init; } = "";
     }

@@ -196,7 +196,7 @@ internal sealed class ProgramRuntime
             : [];
 
     /// <summary>The call that the running code belongs to; null for top-level code and background tasks.</summary>
-    public Call? RunningCall => _executor.Current is { Calls: not null } current ? _host.CallOf(current) : null;
+    public Call? RunningCall => _executor.Current is { Calls: not null } current ? _inbox.RunningCall(current) : null;
 
     /// <inheritdoc cref="HostCallBroker.Request"/>
     public HostCallRequest? BlockingRequest => _host.Request;
@@ -327,6 +327,7 @@ internal sealed class ProgramRuntime
             _executor.SkipCall();
         _executor.Resume();
         Upgrades.Resume();
+        AnnounceLateWaits();
     }
 
     /// <summary>Changes a service's limits as soon as it is between calls.</summary>
@@ -470,6 +471,7 @@ internal sealed class ProgramRuntime
             fuel -= EventFuel;
         }
         _output.Flush(_log.IsLive ? now : _log.Clock.Now);
+        AnnounceLateWaits();
     }
 
     /// <summary>
@@ -579,7 +581,8 @@ internal sealed class ProgramRuntime
     /// Ends a recovered program's present: its pending calls fail, and the commit replaces its state. The runtime must
     /// then be discarded.
     /// </summary>
-    public RuntimeCommit RestoreTo(ProgramSnapshot past, VersionChange change, DateTimeOffset now)
+    /// <param name="started">See <see cref="Restoration.Combine"/>.</param>
+    public RuntimeCommit RestoreTo(ProgramSnapshot past, long[]? started, VersionChange change, DateTimeOffset now)
     {
         foreach (
             ProgramEvent unreached in _log.Remaining()
@@ -601,7 +604,7 @@ internal sealed class ProgramRuntime
         _output.SkipStored();
         _log.Record(new ProgramEvent { Restored = change });
         RuntimeCommit commit = TakeCommit(withSnapshot: true);
-        Restoration.Combine(past, ProgramSnapshot.Parser.ParseFrom(commit.Snapshot));
+        Restoration.Combine(past, ProgramSnapshot.Parser.ParseFrom(commit.Snapshot), started);
         return commit with { Snapshot = past.ToByteArray() };
     }
 
@@ -778,7 +781,11 @@ internal sealed class ProgramRuntime
     {
         var key = CallKey.Of(request.Sender, cancellation.Cancels, null);
         bool isNew = _requests.IsNew(request, cancellation, stored: null);
-        if (isNew && !cancellation.IsInquiry)
+        if (isNew && cancellation.Chain is { } chain)
+        {
+            ExtendChain(key, chain);
+        }
+        else if (isNew && !cancellation.IsInquiry)
         {
             if (_requests.OnCancel(new CancelCall(key.ToString()), stored: null, _executor).Event is { } withdrawn)
                 Record(withdrawn);
@@ -786,6 +793,26 @@ internal sealed class ProgramRuntime
         if (isNew && isInOrder)
             Record(_requests.EventForMessage(request, cancellation));
         return cancellation.IsInquiry && !OutlastsCancellation(key) ? new Done() : new Accepted();
+    }
+
+    private void ExtendChain(CallKey key, string[] chain)
+    {
+        if (_inbox.FindPending(key) is not { } call)
+            return;
+        RuntimeMachine current = _executor.Current!;
+        bool isBlockedOut = current.IsRunning && !_executor.Service.HasStarted(call, current);
+        Record(_host.Chains.EventFor(call, chain, isBlockedOut));
+        AnnounceLateWaits();
+    }
+
+    /// <remarks>The copy that a retry steers leaves this to the activation that continues it.</remarks>
+    private void AnnounceLateWaits()
+    {
+        if (!_log.IsLive || _log.Tracker is not null || _executor.Current is not { } current)
+            return;
+        IReadOnlyList<LateWait> waits = _host.FindLateWaits(current);
+        for (int index = 0; index < waits.Count; index++)
+            Record(new ProgramEvent { WaitNoticed = waits[index] });
     }
 
     /// <summary>
@@ -854,15 +881,11 @@ internal sealed class ProgramRuntime
             _inbox.Remove(call);
         // The result's retention would otherwise count from the time at which the call was due.
         call.Due = 0;
-        _inbox.Complete(
-            call,
-            CallResult.Failed(
-                FailureKind.Raised,
-                $"{CallResult.Cancelled}: {call.Function}() was cancelled before it started",
-                CallResult.Cancelled
-            ),
-            withdrawn.At
-        );
+        (string type, string message) =
+            withdrawn.Deadlock.Length > 0
+                ? ("RuntimeError", withdrawn.Deadlock)
+                : (CallResult.Cancelled, $"{call.Function}() was cancelled before it started");
+        _inbox.Complete(call, CallResult.Failed(FailureKind.Raised, $"{type}: {message}", type), withdrawn.At);
     }
 
     private void Record(ProgramEvent happened)
@@ -922,6 +945,12 @@ internal sealed class ProgramRuntime
                 break;
             case { HasCancellationOverdue: true }:
                 _host.Inquire(happened.CancellationOverdue);
+                break;
+            case { WaitNoticed: { } wait }:
+                _host.AnnounceWait(_executor.Current, wait);
+                break;
+            case { ChainExtended: { } extension }:
+                _host.Chains.Extend(extension);
                 break;
             case { Exited: { } exit }:
                 _executor.Exit(exit);

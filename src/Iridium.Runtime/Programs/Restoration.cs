@@ -60,9 +60,16 @@ internal static class Restoration
 
     /// <param name="past">It is changed into the result.</param>
     /// <param name="present">The present state, after its pending calls have failed.</param>
-    public static void Combine(ProgramSnapshot past, ProgramSnapshot present)
+    /// <param name="started">
+    /// The host calls that the store marks as started; null if the journal does not lead to the present.
+    /// </param>
+    public static void Combine(ProgramSnapshot past, ProgramSnapshot present, long[]? started)
     {
-        UndoRunningCall(past);
+        // A task continues in its host function. Repeating its step would call the function as if it were new.
+        bool isTaskBlockedInHost = past is { Machine.Step: (int)LoopStep.Run, Pending.Message: 0 };
+        if (!isTaskBlockedInHost)
+            UndoRunningCall(past);
+        MarkStarted(past, present, started);
         // Clients' delayed calls and lines were pending, and have either run or failed since.
         Replace(past.Timers, past.Timers.Where(timer => timer.Call.Sender == 0));
         past.Queue.Clear();
@@ -115,5 +122,27 @@ internal static class Restoration
         T[] kept = [.. items];
         field.Clear();
         field.AddRange(kept);
+    }
+
+    /// <summary>
+    /// Marks the host calls in flight, so that a function that runs at most once does not run again. Only a call that
+    /// is still in flight, and has no mark, is certain not to have started. It may be waiting for its approval.
+    /// </summary>
+    private static void MarkStarted(ProgramSnapshot past, ProgramSnapshot present, long[]? started)
+    {
+        HashSet<long> unstarted =
+        [
+            .. present.Loop?.Operations.Where(one => !one.MayHaveStarted).Select(one => one.Number) ?? [],
+        ];
+        if (present.Pending is { MayHaveStarted: false })
+            unstarted.Add(present.Machine.HostCalls + 1);
+        if (started is null)
+            unstarted.Clear();
+        else
+            unstarted.ExceptWith(started);
+        foreach (Operation function in past.Loop?.Operations.Where(one => one.Message == 0) ?? [])
+            function.MayHaveStarted |= !unstarted.Contains(function.Number);
+        if (past.Pending is { Message: 0 } blocking)
+            blocking.MayHaveStarted |= !unstarted.Contains(past.Machine.HostCalls + 1);
     }
 }

@@ -1,13 +1,14 @@
 using System.Text;
+using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Protocol;
 
 namespace Iridium.Runtime.Programs;
 
 /// <summary>
-/// Begins a service's calls and the steps of its event loop, one at a time, and turns their outcomes into results.
+/// Begins a service's calls one at a time, hosts the driver of its event loop, and turns the outcomes into results.
 /// </summary>
-internal sealed class RuntimeCallRunner
+internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
 {
     /// <summary>A caller that was passivated sooner than this asks again by itself at once.</summary>
     private const int WakeAfterMilliseconds = 1000;
@@ -19,7 +20,8 @@ internal sealed class RuntimeCallRunner
     private readonly ProgramOutput _output;
     private readonly HostCallBroker _host;
     private readonly FailureLog _failures;
-    private readonly LoopDriver _driver;
+    private readonly Func<RuntimeMachine> _current;
+    private readonly LoopDriver<CallResult> _driver;
     private HashSet<string>? _callersToWake;
     private Call? _inheritedFirst;
     private long? _cautionBarrier;
@@ -34,6 +36,7 @@ internal sealed class RuntimeCallRunner
         ProgramOutput output,
         HostCallBroker host,
         FailureLog failures,
+        Func<RuntimeMachine> current,
         ProgramSnapshot snapshot
     )
     {
@@ -44,7 +47,8 @@ internal sealed class RuntimeCallRunner
         _output = output;
         _host = host;
         _failures = failures;
-        _driver = new LoopDriver { Streak = snapshot.Loop?.Streak ?? 0 };
+        _current = current;
+        _driver = new LoopDriver<CallResult>(this) { Streak = snapshot.Loop?.Streak ?? 0 };
         Calls = snapshot.Calls;
         InitializationFailure = snapshot.InitializationFailure;
     }
@@ -72,7 +76,7 @@ internal sealed class RuntimeCallRunner
     public bool CanStep(ProgramLoop loop) => _inbox.Occurrences.CanRelease || (loop.Exists && HasStep(loop));
 
     private bool HasStep(ProgramLoop loop) =>
-        LoopDriver.IsBusy(loop)
+        loop.IsBusy
         || _host.Operations.NextResult is not null
         || _inbox.NextCancelledTask != 0
         || loop.NextTimer <= _log.Clock.Monotonic
@@ -83,7 +87,7 @@ internal sealed class RuntimeCallRunner
     {
         if (!_log.IsLive || _host.Ending.Phase is not { } phase || _inbox.Count > 0)
             return false;
-        if (LoopDriver.IsBusy(loop) || _inbox.Occurrences.CanRelease || _host.NextTimer is not null)
+        if (loop.IsBusy || _inbox.Occurrences.CanRelease || _host.NextTimer is not null)
             return false;
         if (phase != EndingPhase.Draining)
             return loop.TaskCount == 0;
@@ -239,7 +243,8 @@ internal sealed class RuntimeCallRunner
         {
             if (!_log.TrySynchronize())
                 return false;
-            if (TryBeginStep(current, loop))
+            bool hasBegunStep = _driver.TryBeginStep();
+            if (hasBegunStep)
                 return true;
         }
         if (_inbox.TryParkFirst())
@@ -262,13 +267,35 @@ internal sealed class RuntimeCallRunner
         return true;
     }
 
+    /// <summary>Checks the running top-level code, call or step after a slice or a reply.</summary>
+    /// <returns>Its result; null if it is still running.</returns>
+    public CallResult? TryFinish(RuntimeMachine current)
+    {
+        switch (_driver.Continue(current.CallFuelLeft, current.Function is null, out PythonException? failure))
+        {
+            case TurnState.ReturnedCoroutine:
+                current.Begin(LoopStep.Adopt, _inbox.StartTask());
+                return TryFinish(current);
+            case TurnState.Completed:
+                return current.Complete();
+            case TurnState.Failed:
+                return current.Failed(failure!);
+            default:
+                return null;
+        }
+    }
+
+    /// <inheritdoc cref="PythonCalls.AbortIfOutOfMemory"/>
+    public CallResult? AbortIfOutOfMemory(RuntimeMachine current, HostCallRequest request) =>
+        _driver.AbortIfOutOfMemory(request) is { } exceeded ? current.Failed(exceeded) : null;
+
     /// <summary>Handles the end of the top-level code, a plain call or a step.</summary>
     public void Finish(RuntimeMachine current, CallResult result)
     {
         if (current.Step == LoopStep.None)
             Finish(current, current.Function is null ? null : _inbox.Dequeue(), result);
         else if (result.Failure != 0)
-            FailStep(current, result);
+            FailStep(result);
         _log.Observer?.TurnEnded();
     }
 
@@ -282,7 +309,7 @@ internal sealed class RuntimeCallRunner
             _inbox.TaskCount > 0
             || loop.TaskCount > 0
             || _host.Operations.Count > 0
-            || LoopDriver.IsBusy(loop)
+            || loop.IsBusy
             || loop.NextTimer is not null
         );
 
@@ -290,10 +317,8 @@ internal sealed class RuntimeCallRunner
     /// Events change the inputs, so this may run only at a <see cref="EventLog.TrySynchronize">synchronization
     /// point</see>.
     /// </summary>
-    /// <returns>False if it is the next call's turn.</returns>
-    private bool TryBeginStep(RuntimeMachine current, ProgramLoop loop)
-    {
-        var inputs = new LoopInputs(_log.Clock.Monotonic)
+    LoopInputs ILoopHost<CallResult>.ReadInputs() =>
+        new(_log.Clock.Monotonic)
         {
             CancelledCall = _inbox.NextCancelledTask,
             CancelsAll = MustCancelTasks,
@@ -303,11 +328,14 @@ internal sealed class RuntimeCallRunner
                 : first.Due > 0 ? first.Due
                 : _log.Clock.EndOfMillisecond(first.At),
         };
-        (LoopStep step, long argument) = _driver.Choose(loop, inputs);
+
+    PythonCalls ILoopHost<CallResult>.Program => _current().Calls!;
+
+    void ILoopHost<CallResult>.BeginStep(LoopStep step, long argument)
+    {
+        RuntimeMachine current = _current();
         switch (step)
         {
-            case LoopStep.None:
-                return false;
             case LoopStep.Cancel:
                 _inbox.ClearCancellation(_inbox.FindTask(argument)!);
                 break;
@@ -317,12 +345,31 @@ internal sealed class RuntimeCallRunner
                 break;
             case LoopStep.Fire:
                 _log.Tracker?.LoopTimerFired();
-                _host.Causes.BeginLoopTimer(current, loop.NextTimer!.Value);
+                _host.Causes.BeginLoopTimer(current, current.Calls!.Loop.NextTimer!.Value);
                 break;
         }
         current.Begin(step, argument);
+    }
+
+    void ILoopHost<CallResult>.UndoRequests() => _host.Undo(_current());
+
+    bool ILoopHost<CallResult>.TryFailCall(long call, CallResult failure)
+    {
+        if (_inbox.RemoveTask(call) is not { } owner)
+            return false;
+        Finish(_current(), owner, failure);
         return true;
     }
+
+    void ILoopHost<CallResult>.FailAllCalls(CallResult failure)
+    {
+        _host.Operations.Undo(0);
+        foreach (Call call in _inbox.RemoveTasks())
+            Finish(_current(), call, failure.Clone());
+    }
+
+    void ILoopHost<CallResult>.Report(CallResult failure, bool isOfLoop) =>
+        FailTask(isOfLoop ? "asyncio" : _current().Function!, failure);
 
     private void FailTask(string function, CallResult result)
     {
@@ -379,34 +426,21 @@ internal sealed class RuntimeCallRunner
             current.Begin(LoopStep.Run, 0);
         _host.Cancel();
         current.Skip();
-        current.Calls!.RollBack();
-        _host.Undo(current);
+        _driver.Undo();
         _output.SkipStored();
-        FailStep(current, Skipped(current.Function!));
+        FailStep(Skipped(current.Function!));
         return true;
     }
 
     /// <summary>
     /// Handles a step that has exceeded a limit and was undone, or that the event loop itself could not complete.
     /// </summary>
-    private void FailStep(RuntimeMachine current, CallResult result)
+    private void FailStep(CallResult result)
     {
         bool isUndone = result.FailureKind != FailureKind.Raised;
         if (isUndone)
             RequireSnapshot();
-        StepFailure failure = LoopDriver.Recover(current.Calls!, current.StepArgument, isUndone);
-        if (_inbox.RemoveTask(failure.Call) is { } owner)
-            Finish(current, owner, result);
-        else if (!failure.IsDeferred && current.Step != LoopStep.Adopt)
-            FailTask(failure.HasDroppedAll ? "asyncio" : current.Function!, result);
-        if (failure.HasDroppedAll)
-        {
-            _host.Operations.Undo(0);
-            foreach (Call call in _inbox.RemoveTasks())
-                Finish(current, call, result.Clone());
-        }
-        if (failure.Next != LoopStep.None)
-            current.Begin(failure.Next, 0);
+        _driver.FailStep(result, isUndone);
     }
 
     /// <param name="call">Null for the top-level code.</param>

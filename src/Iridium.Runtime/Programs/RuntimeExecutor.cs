@@ -53,7 +53,7 @@ internal sealed class RuntimeExecutor : IExecutionState
         _random = new RandomSequence(_identity.Secret.Memory, snapshot.RandomNumbers);
         _id = _random.ProgramId;
         Failures = new FailureLog(log, output, snapshot.Failures);
-        Service = new RuntimeCallRunner(context, log, gate, inbox, output, host, Failures, snapshot);
+        Service = new RuntimeCallRunner(context, log, gate, inbox, output, host, Failures, () => Current!, snapshot);
         RunExit = snapshot.Exit;
         _recentRestarts = snapshot.RecentRestarts;
         Run = Kind == ProgramKind.Interactive ? 0 : Math.Max(1, snapshot.Run);
@@ -208,9 +208,7 @@ internal sealed class RuntimeExecutor : IExecutionState
             fuel -= StepFuel;
             return TryContinueService(current);
         }
-        if (current.HasReturnedCoroutine)
-            current.Begin(LoopStep.Adopt, _inbox.StartTask());
-        if (Kind == ProgramKind.Service && current.TryFinish() is { } result)
+        if (Kind == ProgramKind.Service && Service.TryFinish(current) is { } result)
         {
             Finish(current, result, ref fuel);
             return true;
@@ -459,8 +457,6 @@ internal sealed class RuntimeExecutor : IExecutionState
 
     private void Finish(RuntimeMachine current, CallResult result, ref long fuel)
     {
-        if (result.FailureKind == FailureKind.Limit && current.Calls!.WasUndone)
-            _host.Undo(current);
         _host.Confirm();
         Service.Finish(current, result);
         // Undoing a call takes time but no fuel, so the turn ends.
@@ -528,7 +524,7 @@ internal sealed class RuntimeExecutor : IExecutionState
                 HostCallRequest call = current.Calls!.ReadHostCall(Limits.PayloadBytes);
                 if (call is not (LoopRequest.Returned or LoopRequest.Failed))
                     return _host.TryStart(current, call, Limits);
-                if (current.AbortIfOutOfMemory(call) is { } aborted)
+                if (Service.AbortIfOutOfMemory(current, call) is { } aborted)
                 {
                     Finish(current, aborted, ref fuel);
                     return true;

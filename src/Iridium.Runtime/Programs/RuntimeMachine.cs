@@ -52,7 +52,7 @@ internal sealed class RuntimeMachine
         Calls.ResumeAt(module);
         Calls.HostCallCount = state.HostCalls;
         Calls.Step = (LoopStep)state.Step;
-        StepArgument = state.StepArgument;
+        Calls.StepArgument = state.StepArgument;
         HostCallsBefore = state.HostCallsBefore;
         foreach (OutsideEffect effect in state.Effects)
             Calls.Effects.Add(effect.Function, effect.Program, effect.Count);
@@ -83,17 +83,11 @@ internal sealed class RuntimeMachine
     /// <summary>The step of the event loop that is running or ran last.</summary>
     public LoopStep Step => Calls?.Step ?? LoopStep.None;
 
-    public long StepArgument { get; private set; }
-
     /// <summary>The host calls that an undo of the running call or step would keep.</summary>
     public long HostCallsBefore { get; private set; }
 
     /// <summary>Whether the first call of the queue is running, and has not become a task.</summary>
     public bool IsInPlainCall => IsRunning && Function is not null && Step == LoopStep.None;
-
-    /// <summary>Whether that call has returned a coroutine.</summary>
-    public bool HasReturnedCoroutine =>
-        IsInPlainCall && Machine.State.Stop == Stop.Halted && Calls!.HasReturnedCoroutine;
 
     /// <summary>The fuel used by this and all earlier runs.</summary>
     public long Fuel => _fuelOffset + Machine.FuelUsed;
@@ -184,7 +178,6 @@ internal sealed class RuntimeMachine
             HostCallsBefore = HostCalls;
         }
         IsRunning = true;
-        StepArgument = argument;
         Calls!.BeginStep(step, argument);
     }
 
@@ -208,29 +201,16 @@ internal sealed class RuntimeMachine
         HostCallsBefore = HostCalls;
     }
 
-    /// <summary>Checks a service after a slice.</summary>
-    /// <returns>The result of the top-level code, the call or the step; null if it is still running.</returns>
-    public CallResult? TryFinish()
+    /// <summary>Ends the top-level code, the call or the step, which has halted.</summary>
+    public CallResult Complete()
     {
-        RunResult state = Machine.State;
-        if (!state.Ended)
-            return CallFuelLeft > 0 ? null : Failed(Calls!.Abort(Fault.None));
-        if (state.Stop == Stop.Crashed)
-            return Failed(Calls!.Abort(state.Fault));
-        if (state.Stop != Stop.Halted)
-            return Failed(Calls!.Failure());
-        if ((Function is not null || state.Code != 0) && Calls!.Exit() is { } exit)
+        bool mayHaveFailedToInitialize = Function is null && Machine.State.Code != 0;
+        if (mayHaveFailedToInitialize && Calls!.Exit() is { } exit)
             return Failed(exit);
-        if (IsInPlainCall && Calls!.BeginCollecting())
-            return null;
         IsRunning = false;
         Calls!.EndCall();
         return Function is null || Step != LoopStep.None ? new CallResult() : ResultOf(Function, task: null);
     }
-
-    /// <inheritdoc cref="PythonCalls.AbortIfOutOfMemory"/>
-    public CallResult? AbortIfOutOfMemory(HostCallRequest request) =>
-        Calls!.AbortIfOutOfMemory(request) is { } exceeded ? Failed(exceeded) : null;
 
     /// <summary>Serializes what a function has returned.</summary>
     /// <param name="task">Null for a plain call.</param>
@@ -313,9 +293,9 @@ internal sealed class RuntimeMachine
         if (!IsRunning || Function is null)
             return state;
         state.Step = (int)Step;
-        state.StepArgument = StepArgument;
+        state.StepArgument = Calls!.StepArgument;
         state.HostCallsBefore = HostCallsBefore;
-        state.BeforeCall = (Calls!.BeforeCall() ?? []).ToByteString();
+        state.BeforeCall = (Calls.BeforeCall() ?? []).ToByteString();
         foreach ((string function, string program, long count) in Calls.Effects.All)
             state.Effects.Add(
                 new OutsideEffect
@@ -329,7 +309,8 @@ internal sealed class RuntimeMachine
         return state;
     }
 
-    private CallResult Failed(PythonException failure)
+    /// <summary>Ends the top-level code, the call or the step, which has failed or was aborted.</summary>
+    public CallResult Failed(PythonException failure)
     {
         IsRunning = false;
         Calls!.EndCall();

@@ -101,7 +101,10 @@ internal sealed record Invoke(string Function, byte[] Arguments, CallMode Mode) 
 {
     public string? IdempotencyKey { get; init; }
 
-    /// <summary>The programs that are blocked on this call, for deadlock detection.</summary>
+    /// <summary>
+    /// The programs that are blocked on this call, for deadlock detection. Together with <see cref="Cancels"/>, nothing
+    /// is cancelled: they have begun to wait for that earlier call.
+    /// </summary>
     public string[]? Chain { get; init; }
 
     /// <summary>A program that may be passivated while it awaits the result, and must then be woken for it.</summary>

@@ -12,7 +12,8 @@ internal sealed class HistoryRestorer(ProgramContext context, StoredHistory stor
     private readonly HistorySpans _history = new(stored);
 
     /// <summary>Returns the commit that fails the pending calls, and replaces the state.</summary>
-    public PastRestored Restore(byte[] past, VersionChange change, DateTimeOffset now)
+    /// <param name="started">The host calls that the store marks as started.</param>
+    public PastRestored Restore(byte[] past, long[] started, VersionChange change, DateTimeOffset now)
     {
         HistorySpans.Span intact = _history.Latest ?? throw new InvalidDataException("The program has no history.");
         // The present is what the intact entries lead to. The restore's own entry follows the damaged ones.
@@ -23,6 +24,8 @@ internal sealed class HistoryRestorer(ProgramContext context, StoredHistory stor
             intact.Entries,
             stored.OutputEnd
         );
+        bool hasLostEvents = intact.SequenceNr + intact.Entries.Count < stored.LastSequence;
+        bool knowsPresent = !hasLostEvents;
         try
         {
             Replay(present, CancellationToken.None);
@@ -30,9 +33,15 @@ internal sealed class HistoryRestorer(ProgramContext context, StoredHistory stor
         catch (ReplayDivergenceException)
         {
             // A restore is a way out of this. The calls that the replay did not reach fail as pending ones do.
+            knowsPresent = false;
         }
-        RuntimeCommit commit = present.RestoreTo(ProgramSnapshot.Parser.ParseFrom(past), change, now);
-        return new PastRestored(commit, HasLostEvents: intact.SequenceNr + intact.Entries.Count < stored.LastSequence);
+        RuntimeCommit commit = present.RestoreTo(
+            ProgramSnapshot.Parser.ParseFrom(past),
+            knowsPresent ? started : null,
+            change,
+            now
+        );
+        return new PastRestored(commit, hasLostEvents);
     }
 
     public PastFound FindPast(RestorePoint point, CancellationToken cancellationToken)

@@ -352,6 +352,7 @@ internal sealed class HostedProgram
         var data = new StepEffect.CallHost(call.Number, call.Request, call.Key, call.TraceParent)
         {
             IsDeferred = call.IsDeferred,
+            MayHaveStarted = call.MayHaveStarted,
             CallKey = call.CallKey,
         };
         if (call.Request is not HostCallRequest.Start start)

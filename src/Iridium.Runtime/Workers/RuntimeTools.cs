@@ -32,7 +32,8 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
             TryCall trial => new CallTrial(trial, images, engine, cancellationToken).Run(),
             Search search => new FilterRunner(search, images, engine, cancellationToken).Run(),
             FindPast find => RestorerOf(find.History).FindPast(find.Point, cancellationToken),
-            RestorePast restore => RestorerOf(restore.History).Restore(restore.Snapshot, restore.Change, restore.Now),
+            RestorePast restore => RestorerOf(restore.History)
+                .Restore(restore.Snapshot, restore.StartedHostCalls, restore.Change, restore.Now),
             TryDraft draft => new DraftCall(draft, images, engine).Run(cancellationToken),
             RunTests tests => new DraftTestRun(tests).Run(engine, cancellationToken),
             TryRetry retry => new HistoryRetrier(retry, images, engine, cancellationToken).Run(),

@@ -241,6 +241,9 @@ internal abstract record StepEffect
         /// <inheritdoc cref="ProgramEffect.CallHost.IsDeferred"/>
         public bool IsDeferred { get; init; }
 
+        /// <inheritdoc cref="ProgramEffect.CallHost.MayHaveStarted"/>
+        public bool MayHaveStarted { get; init; }
+
         /// <inheritdoc cref="ProgramEffect.CallHost.CallKey"/>
         public string CallKey { get; init; } = "";
     }

@@ -218,8 +218,14 @@ internal sealed record FindPast(RecordedHistory History, RestorePoint Point) : W
 internal sealed record PastFound(byte[] Snapshot, long Number, string Template) : WorkerResponse;
 
 /// <summary>Replaces a program's present by a past state. The answer is <see cref="PastRestored"/>.</summary>
-internal sealed record RestorePast(RecordedHistory History, byte[] Snapshot, VersionChange Change, DateTimeOffset Now)
-    : WorkerRequest;
+/// <param name="StartedHostCalls">The calls in flight that run at most once, and have started.</param>
+internal sealed record RestorePast(
+    RecordedHistory History,
+    byte[] Snapshot,
+    long[] StartedHostCalls,
+    VersionChange Change,
+    DateTimeOffset Now
+) : WorkerRequest;
 
 /// <param name="HasLostEvents">Whether the latest events of the history were damaged.</param>
 internal sealed record PastRestored(RuntimeCommit Commit, bool HasLostEvents) : WorkerResponse;

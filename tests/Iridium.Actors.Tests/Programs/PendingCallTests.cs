@@ -22,6 +22,10 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
         async def several(*amounts):
             return await asyncio.gather(*[awaited("refund", "A1", cents) for cents in amounts])
         def ping(): return "pong"
+        outcomes = []
+        async def noted(style, *arguments):
+            await asyncio.sleep(0)
+            outcomes.append(blocking(*arguments) if style == "blocking" else await awaited(*arguments))
         """;
 
     private readonly TestStore _store = new();
@@ -205,6 +209,44 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
         Assert.Equal(0, _store.Count("iridium_pending"));
     }
 
+    [Theory]
+    [InlineData("blocking", false), InlineData("blocking", true)]
+    [InlineData("awaited", false), InlineData("awaited", true)]
+    public async Task A_function_that_runs_at_most_once_is_not_repeated_by_a_restore(string style, bool hasReturned)
+    {
+        await DeployAsync();
+        CallId call = await Shop.SendAsync("noted", [style, "mail"]);
+        await TestNode.Until(() => !_effects.IsEmpty);
+        RestorePoint point = LatestEvent();
+        if (hasReturned)
+        {
+            _release.SetResult();
+            await ResultAsync(call);
+        }
+
+        for (int restores = 0; restores < 2; restores++)
+        {
+            await Shop.RestoreAsync(point);
+            _release.TrySetResult();
+
+            Assert.StartsWith("HostOutcomeUnknown: host.mail() was interrupted", await NotedAsync());
+            Assert.Single(_effects);
+        }
+    }
+
+    [Theory, InlineData("blocking"), InlineData("awaited")]
+    public async Task A_function_that_has_not_got_its_approval_can_run_after_a_restore(string style)
+    {
+        await DeployAsync();
+        await SendAsync("noted", style, "refund", "A1", 3);
+
+        await Shop.RestoreAsync(LatestEvent());
+        PendingCall again = Assert.Single(await Pending.WaitAsync("shop").WaitAsync(TestNode.Patience));
+        await Pending.CompleteAsync(again.Id);
+
+        Assert.Equal("refunded 3", await NotedAsync());
+    }
+
     [Fact]
     public async Task An_archive_carries_no_approval_and_a_moved_program_asks_again()
     {
@@ -319,6 +361,15 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
     {
         CallId call = await Shop.SendAsync(style, arguments);
         return (call, Assert.Single(await Pending.WaitAsync("shop").WaitAsync(TestNode.Patience)));
+    }
+
+    private RestorePoint LatestEvent() =>
+        RestorePoint.AtEvent(_store.Scalar("SELECT MAX(sequence) FROM iridium_journal"));
+
+    private async Task<string> NotedAsync()
+    {
+        await TestNode.Until(async () => await Shop.QueryAsync<int>("len(outcomes)") > 0);
+        return Assert.Single(await Shop.QueryAsync<string[]>("outcomes"));
     }
 
     private Task<string> ResultAsync(CallId call) =>
