@@ -211,7 +211,7 @@ internal sealed class BatchActions(
             return Decided(program, JobOutcomeStatus.Skipped, BatchReceipt.Ended.Detail);
         if (tenant.CallRate?.TryTake() == false)
             return new BatchDecision(program, Status: null);
-        var retrier = new Retrier(node, store) { Matches = MatchesAgainAsync };
+        var retrier = new Retrier(context, node, store) { Matches = MatchesAgainAsync };
         var options = new RetryOptions { IdempotencyKey = $"job {job.Description.Id}" };
         // A program that no longer matches is still searched for the key, because this job may have retried it.
         string? where = matches ? batch.Where : Retrier.NoProgram;
@@ -229,7 +229,7 @@ internal sealed class BatchActions(
     {
         if (batch.Action == JobAction.Call && tenant.CallRate?.TryTake() == false)
             return new BatchDecision(program, Status: null);
-        var request = new PendingRequest(row.Id, batch.ToRequest(job.Id, isExcluded: !matches))
+        var request = new PendingRequest(row.Id, batch.ToRequest(job.Id, row, isExcluded: !matches))
         {
             Instance = row.Instance,
             FailsWhenSuspended = true,

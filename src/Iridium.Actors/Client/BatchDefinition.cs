@@ -91,7 +91,7 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
     }
 
     /// <summary>Returns the request by which a program checks the filter and performs the action.</summary>
-    public BatchRequest ToRequest(long job, bool isExcluded) =>
+    public BatchRequest ToRequest(long job, ProgramRecord row, bool isExcluded) =>
         new(
             job,
             Action switch
@@ -107,8 +107,8 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
             IsExcluded = isExcluded,
             Filter = Where,
             Labels = [.. LabelTexts()],
-            MustBeIdle = Query.Status == ProgramStatus.Idle,
-            MustBeWaiting = Query.Status == ProgramStatus.Waiting,
+            Status = Query.Status is ProgramStatus.Failed or ProgramStatus.Running or ProgramStatus.Waiting or ProgramStatus.Idle ? Query.Status : null,
+            DismissedFailures = row.DismissedFailures,
             WaitingAt = Query.WaitingAt,
         };
 

@@ -191,7 +191,7 @@ internal sealed class BatchStarter(string tenant, ClientContext context)
                 .GetStoreAsync(cancellationToken)
                 .ConfigureAwait(false);
             var options = new RetryOptions { DryRun = true };
-            Task<RetryResult?> retry = new Retrier(node, store).RetryAsync(program, options, null, cancellationToken);
+            Task<RetryResult?> retry = new Retrier(context, node, store).RetryAsync(program, options, null, cancellationToken);
             (JobOutcomeStatus status, string detail) = await BatchActions.OutcomeOfAsync(retry).ConfigureAwait(false);
             return Outcome(status, detail);
         }

@@ -259,7 +259,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         ProgramRecord record = await FindAsync(cancellationToken).ConfigureAwait(false);
         (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         CallAdmission.Check(await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false));
-        var retrier = new Retrier(node, store);
+        var retrier = new Retrier(context, node, store);
         if (!options.Again)
             return (await retrier.RetryAsync(record, options, where: null, cancellationToken).ConfigureAwait(false))!;
         RetryVerdict.Found failed = await retrier

@@ -18,7 +18,7 @@ namespace Iridium.Actors.Client;
 /// So a callee never continues for a caller that has acted on the failure meanwhile.
 /// </para>
 /// </remarks>
-internal sealed class Retrier(NodeServices node, IProgramStore store)
+internal sealed class Retrier(ClientContext context, NodeServices node, IProgramStore store)
 {
     /// <summary>The filter by which a retry only finds an earlier one with the same idempotency key.</summary>
     public const string NoProgram = "False";
@@ -28,6 +28,9 @@ internal sealed class Retrier(NodeServices node, IProgramStore store)
 
     /// <summary>How often a retry is prepared for programs that change meanwhile.</summary>
     private const int MaxAttempts = 10;
+
+    /// <summary>The heaps that a worker holds at once: the present, the rewound, the upgraded and the preview's.</summary>
+    private const int CopiesPerTrial = 4;
 
     private static readonly TimeSpan HostCallWait = TimeSpan.FromMilliseconds(200);
 
@@ -244,7 +247,7 @@ internal sealed class Retrier(NodeServices node, IProgramStore store)
         }
     }
 
-    /// <summary>Has a worker try a retry, and bills its fuel.</summary>
+    /// <summary>Has a worker try a retry within the tenant's memory, and bills its fuel.</summary>
     private async Task<Trial> AskAsync(
         ProgramRecord program,
         Func<Task<TryRetry>> prepare,
@@ -252,15 +255,17 @@ internal sealed class Retrier(NodeServices node, IProgramStore store)
     )
     {
         Tenant tenant = await node.Tenants.GetAsync(program.Id.Tenant).ConfigureAwait(false);
-        if (tenant.FuelDelay is { Ticks: > 0 } delay)
-            await Task.Delay(delay, node.Environment.Time, cancellationToken).ConfigureAwait(false);
+        using var allowance = new CopyAllowance(node.Memory, tenant);
+        long memory = CopiesPerTrial * program.State.MemoryBytes;
+        if (!await allowance.TryWaitAsync(memory, context, cancellationToken).ConfigureAwait(false))
+            throw new NodeUnavailableException("The retry got no memory for its copies. Try again later.");
         TryRetry? request = null;
         RetryTried answer = await new TenantTools(node.Workers, tenant)
             .AskAsync<RetryTried>(async () => request = await prepare().ConfigureAwait(false), cancellationToken)
             .ConfigureAwait(false);
         if (RetryRules.Check(answer, request!.History.Stored) is { } violation)
             throw Impossible(violation);
-        tenant.FuelRate?.Spend(answer.Fuel);
+        allowance.Spend(answer.Fuel);
         await store.AddUsageAsync(tenant.Name, 0, answer.Fuel).ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
         return new Trial(program, request, answer.Verdict);
@@ -290,13 +295,6 @@ internal sealed class Retrier(NodeServices node, IProgramStore store)
     private Change ChangeOf(Trial trial, RetryVerdict.Prepared prepared)
     {
         ProgramRecord program = trial.Program;
-        if (prepared.Interrupted.FirstOrDefault(IsAtMostOnce) is { } function)
-            throw RetryRules.Reject(
-                program.Id,
-                RetryRejection.EffectAfterFailure,
-                "a step that runs at most once was cancelled, and may have taken effect",
-                $"{function}()"
-            );
         Template template = trial
             .Request.History.Versions.FirstOrDefault(one => one.Template.Hash == prepared.Template)
             ?.Template
@@ -338,8 +336,6 @@ internal sealed class Retrier(NodeServices node, IProgramStore store)
             },
         };
         return new Change(program, commit, prepared.Summary, prepared.IsCallingHost && program.State.Owner is not null);
-
-        bool IsAtMostOnce(string name) => node.Host.Function(name) is { Options.IsAtMostOnce: true };
     }
 
     /// <returns>False if a program has changed since it was examined.</returns>

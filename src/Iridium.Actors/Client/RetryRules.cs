@@ -48,8 +48,7 @@ internal static class RetryRules
         return answer.Verdict switch
         {
             RetryVerdict.Prepared { Commit.Snapshot: null } => "it has no state",
-            RetryVerdict.Prepared prepared when !AreShort(prepared.Interrupted.Add(prepared.SourceHash), extra: 1) =>
-                TooLong,
+            RetryVerdict.Prepared prepared when !AreShort([prepared.SourceHash]) => TooLong,
             RetryVerdict.Prepared prepared => Check(prepared.Summary)
                 ?? new StepCheck(isDurable: true, stored.LastSequence, stored.OutputEnd, fuel: 0).Check(
                     prepared.Commit
@@ -86,6 +85,6 @@ internal static class RetryRules
         return isShort ? null : TooLong;
     }
 
-    private static bool AreShort(ImmutableArray<string> lines, int extra = 0) =>
-        lines.Length <= RetrySummary.MaxLines + extra && lines.All(line => line.Length <= RetrySummary.MaxText);
+    private static bool AreShort(ImmutableArray<string> lines) =>
+        lines.Length <= RetrySummary.MaxLines && lines.All(line => line.Length <= RetrySummary.MaxText);
 }

@@ -754,7 +754,7 @@ internal sealed class ActivationMachine
         // An operator can have a program try again the version that it has rejected.
         if (body is Upgrade && _row.State.Rejection is not null)
             _inputs.RepeatOffer(_row.State.HeldVersion);
-        return _callers.Deliver(ready, body);
+        return _callers.Deliver(ready, body is BatchRequest batch ? _row.CheckFailures(batch) : body);
     }
 
     private void HandleHere(Requester requester)

@@ -72,6 +72,17 @@ internal sealed class CatalogRow(
 
     private bool IsNamed => activation.Id.Node is null;
 
+    /// <summary>
+    /// Excludes the program from a batch whose filter its failures no longer match. Only the row knows which failures
+    /// are open. A retry ends the activation that has the row, so none can come between this check and the action.
+    /// </summary>
+    public BatchRequest CheckFailures(BatchRequest batch)
+    {
+        bool isFailed = _state.UnobservedFailures > Math.Max(_record.DismissedFailures, batch.DismissedFailures);
+        bool differs = batch.Status is { } wanted && isFailed != (wanted == ProgramStatus.Failed);
+        return differs ? batch with { IsExcluded = true } : batch;
+    }
+
     public static ProgramCommit CommitOf(
         ProgramRecord record,
         CommitKind kind,
@@ -88,6 +99,7 @@ internal sealed class CatalogRow(
             Snapshot = taken.Snapshot is null ? null : new StoredEntry(taken.SequenceNr, now, taken.Snapshot),
             Output = taken.Output,
             SettledHostCalls = taken.SettledHostCalls,
+            AnsweredHostCalls = taken.AnsweredHostCalls,
             SettledAt = now,
             Results = taken.Results.Count == 0 ? [] : ResultsOf(taken, options.ResultRetention),
         };

@@ -23,7 +23,7 @@ internal sealed record LedgerServices(
 /// and its callback. A call that asks for none of these does not touch the store.
 /// </summary>
 /// <remarks>
-/// A row's id is a hash of the call's cause, function and arguments. So an approval applies only to the very arguments
+/// A pending call's id is a hash of its cause, function and arguments. So an approval applies only to the very arguments
 /// that were shown, whatever the worker sends later.
 /// </remarks>
 internal sealed class HostCallLedger(
@@ -54,6 +54,10 @@ internal sealed class HostCallLedger(
     private ExceptionDispatchInfo? _outage;
 
     private long Instance => activation.Record.Instance;
+
+    /// <summary>A retry gives the call another number, so the mark of its start has the id of its key alone.</summary>
+    private HostCallRow StartRow =>
+        new(Instance, effect.Number, PendingCallId.Of(SHA256.HashData(effect.Cause.ToByteArray())));
 
     /// <param name="call">Calls the function with this ledger in its context.</param>
     /// <exception cref="StoreUnavailableException">An outage is never a durable program's result.</exception>
@@ -134,7 +138,7 @@ internal sealed class HostCallLedger(
                 PendingCallTable table = await GetTableAsync().ConfigureAwait(false);
                 _hasRows = true;
                 _isStarted = await table
-                    .MarkStartedAsync(RowOf(PendingCallTable.Started), node.Owner)
+                    .MarkStartedAsync(StartRow, node.Owner)
                     .ConfigureAwait(false);
             }
             if (!_isStarted)
@@ -159,7 +163,7 @@ internal sealed class HostCallLedger(
         if (_isStarted || _awaited is not { Call.Kind: PendingCallKind.Callback })
             return _isStarted;
         PendingCallTable table = await GetTableAsync().ConfigureAwait(false);
-        return await table.HasStartedAsync(RowOf(PendingCallTable.Started)).ConfigureAwait(false);
+        return await table.HasStartedAsync(StartRow).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -173,7 +177,7 @@ internal sealed class HostCallLedger(
             .FindAsync(Instance, effect.Number, node.Clock.Now)
             .ConfigureAwait(false);
         // A callback follows the approval of the same call.
-        StoredPendingCall? latest = rows.Where(row => row.Row == RowOf((int)row.Call.Kind)).MaxBy(row => row.Call.Kind);
+        StoredPendingCall? latest = rows.Where(row => row.Row == RowOf(row.Call.Kind)).MaxBy(row => row.Call.Kind);
         if (latest is null)
             return;
         _hasRows = true;
@@ -250,7 +254,7 @@ internal sealed class HostCallLedger(
         PendingCallTable table = await GetTableAsync().ConfigureAwait(false);
         DateTimeOffset now = node.Clock.Now;
         var call = new NewPendingCall(
-            RowOf((int)kind),
+            RowOf(kind),
             kind,
             draft,
             effect.CallKey.Length is > 0 and <= MaxCallKeyLength ? effect.CallKey : null,
@@ -307,7 +311,7 @@ internal sealed class HostCallLedger(
     /// <remarks>
     /// The id depends on neither the tenant nor the store, so a callback still finds a program that has been moved.
     /// </remarks>
-    private HostCallRow RowOf(int kind)
+    private HostCallRow RowOf(PendingCallKind kind)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         byte[][] parts =

@@ -15,7 +15,7 @@ internal sealed record BatchDecision(SelectedProgram Program, JobOutcomeStatus? 
     /// </summary>
     public ProgramRecord? Row { get; init; }
 
-    /// <summary>Whether a deletion holds only if the program has not run since <see cref="Row"/> was read.</summary>
+    /// <summary>Whether a deletion holds only if the program is unchanged since <see cref="Row"/> was read.</summary>
     public bool RequiresSameRow { get; init; }
 }
 
@@ -243,7 +243,7 @@ internal sealed class BatchTable(SqlDatabase database)
         if (changes.Count == 0)
             return outcomes;
         List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, changes.Keys).ConfigureAwait(false);
-        locked.RemoveAll(program => HasRun(program.Record, changes[program.Instance]));
+        locked.RemoveAll(program => HasChanged(program.Record, changes[program.Instance]));
         HashSet<long> valid = [.. locked.Select(program => program.Instance)];
         outcomes.RemoveAll(decision => decision.Row is not null && !valid.Contains(decision.Program.Instance));
         switch (job.Description.Action)
@@ -265,10 +265,15 @@ internal sealed class BatchTable(SqlDatabase database)
         return outcomes;
     }
 
-    /// <summary>Each activation commits a new epoch before anything that it does can be seen.</summary>
-    private static bool HasRun(ProgramRecord current, BatchDecision decision) =>
-        decision.RequiresSameRow
-        && (current.Epoch != decision.Row!.Epoch || current.State.Status != decision.Row.State.Status);
+    /// <summary>
+    /// Each activation commits a new epoch before anything that it does can be seen. A dismissal and a resumption
+    /// change the status without one.
+    /// </summary>
+    private static bool HasChanged(ProgramRecord current, BatchDecision decision) =>
+        decision.RequiresSameRow && GuardOf(current) != GuardOf(decision.Row!);
+
+    private static (long, ProgramStatus, long, long?) GuardOf(ProgramRecord row) =>
+        (row.Epoch, row.State.Status, row.DismissedFailures, row.Suspension);
 
     private static void Write(SqlTransaction transaction, JobRecord job, BatchDecision decision, bool hasOutcome)
     {

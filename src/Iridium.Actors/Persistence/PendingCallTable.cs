@@ -39,18 +39,23 @@ internal sealed class PendingCallTable(SqlDatabase database)
         """;
 
     /// <summary>Closes the rows of host calls that a program no longer waits for, within its commit.</summary>
+    /// <remarks>
+    /// The mark of a start stays unless the journal has the call's outcome. A retry makes a call again that its program
+    /// has given up on, and only the mark then keeps the function from starting a second time.
+    /// </remarks>
     public static void Settle(SqlTransaction transaction, ProgramCommit commit, StoreOptions options)
     {
         const string OfCalls = "instance = $1 AND number {in $2}";
         long instance = commit.Program.Instance;
         long[] numbers = [.. commit.SettledHostCalls];
-        transaction.Add($"DELETE FROM iridium_pending WHERE {OfCalls} AND kind = {Started}", instance, numbers);
+        long[] answered = [.. commit.AnsweredHostCalls];
+        transaction.Add($"DELETE FROM iridium_pending WHERE {OfCalls} AND kind = {Started}", instance, answered);
         transaction.Add(
             $"""
             UPDATE iridium_pending SET is_settled = 1, purge_at = $4, result = NULL,
                 status = CASE WHEN status <> 0 THEN status WHEN expires_at <= $3 THEN {(int)PendingCallStatus.Expired}
                     ELSE {(int)PendingCallStatus.Cancelled} END
-            WHERE {OfCalls} AND is_settled = 0
+            WHERE {OfCalls} AND is_settled = 0 AND kind <> {Started}
             """,
             instance,
             numbers,
@@ -62,12 +67,15 @@ internal sealed class PendingCallTable(SqlDatabase database)
     public static void DeleteAll(SqlTransaction transaction, long instance) =>
         transaction.Add("DELETE FROM iridium_pending WHERE instance = $1", instance);
 
-    /// <summary>Adds the mark that a host call has started, unless it exists.</summary>
+    /// <summary>Adds the mark that a host call has started, unless it exists under any number.</summary>
     public static SqlStatement InsertStart(SqlTransaction transaction, HostCallRow row) =>
         transaction.Add(
-            $"""
+            $$"""
             INSERT INTO iridium_pending (instance, number, id, tenant, kind, status)
-            SELECT instance, $2, $3, tenant, {Started}, {Started} FROM iridium_program WHERE instance = $1
+            SELECT p.instance, $2, $3, p.tenant, {{Started}}, {{Started}} FROM iridium_program p
+            WHERE p.instance = $1 AND NOT EXISTS (
+                SELECT 1 FROM iridium_pending c {index iridium_pending_id}
+                WHERE c.tenant = p.tenant AND c.id = $3 AND c.instance = $1)
             ON CONFLICT DO NOTHING
             """,
             row.Instance,

@@ -29,7 +29,7 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
             Bytes += commit.Output.Sum(chunk => RowBytes + chunk.Text.Length);
         if (commit.Results.Count > 0)
             Bytes += commit.Results.Sum(result => RowBytes + result.Key.Length + result.Data.Length);
-        Bytes += RowBytes * commit.SettledHostCalls.Count;
+        Bytes += RowBytes * (commit.SettledHostCalls.Count + commit.AnsweredHostCalls.Count);
         Bytes += 2 * RowBytes * commit.Failures.Count;
         if (commit.OriginBlobs is { } blobs)
             Bytes += blobs.Sum(blob => (long)blob.Length);

@@ -205,6 +205,9 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     /// <summary>The numbers of the host calls whose rows in <see cref="PendingCallTable"/> are closed.</summary>
     public IReadOnlyList<long> SettledHostCalls { get; init; } = [];
 
+    /// <summary>Those of the <see cref="SettledHostCalls"/> whose outcomes are in the journal.</summary>
+    public IReadOnlyList<long> AnsweredHostCalls { get; init; } = [];
+
     /// <summary>The time at which those rows are closed.</summary>
     public DateTimeOffset SettledAt { get; init; }
 

@@ -6,6 +6,6 @@ namespace Iridium.Actors;
 /// <param name="Description">The first difference, such as <c>5 -> 10</c>.</param>
 public sealed record ReplayDifference(string Program, string Call, string Description)
 {
-    /// <summary>Whether the call failed on the current version, and succeeds on the new one.</summary>
+    /// <summary>Whether the call failed on the current version, and gets past that failure on the new one.</summary>
     public bool IsFixed { get; init; }
 }

@@ -204,9 +204,11 @@ internal sealed class CallReplay
         if (DifferenceOf(index) is not { } description)
             return null;
         bool succeeds = now.Response is Returned || now is { IsTimer: true, Response: null };
+        // A request that the failed call never made has no recorded result, so the replay cannot follow it to its end.
+        bool getsPastFailure = FindPassedFailure(index) is not null && MakesNewRequest(index);
         var difference = new ReplayDifference(program, was.Label, description)
         {
-            IsFixed = was.Response is Failed && succeeds,
+            IsFixed = (was.Response is Failed && succeeds) || getsPastFailure,
         };
         return new ReplayFinding(index, difference);
     }
@@ -271,6 +273,9 @@ internal sealed class CallReplay
         bool dropsRequest = _baseline._exchanges.Exists(exchange => exchange.Input == index && exchange.Match is null);
         return goesOn && !dropsRequest ? was.Result : null;
     }
+
+    private bool MakesNewRequest(int index) =>
+        _exchanges.Exists(exchange => exchange.Input == index && exchange.Match is null);
 
     private string? DifferenceOf(int index)
     {

@@ -23,6 +23,11 @@ internal sealed class HistoryRecording : IRequestTracker
     private readonly Dictionary<Guid, RecordedStep> _byCause = [];
     private readonly Dictionary<long, RecordedStep> _byNumber = [];
     private readonly StringBuilder _output = new();
+
+    /// <summary>
+    /// For each segment, what to add to an offset in its output to get one in the output that no retry has taken back.
+    /// </summary>
+    private readonly List<long> _outputShifts = [];
     private int _segment;
     private int _started;
     private long _outputEnd;
@@ -43,11 +48,14 @@ internal sealed class HistoryRecording : IRequestTracker
     /// <summary>The program after its last event, when it has done all that it can without another.</summary>
     public ProgramRuntime Present { get; private set; } = null!;
 
-    /// <summary>Returns what the program has printed from an offset on; empty if that is not known.</summary>
-    public string OutputFrom(long offset) =>
-        _outputEnd - offset is > 0 and var length && length <= _output.Length
-            ? _output.ToString(_output.Length - (int)length, (int)length)
-            : "";
+    /// <summary>Returns how many characters the program has printed beyond a copy that was rewound to a call.</summary>
+    /// <param name="offset">The end of the copy's output.</param>
+    public long CountOutputAfter(Happening.Started start, long offset) =>
+        _outputEnd - (offset + _outputShifts[start.Segment]);
+
+    /// <summary>Returns the end of the program's output; empty if that much is not known.</summary>
+    public string LastOutput(long length) =>
+        length > 0 && length <= _output.Length ? _output.ToString(_output.Length - (int)length, (int)length) : "";
 
     /// <summary>
     /// Returns the state just before a call began, and how often it had yet to read its current time.
@@ -215,6 +223,11 @@ internal sealed class HistoryRecording : IRequestTracker
         _started = 0;
         bool followsRetry = _segment > 0 && _segments[_segment - 1].FinalRestore is not null;
         Present.Track(this, includesMessages: followsRetry);
+        _outputShifts.Add(
+            followsRetry
+                ? _outputEnd - ProgramSnapshot.Parser.ParseFrom(segment.Snapshot!.Value.Data.Span).OutputEnd
+                : _outputShifts.LastOrDefault()
+        );
         // A snapshot can have been taken after work that needed no event, but an upgrade comes before any new call.
         long end =
             rest.Length > 0 ? -1
@@ -264,13 +277,19 @@ internal sealed class HistoryRecording : IRequestTracker
                 Answer(step, result);
         }
         Items.Add(new Happening.Postponed(retry.Postponed));
+        bool isKept = retry.LaterOutput >= 0 && retry.LaterOutput <= _output.Length;
+        _output.Length = isKept ? _output.Length - (int)retry.LaterOutput : 0;
+        _outputEnd -= retry.LaterOutput;
     }
 
     private void KeepOutput()
     {
         while (Present.TryTakeEffect(out ProgramEffect? effect))
         {
-            if (effect is not ProgramEffect.Print { Chunk: var chunk } || chunk.End <= _outputEnd)
+            if (effect is not ProgramEffect.Print print)
+                continue;
+            OutputChunk chunk = print.Chunk with { Offset = print.Chunk.Offset + _outputShifts[_segment] };
+            if (chunk.End <= _outputEnd)
                 continue;
             if (chunk.Offset > _outputEnd || _output.Length > MaxOutput)
                 _output.Clear();

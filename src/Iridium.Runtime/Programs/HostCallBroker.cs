@@ -244,11 +244,15 @@ internal sealed class HostCallBroker(
     }
 
     /// <summary>Follows up on the outcome of an attempt, after it has been applied or ignored.</summary>
-    public void EndAttempt(RuntimeMachine? machine, long number, HostResultData result)
+    /// <param name="isApplied">Whether the program still waited for it.</param>
+    public void EndAttempt(RuntimeMachine? machine, long number, HostResultData result, bool isApplied)
     {
         bool continues =
             (Pending is not null && number == machine!.HostCalls + 1) || Operations.Find(number) is not null;
-        if (result.HasRows && !continues)
+        bool closesRows = result.HasRows && !continues;
+        if (closesRows && isApplied)
+            Settlements.AddAnswered(number);
+        else if (closesRows)
             Settlements.Add(number);
         if (_decidedInFlight?.Remove(number) == true)
             Check(machine, number);

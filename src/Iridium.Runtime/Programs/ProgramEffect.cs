@@ -87,6 +87,9 @@ internal sealed record RuntimeCommit(
 {
     /// <summary>The numbers of host calls whose rows the commit closes; see <see cref="Settlements"/>.</summary>
     public IReadOnlyList<long> SettledHostCalls { get; init; } = [];
+
+    /// <summary>Those of the <see cref="SettledHostCalls"/> whose outcomes are in the journal.</summary>
+    public IReadOnlyList<long> AnsweredHostCalls { get; init; } = [];
 }
 
 /// <summary>A replay did not do what the journal records. The program must not continue on this engine.</summary>

@@ -483,13 +483,16 @@ internal sealed class ProgramRuntime
         // A deadline must not be later than any time that the journal knows by more than its delay.
         if (result.Retry is not null || result.DeferredFor is not null)
             _log.RecordTime();
+        bool isApplied = true;
         if (number < 0)
             Record(new ProgramEvent { DeferredCompleted = number });
         else if (_host.IsCallingHost && number == _executor.Current!.HostCalls + 1)
             CompleteHostCall(result);
         else if (_host.Operations.Find(number) is { Message: 0, RetryDue: 0 } operation)
             CompleteOperation(operation, result);
-        _host.EndAttempt(_executor.Current, number, result);
+        else
+            isApplied = false;
+        _host.EndAttempt(_executor.Current, number, result, isApplied);
     }
 
     /// <inheritdoc cref="HostCallBroker.Check"/>
@@ -574,6 +577,7 @@ internal sealed class ProgramRuntime
         return _inFlight = new RuntimeCommit(_log.SequenceNr, entry, snapshot, _inbox.TakeResults(), _output.Take())
         {
             SettledHostCalls = _host.Settlements.Take(),
+            AnsweredHostCalls = _host.Settlements.TakeAnswered(),
         };
     }
 

@@ -18,7 +18,8 @@ internal static class Resumption
         past.Causes.Salt = present.Causes.Salt + Restoration.NumberGap;
         // The present has those that are still undelivered.
         past.Outgoing.Clear();
-        if (failed is not { CallMode: CallMode.Call } || isForCaller)
+        // An earlier retry has changed the mode of the call that failed, but not of the one that is in the past state.
+        if (failed is null || past.Queue[0].CallMode != CallMode.Call || isForCaller)
             return;
         // Nobody waits for the call any more, so its result is kept for whoever asks.
         past.Queue[0].Mode = (int)CallMode.Send;

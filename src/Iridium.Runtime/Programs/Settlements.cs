@@ -7,6 +7,7 @@ namespace Iridium.Runtime.Programs;
 internal sealed class Settlements(EventLog log, OutputGate gate)
 {
     private List<long>? _numbers;
+    private List<long>? _answered;
 
     /// <remarks>A replay adds nothing, because the commit that it replays has closed the rows.</remarks>
     public void Add(long number)
@@ -15,6 +16,20 @@ internal sealed class Settlements(EventLog log, OutputGate gate)
             return;
         (_numbers ??= []).Add(number);
         gate.RequireCommit();
+    }
+
+    /// <summary>Adds a host call whose outcome the same commit journals.</summary>
+    public void AddAnswered(long number)
+    {
+        Add(number);
+        (_answered ??= []).Add(number);
+    }
+
+    public long[] TakeAnswered()
+    {
+        long[] taken = _answered is null ? [] : [.. _answered];
+        _answered = null;
+        return taken;
     }
 
     public long[] Take()

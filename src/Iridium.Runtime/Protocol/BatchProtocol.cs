@@ -27,9 +27,14 @@ internal sealed record BatchRequest(long Job, BatchOperation Operation) : IReque
     /// <summary>The labels that the program must have, each as <c>name=value</c>.</summary>
     public string[] Labels { get; init; } = [];
 
-    public bool MustBeIdle { get; init; }
+    /// <summary>
+    /// The status that the program must have; null for any. Its node checks whether it is failed, and the program
+    /// whether it is running, waiting or idle.
+    /// </summary>
+    public ProgramStatus? Status { get; init; }
 
-    public bool MustBeWaiting { get; init; }
+    /// <summary>How many failures the batch has seen dismissed. An activation is not told of a dismissal.</summary>
+    public long DismissedFailures { get; init; }
 
     /// <summary>The line at which the program must wait; null for any.</summary>
     public SourceLocation? WaitingAt { get; init; }

@@ -31,7 +31,7 @@ internal sealed class BatchRunner(ProgramRuntime runtime, ProgramKind kind, Imag
     }
 
     private static bool ReadsStatus(BatchRequest batch) =>
-        batch.MustBeIdle || batch.MustBeWaiting || batch.WaitingAt is not null;
+        batch.Status is ProgramStatus.Waiting or ProgramStatus.Idle || batch.WaitingAt is not null;
 
     /// <returns>Null if the program matches.</returns>
     private IResponse? Check(BatchRequest batch, DateTimeOffset now)
@@ -50,8 +50,8 @@ internal sealed class BatchRunner(ProgramRuntime runtime, ProgramKind kind, Imag
         if (ReadsState(batch) && (isServing || hasUnknownStatus))
             return new Busy("it is running");
         bool hasStatus =
-            (!batch.MustBeIdle || status == ProgramStatus.Idle)
-            && (!batch.MustBeWaiting || status == ProgramStatus.Waiting)
+            (batch.Status is not (ProgramStatus.Waiting or ProgramStatus.Idle) || status == batch.Status)
+            && (batch.Status != ProgramStatus.Running || isServing || status == ProgramStatus.Running)
             && (batch.WaitingAt is null || place == batch.WaitingAt);
         string[] labels = ProgramLabels.Of((runtime.Execution.Current?.Machine as PythonMachine)?.Values).Split('\n');
         if (!hasStatus || batch.Labels.Except(labels).Any())

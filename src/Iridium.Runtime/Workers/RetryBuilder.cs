@@ -73,12 +73,12 @@ internal sealed class RetryBuilder(
         ProgramSnapshot state = ProgramSnapshot.Parser.ParseFrom(copy.Fork().Snapshot);
         KeepDeferredRequests(state, present, startVersion, copy.Version);
         RecordedStep[] reopened = FindReopened(replay, state);
-        string printed = recording.OutputFrom(state.OutputEnd);
+        record.LaterOutput = recording.CountOutputAfter(attempt.Start, state.OutputEnd);
         RuntimeCommit commit = Commit(record, replay, state, copy.Version);
 
         var preview = new RetryPreview(Open(state, upgraded), Failure, request.Now, budget);
         // The next activation drops output below the stored offset, so no line is printed twice.
-        state.OutputEnd -= preview.CountRepeatedOutput(printed);
+        state.OutputEnd -= preview.CountRepeatedOutput(recording.LastOutput(record.LaterOutput));
         CallResult? outcome = replay.Result ?? preview.Result;
         summary = summary with
         {
@@ -93,12 +93,6 @@ internal sealed class RetryBuilder(
             IsCallingHost = Present.IsCallingHost,
             SourceHash = upgraded.Template.SourceHash,
             Callees = [.. reopened.Where(step => step.Request.Message != 0).Select(CallOf)],
-            Interrupted = Lines(
-                reopened
-                    .Where(step => step is { Result: null, Request.Message: 0 })
-                    .Select(step => step.Request.Name)
-                    .Distinct()
-            ),
         };
     }
 

@@ -79,9 +79,6 @@ internal abstract record RetryVerdict
 
         public ImmutableArray<ReopenedCall> Callees { get; init; } = [];
 
-        /// <summary>The host functions that were cancelled in flight, and are called again.</summary>
-        public ImmutableArray<string> Interrupted { get; init; } = [];
-
         /// <summary>Whether the present program has a host function in flight.</summary>
         public bool IsCallingHost { get; init; }
     }

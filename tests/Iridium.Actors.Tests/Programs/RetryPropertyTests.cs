@@ -19,6 +19,64 @@ public sealed class RetryPropertyTests
 
     public static TheoryData<int> Seeds() => [.. Enumerable.Range(3, 12)];
 
+    /// <summary>One order meets every bug and outage in turn, and is retried after each fix.</summary>
+    [Theory, InlineData(1), InlineData(2)]
+    public async Task A_workflow_that_fails_again_after_each_retry_ends_like_one_that_never_failed(int seed)
+    {
+        const string Key = "unlucky";
+        var random = new Random(seed);
+        var workflow = new GeneratedWorkflow(random, statements: 9);
+        var faults = new Queue<Fault>(workflow.Faults.Where(fault => !fault.Compensates));
+        await using var shop = new RetryShop();
+        shop.Configure = options =>
+            options.Node.PassivateAfter = seed % 2 == 0 ? TimeSpan.FromMilliseconds(5) : TimeSpan.FromHours(1);
+        await shop.StartAsync();
+        await PrepareFaultsAsync();
+        string expected = await shop.ResultAsync<string>(await PlaceAsync(shop, Reference));
+        CallId call = await PlaceAsync(shop, Key);
+
+        while (faults.TryDequeue(out Fault? fault))
+        {
+            IProgramHandle order = shop.Client.GetProgram("order", Key);
+            ProgramDescription failed = await TestNode.Until(order, one => one.OpenFailures == 1);
+            await PrepareFaultsAsync();
+            Exception? failure = await Record.ExceptionAsync(() => order.RetryAsync());
+            Assert.True(failure is null, $"{fault} {failed.LastFailure}: {failure}\n{workflow.Order(hasBugs: true)}");
+        }
+
+        Assert.Equal(expected, (await shop.ResultAsync<string>(call)).Replace($"{Key}:", $"{Reference}:"));
+        Assert.Equal(EffectsOf(Reference), EffectsOf(Key));
+        shop.AssertKeysAreStable();
+
+        async Task PrepareFaultsAsync()
+        {
+            shop.Repair();
+            foreach (Fault fault in faults)
+                shop.Break($"{Key}:{fault.Key}");
+            await shop.DeployAsync("child", WithBugs(workflow.Child(hasBugs: true)));
+            await shop.DeployAsync("order", WithBugs(workflow.Order(hasBugs: true)));
+        }
+
+        string WithBugs(string source) =>
+            faults.Aggregate(source, (text, fault) => text.Replace($"key == '{fault.Key}'", $"key == '{Key}'"));
+
+        string[] EffectsOf(string key) =>
+            [
+                .. shop.Effects()
+                    .Where(effect => effect.StartsWith(key, StringComparison.Ordinal))
+                    .Select(effect => effect[key.Length..].Split(' ')[0])
+                    .Order(StringComparer.Ordinal),
+            ];
+    }
+
+    private static async Task<CallId> PlaceAsync(RetryShop shop, string key)
+    {
+        IProgramHandle order = shop.Client.GetProgram("order", key);
+        CallId call = await order.SendAsync("place", [key]);
+        await TestNode.Until(async () => await order.Call<bool>("approve"));
+        return call;
+    }
+
     private static async Task CheckAsync(int seed, int statements)
     {
         var random = new Random(seed);
@@ -32,12 +90,12 @@ public sealed class RetryPropertyTests
         };
         await shop.StartAsync();
         await DeployAsync(hasBugs: true);
-        string expected = await shop.ResultAsync<string>(await PlaceAsync(Reference));
+        string expected = await shop.ResultAsync<string>(await PlaceAsync(shop, Reference));
         Dictionary<Fault, CallId> calls = [];
         foreach (Fault fault in workflow.Faults)
         {
             shop.Break($"{fault.Key}:{fault.Key}");
-            calls[fault] = await PlaceAsync(fault.Key);
+            calls[fault] = await PlaceAsync(shop, fault.Key);
         }
         foreach (Fault fault in workflow.Faults)
             await TestNode.Until(OrderOf(fault.Key), order => order is { OpenFailures: 1 });
@@ -78,13 +136,6 @@ public sealed class RetryPropertyTests
         Assert.Empty((await shop.Node.Cluster.VerifyStoreAsync()).Findings);
 
         IProgramHandle OrderOf(string key) => shop.Client.GetProgram("order", key);
-
-        async Task<CallId> PlaceAsync(string key)
-        {
-            CallId call = await OrderOf(key).SendAsync("place", [key]);
-            await TestNode.Until(async () => await OrderOf(key).Call<bool>("approve"));
-            return call;
-        }
 
         async Task DeployAsync(bool hasBugs)
         {

@@ -114,6 +114,18 @@ internal sealed class RetryShop : IAsyncDisposable
             },
             new HostFunctionOptions { IsAtMostOnce = true }
         );
+        functions.Add("post", async (HostCallContext context, IdempotencyKey key, string what) =>
+        {
+            await context.StartAtMostOnceAsync();
+            Perform(context, key, what);
+            await Slow.Task;
+        });
+        functions.Add("telex", async (HostCallContext context, IdempotencyKey key, string what) =>
+        {
+            await context.StartAtMostOnceAsync();
+            Perform(context, key, what);
+            return await context.DeferAsync<string>();
+        });
         functions.Add("wire", async (HostCallContext context, IdempotencyKey key, string what) =>
         {
             await context.StartAtMostOnceAsync();

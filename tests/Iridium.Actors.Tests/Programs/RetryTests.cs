@@ -1,3 +1,4 @@
+using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Palladium;
 
@@ -205,12 +206,15 @@ public sealed class RetryTests : IAsyncLifetime
         Deployment deployed = await _shop.Client.DeployAsync("order", new ProgramSource(fix, "order.py"));
 
         Assert.StartsWith("KeyError: 'sku' -> calls ", Assert.Single(deployed.Plan!.Differences).Description);
+        Assert.Equal((1, 0), (deployed.Plan.FixedCalls, deployed.Plan.ChangedCalls));
     }
 
     [Fact]
     public async Task A_step_that_has_timed_out_gets_its_time_again()
     {
         CallId call = await FailAsync("async def place(): return await asyncio.wait_for(call(host.slow, 'ship'), 2)");
+        await Order.RetryAsync();
+        await TestNode.Until(Order, order => order is { Failures: 2, OpenFailures: 1 });
         _shop.Slow.SetResult();
 
         RetryResult retry = await Order.RetryAsync();
@@ -236,6 +240,69 @@ public sealed class RetryTests : IAsyncLifetime
 
         Assert.Equal("did charge", await _shop.ResultAsync<string>(call));
         Assert.Equal(["charge", "ship"], _shop.Effects());
+    }
+
+    [Theory]
+    [InlineData(true, "pass")]
+    [InlineData(false, "await until(lambda: log)")]
+    [InlineData(false, "await asyncio.wait_for(until(lambda: log), 3600); await asyncio.sleep(0.2)")]
+    [InlineData(false, "await call(host.approved, 'pack')")]
+    [InlineData(false, "send(instance('mail').note, 'sent'); send(instance('mail').note, 'late', after=3600)")]
+    public async Task A_call_that_fails_at_a_later_step_after_its_retry_is_retried_again(bool hasCaller, string between)
+    {
+        string source = $$"""
+            async def place():
+                print("placing")
+                await call(host.step, f"charge {uuid.uuid4()}")
+                raise KeyError("sku")  # first
+                print("packing")
+                {{between}}
+                receipt = await call(host.step, f"label {uuid.uuid4()} {time.time()}")
+                print("labelled")
+                raise ValueError("address")  # second
+                await call(host.step, "ship")
+                raise OSError("printer")  # bug
+                return receipt
+            def approve(): log.append("approved")
+            """;
+        await _shop.StartAsync();
+        await _shop.DeployAsync("mail", Header + "def note(text): log.append(text)");
+        await _shop.DeployAsync("order", Header + source);
+        if (hasCaller)
+            await Assert.ThrowsAsync<UncaughtException>(() => Order.Call("place"));
+        else
+            await FailAsync(source);
+        source = source.Replace("raise KeyError", "KeyError");
+        await _shop.DeployAsync("order", Header + source);
+        CallId call = (await Order.RetryAsync()).Call!;
+        if (between.Contains("until", StringComparison.Ordinal))
+            await Order.Call("approve");
+        if (between.Contains("approved", StringComparison.Ordinal))
+        {
+            await TestNode.Until(async () => await _shop.Client.PendingCalls.ListAsync().AnyAsync());
+            PendingCall approval = await _shop.Client.PendingCalls.ListAsync().SingleAsync();
+            await _shop.Client.PendingCalls.CompleteAsync(approval.Id);
+        }
+        await UntilFailedAsync();
+        await _shop.CrashAsync();
+
+        source = source.Replace("raise ValueError", "ValueError");
+        await _shop.DeployAsync("order", Header + source);
+        Assert.Equal(call, (await Order.RetryAsync()).Call);
+        Assert.Equal("OSError: printer", (await UntilFailedAsync()).LastFailure!.Message);
+        await FixAsync(source);
+        await Order.RetryAsync();
+
+        Assert.StartsWith("did label", await _shop.ResultAsync<string>(call));
+        Assert.Equal(
+            ["charge", "label", "ship"],
+            _shop.Effects().Where(effect => effect != "pack").Select(effect => effect.Split(' ')[0])
+        );
+        Assert.Distinct(_shop.Effects());
+        List<OutputChunk> output = await Order.ReadOutputAsync().Where(chunk => !chunk.IsError).ToListAsync();
+        Assert.Equal("placing\npacking\nlabelled\n", string.Concat(output.Select(chunk => chunk.Text)));
+        string mails = await _shop.Client.GetProgram("mail").Call<string>("state");
+        Assert.Equal(between.StartsWith("send", StringComparison.Ordinal) ? "sent" : "", mails);
     }
 
     [Fact]
@@ -317,6 +384,8 @@ public sealed class RetryTests : IAsyncLifetime
     {
         string source = $"async def place(): {start}\n{work}\n    raise KeyError()  # bug\n    host.step('ship')\n";
         await FailAsync(source);
+        await Order.RetryAsync();
+        await TestNode.Until(Order, order => order is { Failures: 2, OpenFailures: 1 });
         await FixAsync(source);
 
         Assert.True(await Order.RetryAsync() is { Function: "work", Call: null });
@@ -472,12 +541,31 @@ public sealed class RetryTests : IAsyncLifetime
         await RejectedAsync(RetryRejection.EffectAfterFailure, "host.step('refund')");
     }
 
-    [Fact]
-    public async Task A_cancelled_step_that_runs_at_most_once_rejects_the_retry()
+    [Theory]
+    [InlineData("once")]
+    [InlineData("post")]
+    [InlineData("telex")]
+    public async Task A_cancelled_step_that_runs_at_most_once_is_not_started_again(string function)
     {
-        await FailAsync("async def place(): await asyncio.wait_for(call(host.once, 'wire'), 0.05)");
+        string source = $"""
+            async def place():
+                try: await asyncio.wait_for(call(host.{function}, "money"), 3)
+                except KeyError as error: return type(error).__name__
+            """;
+        await _shop.StartAsync();
+        await _shop.DeployAsync("order", Header + source);
+        await Order.Call("state");
+        CallId call = await Order.SendAsync("place", []);
+        await TestNode.Until(() => _shop.Effects().Length == 1);
+        await UntilFailedAsync();
+        _shop.Slow.SetResult();
+        await FixAsync(source.Replace("KeyError", "HostError"));
 
-        await RejectedAsync(RetryRejection.EffectAfterFailure, "host.once()");
+        await Order.RetryAsync();
+
+        await TestNode.Until(Order, order => order.Status == ProgramStatus.Idle || _shop.Effects().Length > 1);
+        Assert.Equal(["money"], _shop.Effects());
+        Assert.Equal("HostOutcomeUnknown", await _shop.ResultAsync<string>(call));
     }
 
     [Theory]
@@ -718,6 +806,85 @@ public sealed class RetryTests : IAsyncLifetime
         JobDescription job = await client.Jobs.StartAsync(RetryAll with { Rate = 1 });
 
         Assert.Equal("Completed 0 1 1", await EndOfAsync(job));
+    }
+
+    /// <summary>The failure is closed after the step has found the order to match, and before its action.</summary>
+    [Theory]
+    [InlineData(JobAction.Delete, false, true)]
+    [InlineData(JobAction.Delete, true, false)]
+    [InlineData(JobAction.Terminate, true, true)]
+    [InlineData(JobAction.Terminate, true, false)]
+    public async Task A_batch_of_failed_programs_skips_one_whose_failure_is_closed_just_before_the_action(
+        JobAction action,
+        bool isPassivated,
+        bool isRetried
+    )
+    {
+        _shop.Faults = new FaultyStore();
+        if (isPassivated)
+            _shop.Configure = options => options.Node.PassivateAfter = TimeSpan.FromMilliseconds(200);
+        await FailAsync(Charging);
+        await FixAsync(Charging);
+        await TestNode.Until(Order, order => order.Version == 2 || isPassivated);
+        if (isPassivated)
+            await TestNode.Until(() => _shop.Store.Count("iridium_program WHERE owner IS NOT NULL") == 0);
+        int checks = 0;
+        _shop.Faults.After = operation =>
+        {
+            bool isCheck = operation.Arguments.OfType<ProgramQuery>().Any(query => query.Instances is not null);
+            if (!isCheck || Interlocked.Increment(ref checks) > 1)
+                return Task.CompletedTask;
+            return isRetried ? Order.RetryAsync() : Order.DismissFailuresAsync();
+        };
+
+        var failed = new ProgramQuery { Deployment = "order", Status = ProgramStatus.Failed };
+        JobDescription job = await _shop.Client.Jobs.StartAsync(new Batch(action, failed));
+
+        Assert.Equal("Completed 0 0 1", await EndOfAsync(job));
+        Assert.Equal("placed", await Order.Call<string>("state"));
+    }
+
+    [Fact]
+    public async Task A_batch_of_idle_programs_skips_one_that_fails_just_before_the_action()
+    {
+        _shop.Faults = new FaultyStore();
+        await _shop.StartAsync();
+        await _shop.DeployAsync("order", Header + Charging);
+        await Order.Call("state");
+        await TestNode.Until(() => _shop.Store.Count("iridium_program WHERE owner IS NOT NULL") == 1);
+        int checks = 0;
+        _shop.Faults.After = async operation =>
+        {
+            bool isCheck = operation.Arguments.OfType<ProgramQuery>().Any(query => query.Instances is not null);
+            if (!isCheck || Interlocked.Increment(ref checks) > 1)
+                return;
+            await Order.SendAsync("place", []);
+            await UntilFailedAsync();
+        };
+
+        var idle = new ProgramQuery { Deployment = "order", Status = ProgramStatus.Idle };
+        JobDescription job = await _shop.Client.Jobs.StartAsync(new Batch(JobAction.Delete, idle));
+
+        Assert.Equal("Completed 0 0 1", await EndOfAsync(job));
+    }
+
+    [Fact]
+    public async Task The_copies_of_a_retry_count_toward_the_memory_of_its_tenant()
+    {
+        _shop.Faults = new FaultyStore();
+        await FailAsync(Charging);
+        Tenant tenant = await _shop.Node.Services.Tenants.GetAsync(_shop.Client.Tenant);
+        int during = 0;
+        _shop.Faults.Before = operation =>
+        {
+            if (IsHistoryRead(operation))
+                during = tenant.Memory.Programs;
+            return Task.CompletedTask;
+        };
+
+        await Order.RetryAsync(new RetryOptions { DryRun = true });
+
+        Assert.Equal((2, 1), (during, tenant.Memory.Programs));
     }
 
     [Fact]
