@@ -63,11 +63,11 @@ public sealed class MeteringAnalyzer : DiagnosticAnalyzer
     {
         if (function.RunsOnce || function.VisitsFields)
             return null;
-        if (
+        bool isExempt =
             function.Has(Annotations.Bounded)
             || function.Has(Annotations.Amortized)
-            || function.Has(Annotations.ChargedByCaller)
-        )
+            || function.Has(Annotations.ChargedByCaller);
+        if (isExempt)
             return null;
         if (operation is ILoopOperation && Charges.AnyIn(operation))
             return null;

@@ -170,7 +170,9 @@ public sealed class PythonTests
 
     private PythonProgram Start(Limits limits, PythonHost host, CancellationToken cancellationToken)
     {
-        if (host.Simulation is not { } simulate || !Errors.IsEmpty || !(host.IsAlwaysSimulated || UsesPrograms))
+        if (host.Simulation is not { } simulate || !Errors.IsEmpty)
+            return _script.Start(limits, host, cancellationToken);
+        if (!host.IsAlwaysSimulated && !UsesPrograms)
             return _script.Start(limits, host, cancellationToken);
         TimeProvider time = simulate(_script.Verified, limits, text => host.Output?.Invoke(text), cancellationToken);
         // The time limit would count virtual time. Fuel still bounds the test.

@@ -123,7 +123,18 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
     public static async Task<ProgramDescription> Until(IProgramHandle program, Func<ProgramDescription, bool> condition)
     {
         ProgramDescription description = null!;
-        await Until(async () => condition(description = await program.DescribeAsync()));
+        try
+        {
+            await Until(async () =>
+            {
+                description = await program.DescribeAsync();
+                return condition(description);
+            });
+        }
+        catch (OperationCanceledException)
+        {
+            throw new TimeoutException($"The condition has not held in time. The program was last {description}");
+        }
         return description;
     }
 

@@ -141,11 +141,12 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
                 await WriteProgramAsync(rows, now, cancellationToken).ConfigureAwait(false);
             options.Progress?.Report(new StoreProgress(_rules.Programs, Math.Max(total, _rules.Programs)));
         }
-        if (
-            options.Move
-            && await ListAsync(cancellationToken).FirstOrDefaultAsync(CanRun, cancellationToken).ConfigureAwait(false)
-                is { } late
-        )
+        if (!options.Move)
+            return;
+        var late = await ListAsync(cancellationToken)
+            .FirstOrDefaultAsync(CanRun, cancellationToken)
+            .ConfigureAwait(false);
+        if (late is not null)
             throw new ProgramRejectedException(
                 $"'{late.Id}' was created or resumed during the move, so two copies could act. Export again."
             );

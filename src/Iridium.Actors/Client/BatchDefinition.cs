@@ -107,7 +107,13 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
             IsExcluded = isExcluded,
             Filter = Where,
             Labels = [.. LabelTexts()],
-            Status = Query.Status is ProgramStatus.Failed or ProgramStatus.Running or ProgramStatus.Waiting or ProgramStatus.Idle ? Query.Status : null,
+            Status = Query.Status
+                is ProgramStatus.Failed
+                    or ProgramStatus.Running
+                    or ProgramStatus.Waiting
+                    or ProgramStatus.Idle
+                ? Query.Status
+                : null,
             DismissedFailures = row.DismissedFailures,
             WaitingAt = Query.WaitingAt,
         };

@@ -191,7 +191,12 @@ internal sealed class BatchStarter(string tenant, ClientContext context)
                 .GetStoreAsync(cancellationToken)
                 .ConfigureAwait(false);
             var options = new RetryOptions { DryRun = true };
-            Task<RetryResult?> retry = new Retrier(context, node, store).RetryAsync(program, options, null, cancellationToken);
+            Task<RetryResult?> retry = new Retrier(context, node, store).RetryAsync(
+                program,
+                options,
+                null,
+                cancellationToken
+            );
             (JobOutcomeStatus status, string detail) = await BatchActions.OutcomeOfAsync(retry).ConfigureAwait(false);
             return Outcome(status, detail);
         }
@@ -220,11 +225,10 @@ internal sealed class BatchStarter(string tenant, ClientContext context)
         Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
         using var allowance = new CopyAllowance(node.Memory, owner);
         // The second heap is the one by which a call is undone.
-        if (
-            !await allowance
-                .TryWaitAsync(2 * program.State.MemoryBytes, context, cancellationToken)
-                .ConfigureAwait(false)
-        )
+        bool hasMemory = await allowance
+            .TryWaitAsync(2 * program.State.MemoryBytes, context, cancellationToken)
+            .ConfigureAwait(false);
+        if (!hasMemory)
             throw new NodeUnavailableException("The dry run got no memory for its copies. Try again later.");
         CallTried tried = await new TenantTools(node.Workers, owner)
             .AskAsync<CallTried>(PrepareAsync, cancellationToken)

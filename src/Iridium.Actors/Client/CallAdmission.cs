@@ -67,15 +67,10 @@ internal sealed class CallAdmission(string name, ClientContext context)
             throw new ProgramRejectedException(reserved);
         int permits = PermitsFor(bytes);
         bool mustQueue = cancellationToken.IsCancellationRequested || HasBacklog(request.Program);
-        if (
-            mustQueue
-            || context.Node.Current is not { HasStopped: false, Session.Store: not null } node
-            || node.Tenants.FindCurrent(name) is not { } tenant
-            || _shared.TryAcquire(permits) is not { } lease
-        )
-        {
+        if (mustQueue || context.Node.Current is not { HasStopped: false, Session.Store: not null } node)
             return new(SubmitInOrderAsync(request, permits, timeout, cancellationToken));
-        }
+        if (node.Tenants.FindCurrent(name) is not { } tenant || _shared.TryAcquire(permits) is not { } lease)
+            return new(SubmitInOrderAsync(request, permits, timeout, cancellationToken));
         request.Permit = lease;
         Submit(request, node, tenant);
         return new(node);

@@ -199,17 +199,16 @@ internal sealed class Deployer(
                     {
                         try
                         {
-                            if (
-                                await node
-                                    .Outbox.SendToNodeAsync(
-                                        peer.Profile.Alias,
-                                        tenant,
-                                        new RefreshDeployment(name),
-                                        context.Options.Node.ListTimeout,
-                                        cancellationToken
-                                    )
-                                    .ConfigureAwait(false) is Done
-                            )
+                            IResponse response = await node
+                                .Outbox.SendToNodeAsync(
+                                    peer.Profile.Alias,
+                                    tenant,
+                                    new RefreshDeployment(name),
+                                    context.Options.Node.ListTimeout,
+                                    cancellationToken
+                                )
+                                .ConfigureAwait(false);
+                            if (response is Done)
                                 return;
                         }
                         catch (IridiumTimeoutException)
@@ -332,11 +331,11 @@ internal sealed class Deployer(
         // A rollback keeps the current grants, so that it never brings back one that was taken away.
         template.Grants = options.Grants?.ToStored() ?? previous?.Template.Grants ?? "";
         var candidate = new Candidate(new StoredVersion(template, blob), current, previous);
-        if (
-            !candidate.IsUnchanged
-            && await FindObstacleAsync(candidate, summary, options, cancellationToken).ConfigureAwait(false)
-                is { } obstacle
-        )
+        if (candidate.IsUnchanged)
+            return candidate;
+        string? obstacle = await FindObstacleAsync(candidate, summary, options, cancellationToken)
+            .ConfigureAwait(false);
+        if (obstacle is not null)
             throw new DeploymentRejectedException(obstacle);
         return candidate;
     }
@@ -446,18 +445,12 @@ internal sealed class Deployer(
                 .ConfigureAwait(false)
         )
         {
-            if (
-                await store.FindDeploymentAsync(tenant, name, version).ConfigureAwait(false) is not { } record
-                || dropped
-                    .Except(
-                        (
-                            await node.Catalog.GetTemplateAsync(tenant, record.Template.Hex).ConfigureAwait(false)
-                        ).Migrations
-                    )
-                    .FirstOrDefault()
-                    is not { } missed
-                || await FindStragglerAsync(version, cancellationToken).ConfigureAwait(false) is not { } straggler
-            )
+            if (await store.FindDeploymentAsync(tenant, name, version).ConfigureAwait(false) is not { } record)
+                continue;
+            Template used = await node.Catalog.GetTemplateAsync(tenant, record.Template.Hex).ConfigureAwait(false);
+            if (dropped.Except(used.Migrations).FirstOrDefault() is not { } missed)
+                continue;
+            if (await FindStragglerAsync(version, cancellationToken).ConfigureAwait(false) is not { } straggler)
                 continue;
             throw new DeploymentRejectedException(
                 $"The new source drops the migration {missed}(), which {straggler.Id} has not run: it is still "

@@ -107,12 +107,10 @@ internal sealed class IridiumCluster : IIridiumCluster
     {
         NodeAlias.Validate(node, nameof(node));
         ClusterView view = (await _context.Node.GetAsync(cancellationToken).ConfigureAwait(false)).Membership.View;
-        if (
-            view.Find(node) is not null
-            && !view.Nodes.Any(peer =>
-                peer.Profile.Alias != node && peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true }
-            )
-        )
+        bool hasSuccessor = view.Nodes.Any(peer =>
+            peer.Profile.Alias != node && peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true }
+        );
+        if (view.Find(node) is not null && !hasSuccessor)
             throw new NodeUnavailableException($"No other node can take the programs of {node}.");
         await _context
             .RequestAsync(new ProgramId(ProgramId.DefaultTenant, "", node), new Drain(), cancellationToken)
@@ -156,16 +154,11 @@ internal sealed class IridiumCluster : IIridiumCluster
         {
             if (wasStandalone)
             {
-                if (
-                    await node
-                        .Routes.LocalNode.Ask<IResponse>(
-                            new NodeActor.Vacate(IsStopping: false),
-                            Timeout.InfiniteTimeSpan,
-                            cancellationToken
-                        )
-                        .ConfigureAwait(false)
-                    is Failed service
-                )
+                var vacate = new NodeActor.Vacate(IsStopping: false);
+                IResponse response = await node
+                    .Routes.LocalNode.Ask<IResponse>(vacate, Timeout.InfiniteTimeSpan, cancellationToken)
+                    .ConfigureAwait(false);
+                if (response is Failed service)
                     throw new JoinFailedException(JoinFailure.InMemoryServices, service.Message);
                 await node.Session.SuspendAsync().ConfigureAwait(false);
             }

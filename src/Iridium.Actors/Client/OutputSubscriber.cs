@@ -20,11 +20,11 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
     )
     {
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
-        if (
-            id.Node is null
-            && node.Session.Store is { } store
-            && await store.FindProgramAsync(id).ConfigureAwait(false) is { State.Owner: null } passivated
-        )
+        ProgramRecord? stored =
+            id.Node is null && node.Session.Store is { } store
+                ? await store.FindProgramAsync(id).ConfigureAwait(false)
+                : null;
+        if (stored is { State.Owner: null } passivated)
         {
             await foreach (
                 OutputChunk chunk in ReadStoredAsync(
@@ -120,20 +120,15 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
     )
     {
         int run = Math.Max(1, last?.Run ?? 1);
-        if (
-            response is Failed failure
-            && (
-                node.HasStopped
-                || failure.Kind switch
-                {
-                    FailureKind.Ended => false,
-                    FailureKind.NotFound => last is null,
-                    // An unnamed script is lost with its node, even if that happens before the first poll.
-                    FailureKind.NodeUnavailable => id.Node is null,
-                    _ => true,
-                }
-            )
-        )
+        bool meansExit = (response as Failed)?.Kind switch
+        {
+            FailureKind.Ended => true,
+            FailureKind.NotFound => last is not null,
+            // An unnamed script is lost with its node, even if that happens before the first poll.
+            FailureKind.NodeUnavailable => id.Node is not null,
+            _ => false,
+        };
+        if (response is Failed failure && (node.HasStopped || !meansExit))
             throw failure.ToException();
         if (id.Node is not null)
             return new ProgramExit(ProgramStatus.Lost, 0, last?.Fuel ?? 0, run);

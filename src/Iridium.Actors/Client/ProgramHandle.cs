@@ -212,12 +212,12 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             if (record.State.Status != ProgramStatus.Faulted)
                 return;
         }
-        if (
-            record.State.Status != ProgramStatus.Faulted
-            || !await store
+        bool isResumed =
+            record.State.Status == ProgramStatus.Faulted
+            && await store
                 .OverwriteAsync(record, Quarantine.Resume(record.State, skip, node.Clock.Now))
-                .ConfigureAwait(false)
-        )
+                .ConfigureAwait(false);
+        if (!isResumed)
             throw new ProgramRejectedException(
                 $"The program '{id}' is not faulted or suspended, so there is nothing to resume."
             );
@@ -341,11 +341,10 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     private async Task<bool> TerminateInCatalogAsync(CancellationToken cancellationToken)
     {
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
-        if (
-            node.Session.Store is not { } store
-            || await store.FindProgramAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false)
-                is not { State.Owner: null } record
-        )
+        if (node.Session.Store is not { } store)
+            return false;
+        ProgramRecord? record = await store.FindProgramAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (record is not { State.Owner: null })
             return false;
         bool cannotRun =
             record.State.Status is ProgramStatus.Faulted or ProgramStatus.Stalled

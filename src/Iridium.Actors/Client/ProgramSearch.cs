@@ -236,10 +236,7 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
             }
             else if (
                 program.State.Owner is not null
-                && await node
-                    .Outbox.SendAsync(program.Id, new CopyState(), context.Options.Node.ListTimeout, cancellationToken)
-                    .ConfigureAwait(false)
-                    is StateCopied copied
+                && await RequestCopyAsync().ConfigureAwait(false) is StateCopied copied
             )
                 history = new StoredHistory([new StoredEntry(0, default, copied.Snapshot)], []);
             else
@@ -251,6 +248,9 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
         {
             return new Copy(null, unreadable.Message);
         }
+
+        Task<IResponse> RequestCopyAsync() =>
+            node.Outbox.SendAsync(program.Id, new CopyState(), context.Options.Node.ListTimeout, cancellationToken);
     }
 
     /// <param name="History">Null if the program cannot be read.</param>

@@ -29,7 +29,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
     /// <summary>How often a retry is prepared for programs that change meanwhile.</summary>
     private const int MaxAttempts = 10;
 
-    /// <summary>The heaps that a worker holds at once: the present, the rewound, the upgraded and the preview's.</summary>
+    /// <summary>A worker holds these heaps at once: the present, rewound, upgraded and previewed.</summary>
     private const int CopiesPerTrial = 4;
 
     private static readonly TimeSpan HostCallWait = TimeSpan.FromMilliseconds(200);

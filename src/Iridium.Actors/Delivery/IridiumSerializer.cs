@@ -58,11 +58,11 @@ internal sealed class IridiumSerializer(ExtendedActorSystem system) : Serializer
     /// <exception cref="SerializationException">The bytes are not a complete message of Iridium's.</exception>
     public override object FromBinary(byte[] bytes, Type type)
     {
-        if (
-            bytes.Length < sizeof(ulong)
-            || BinaryPrimitives.ReadUInt64LittleEndian(bytes.AsSpan(^sizeof(ulong)))
-                != XxHash3.HashToUInt64(bytes.AsSpan(..^sizeof(ulong)))
-        )
+        bool isIntact =
+            bytes.Length >= sizeof(ulong)
+            && BinaryPrimitives.ReadUInt64LittleEndian(bytes.AsSpan(^sizeof(ulong)))
+                == XxHash3.HashToUInt64(bytes.AsSpan(..^sizeof(ulong)));
+        if (!isIntact)
             throw new SerializationException("A message is corrupt: its checksum does not match.");
         object message;
         try

@@ -43,12 +43,10 @@ internal static class ServiceHostModule
                     nameof(type)
                 );
             }
-            if (
-                method.IsGenericMethod
-                || method
-                    .GetParameters()
-                    .Any(parameter => parameter.ParameterType is { IsByRef: true } or { IsByRefLike: true })
-            )
+            bool takesReference = method
+                .GetParameters()
+                .Any(parameter => parameter.ParameterType is { IsByRef: true } or { IsByRefLike: true });
+            if (method.IsGenericMethod || takesReference)
             {
                 throw new ArgumentException(
                     $"Python cannot call {Describe(method)}, because it is generic or has a ref, out or span "

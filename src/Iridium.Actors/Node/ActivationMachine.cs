@@ -1016,8 +1016,8 @@ internal sealed class ActivationMachine
     private void CheckProbation()
     {
         // A suspect has not passed while it is in a step, which may be the one that ends its worker.
-        bool isOnProbation = _probation is not null && IsLive && _step is null && _row.State.Crashes!.IsOnProbation;
-        if (!isOnProbation)
+        bool canPass = _probation is not null && IsLive && _step is null;
+        if (!canPass || _row.State.Crashes is not { IsOnProbation: true })
             return;
         bool isPaused = _pause is not null && _program!.CanRun;
         if (_probation!.IsPassed(_program!, isPaused, _host.Milliseconds))

@@ -23,8 +23,8 @@ internal sealed record LedgerServices(
 /// and its callback. A call that asks for none of these does not touch the store.
 /// </summary>
 /// <remarks>
-/// A pending call's id is a hash of its cause, function and arguments. So an approval applies only to the very arguments
-/// that were shown, whatever the worker sends later.
+/// A pending call's id is a hash of its cause, function and arguments. So an approval applies only to the very
+/// arguments that were shown, whatever the worker sends later.
 /// </remarks>
 internal sealed class HostCallLedger(
     Activation activation,
@@ -137,9 +137,7 @@ internal sealed class HostCallLedger(
             {
                 PendingCallTable table = await GetTableAsync().ConfigureAwait(false);
                 _hasRows = true;
-                _isStarted = await table
-                    .MarkStartedAsync(StartRow, node.Owner)
-                    .ConfigureAwait(false);
+                _isStarted = await table.MarkStartedAsync(StartRow, node.Owner).ConfigureAwait(false);
             }
             if (!_isStarted)
                 throw Fail(

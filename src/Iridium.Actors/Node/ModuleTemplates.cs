@@ -54,12 +54,12 @@ internal sealed class ModuleTemplates(ProgramCatalog catalog, StoreSession sessi
         (long, long) generation = catalog.Generation;
         lock (known)
         {
-            if (
-                known.TryGetValue(key, out StoredModule? stored)
-                && stored.Generation == generation
-                && environment.Milliseconds - stored.StoredAt < TimeSpan.MillisecondsPerHour
-            )
-                return stored.Creation;
+            if (known.TryGetValue(key, out StoredModule? stored) && stored.Generation == generation)
+            {
+                bool isRecent = environment.Milliseconds - stored.StoredAt < TimeSpan.MillisecondsPerHour;
+                if (isRecent)
+                    return stored.Creation;
+            }
         }
         var template = Template.For(call.Module!, image.Hash, $"{start.Module}.py", ProgramKind.Service, start.Module);
         template.IsDurable = start.IsDurable;

@@ -164,12 +164,8 @@ internal sealed class ProgramOperations(
         {
             Generation = Generation,
         };
-        if (
-            await SendAsync(request, limits.CallTimeout, stopped).ConfigureAwait(false) is Failed
-            {
-                Kind: FailureKind.Faulted
-            } faulted
-        )
+        IResponse response = await SendAsync(request, limits.CallTimeout, stopped).ConfigureAwait(false);
+        if (response is Failed { Kind: FailureKind.Faulted } faulted)
             return HostResultData.Error("RuntimeError", faulted.Message);
         // Watchers are notified of the end before anything that this program does next.
         await watches.DeliverAsync(Id.Tenant).ConfigureAwait(false);

@@ -114,11 +114,9 @@ internal sealed class Subscriptions(long start, Updates template)
         List<(Requester, Updates)> responses = [];
         foreach (Subscriber subscriber in _subscribers.Values.ToArray())
         {
-            if (
-                subscriber.Parked is null
-                || Read(subscriber.Cursor) is not { } updates
-                || !IsNews(updates, subscriber.Cursor)
-            )
+            if (subscriber.Parked is null)
+                continue;
+            if (Read(subscriber.Cursor) is not { } updates || !IsNews(updates, subscriber.Cursor))
                 continue;
             responses.Add((subscriber.Parked, updates));
             _subscribers[subscriber.Cursor.Subscriber] = subscriber with { Parked = null };

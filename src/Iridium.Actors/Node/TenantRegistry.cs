@@ -107,11 +107,9 @@ internal sealed class TenantRegistry(
     {
         Tenant tenant = _tenants.GetOrAdd(name, key => new Tenant(key, options, environment));
         _recent.Enqueue(tenant);
-        if (
-            _recent.Count > MaxRecentNames
-            && _recent.TryDequeue(out Tenant? oldest)
-            && oldest is { IsStored: false, HasHosted: false }
-        )
+        if (_recent.Count <= MaxRecentNames || !_recent.TryDequeue(out Tenant? oldest))
+            return tenant;
+        if (oldest is { IsStored: false, HasHosted: false })
             _tenants.TryRemove(KeyValuePair.Create(oldest.Name, oldest));
         return tenant;
     }

@@ -19,11 +19,10 @@ internal sealed class UpgradeSource(
     /// <returns>Null if the program is up to date, or has no deployment.</returns>
     public async ValueTask<OfferedVersion?> FindAsync(ProgramId id, string deployment, int version)
     {
-        if (
-            deployment.Length == 0
-            || await catalog.FindRolloutAsync(id.Tenant, deployment).ConfigureAwait(false) is not { } rollout
-            || rollout.For(id).Version <= version
-        )
+        if (deployment.Length == 0)
+            return null;
+        Rollout? rollout = await catalog.FindRolloutAsync(id.Tenant, deployment).ConfigureAwait(false);
+        if (rollout is null || rollout.For(id).Version <= version)
             return null;
         StoredVersion target = await catalog
             .GetVersionAsync(id.Tenant, rollout.For(id).Template.Hex)

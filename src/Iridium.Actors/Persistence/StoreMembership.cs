@@ -156,12 +156,10 @@ internal sealed class StoreMembership(ActorSystem system, Membership membership,
             )
             .ConfigureAwait(false);
         _listening = [.. candidates.Where((_, index) => ports[index] == PortStatus.Open).Select(member => member.Id)];
-        if (
-            candidates
-                .Where(member => _listening.Contains(member.Id))
-                .MinBy(member => (_attempts.GetValueOrDefault(member.Id), member.Age)) is
-            { } peer
-        )
+        NodeRecord? peer = candidates
+            .Where(member => _listening.Contains(member.Id))
+            .MinBy(member => (_attempts.GetValueOrDefault(member.Id), member.Age));
+        if (peer is not null)
         {
             _attempts[peer.Id] = _attempts.GetValueOrDefault(peer.Id) + 1;
             _joining = JoinAsync(peer);

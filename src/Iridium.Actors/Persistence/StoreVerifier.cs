@@ -242,13 +242,13 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
             ORDER BY instance
             """;
         long after = long.MinValue;
-        while (
-            await database
-                .QueryAsync(sql, row => (Instance: row.Long(), HasOwner: row.Bool()), after, 10 * Page)
-                .ConfigureAwait(false)
-                is [.., var last] page
-        )
+        while (true)
         {
+            IReadOnlyList<(long Instance, bool HasOwner)> page = await database
+                .QueryAsync(sql, row => (row.Long(), row.Bool()), after, 10 * Page)
+                .ConfigureAwait(false);
+            if (page is not [.., var last])
+                return;
             foreach ((long instance, _) in page.Where(one => !one.HasOwner))
             {
                 if (options.Repair)

@@ -129,11 +129,8 @@ internal sealed class WorkerLauncher(string configuredPath) : IDisposable
     private void ChooseProgram(ProcessStartInfo start)
     {
         System.Reflection.Assembly runtime = typeof(WorkerProgram).Assembly;
-        if (
-            configuredPath.Length == 0
-            && runtime.Location.Length > 0
-            && (FindDotNet(), FindRuntimeConfig()) is ({ } dotnet, { } config)
-        )
+        bool canRunAssembly = configuredPath.Length == 0 && runtime.Location.Length > 0;
+        if (canRunAssembly && (FindDotNet(), FindRuntimeConfig()) is ({ } dotnet, { } config))
         {
             start.FileName = dotnet;
             foreach (string argument in (string[])["exec", "--runtimeconfig", config, runtime.Location])

@@ -246,11 +246,7 @@ internal sealed class WorkerPool(
         {
             entry = Add(DirectTransport.Start(vm.Threads, vm.Jit), settings: null);
         }
-        else if (
-            _spare is { Worker.Lost.IsCompleted: false } spare
-            && spare.Settings == SettingsOf(key)
-            && delay == TimeSpan.Zero
-        )
+        else if (delay == TimeSpan.Zero && SpareFor(key) is { } spare)
         {
             entry = spare;
             _spare = null;
@@ -264,6 +260,9 @@ internal sealed class WorkerPool(
             _spareSettings = SettingsOf(key);
         return entry;
     }
+
+    private Entry? SpareFor(WorkerKey key) =>
+        _spare is { Worker.Lost.IsCompleted: false } spare && spare.Settings == SettingsOf(key) ? spare : null;
 
     /// <summary>
     /// A process cannot change its limits, so the spare has those of the worker that was needed last.

@@ -98,15 +98,10 @@ internal sealed class AccessGate
             || endpoint?.Metadata.GetMetadata<AuthorizationPolicy>() is not null;
         ClaimsPrincipal user = context.User;
         bool isAuthenticated = user.Identities.Any(identity => identity.IsAuthenticated);
-        if (
-            isAuthenticated
-            && (
-                isConfigured
-                || user.HasClaim(claim =>
-                    claim.Type is IridiumAuthorization.RoleClaim or IridiumAuthorization.TenantClaim
-                )
-            )
-        )
+        bool hasOwnClaim = user.HasClaim(claim =>
+            claim.Type is IridiumAuthorization.RoleClaim or IridiumAuthorization.TenantClaim
+        );
+        if (isAuthenticated && (isConfigured || hasOwnClaim))
             return await CallerOfAsync(context, user);
         if (isConfigured || (_tokens is not null && await _tokens.AnyAsync()))
             throw context.Request.Headers.Authorization.Count > 0

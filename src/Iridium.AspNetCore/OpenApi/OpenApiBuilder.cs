@@ -49,14 +49,11 @@ internal sealed class OpenApiBuilder(JsonObject schemas)
             return new JsonObject { ["type"] = "string", ["format"] = "binary" };
         if (type == typeof(JsonObject))
             return new JsonObject { ["type"] = "object" };
-        if (
-            (
-                type.IsArray ? type.GetElementType()
-                : type.IsInterface ? type.GenericTypeArguments[0]
-                : null
-            ) is
-            { } item
-        )
+        Type? item =
+            type.IsArray ? type.GetElementType()
+            : type.IsInterface ? type.GenericTypeArguments[0]
+            : null;
+        if (item is not null)
             return new JsonObject { ["type"] = "array", ["items"] = SchemaOf(item) };
         if (_names.TryGetValue(type, out string? known))
             return Reference(known);

@@ -50,11 +50,8 @@ internal sealed class BackgroundReads
         lock (_entries)
         {
             Entry entry = Touch((program.Id, program.CreatedAt, part));
-            if (
-                !entry.IsRunning
-                && _entries.Count(other => other.IsRunning && other.Key.Program.Tenant == program.Id.Tenant)
-                    < MaxRunningPerTenant
-            )
+            int running = _entries.Count(other => other.IsRunning && other.Key.Program.Tenant == program.Id.Tenant);
+            if (!entry.IsRunning && running < MaxRunningPerTenant)
             {
                 CancellationToken idle = entry.Idle.Token;
                 entry.Previous = entry.Latest;

@@ -39,25 +39,17 @@ internal sealed record Period(string Text, string? Name, DateTimeOffset Since, D
             'd' => ("day", 1440),
             _ => (null, 0),
         };
-        if (
-            unit is not null
-            && ushort.TryParse(text[..^1], CultureInfo.InvariantCulture, out ushort count)
-            && count > 0
-        )
+        ushort count = 0;
+        bool isDuration = unit is not null && ushort.TryParse(text[..^1], CultureInfo.InvariantCulture, out count);
+        if (isDuration && count > 0)
         {
             var length = TimeSpan.FromMinutes((long)count * minutes);
             return length > Longest
                 ? Parse("30d")
                 : new Period(text, count == 1 ? unit : $"{count} {unit}s", now - length, now);
         }
-        if (
-            !DateTimeOffset.TryParse(
-                text,
-                CultureInfo.InvariantCulture,
-                DateTimeStyles.AssumeUniversal,
-                out DateTimeOffset since
-            )
-        )
+        const DateTimeStyles Style = DateTimeStyles.AssumeUniversal;
+        if (!DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, Style, out DateTimeOffset since))
             throw new BadHttpRequestException(
                 "'since' must be a duration such as 2h, or a time such as 2030-01-31T10:00Z."
             );

@@ -15,13 +15,10 @@ internal static class PostedForm
     )
     {
         // Another site's form cannot set a header, so this holds even where a proxy removes the Origin header.
-        if (
-            !context.Request.Headers.ContainsKey("Iridium-Dashboard")
-            || context.Request.ContentType?.StartsWith(
-                "application/x-www-form-urlencoded",
-                StringComparison.OrdinalIgnoreCase
-            ) != true
-        )
+        bool isFromDashboard = context.Request.Headers.ContainsKey("Iridium-Dashboard");
+        string contentType = context.Request.ContentType ?? "";
+        bool isForm = contentType.StartsWith("application/x-www-form-urlencoded", StringComparison.OrdinalIgnoreCase);
+        if (!isFromDashboard || !isForm)
             throw new BadHttpRequestException(
                 "Only the dashboard's own pages can send this request. Use the HTTP API instead.",
                 StatusCodes.Status403Forbidden

@@ -22,16 +22,13 @@ internal static class TokenSignIn
             return;
         // The request's own authentication handlers have already run, and keep their results.
         await using AsyncServiceScope scope = context.RequestServices.CreateAsyncScope();
-        if (
-            scope.ServiceProvider.GetService<IAuthenticationSchemeProvider>() is { } schemes
-            && await schemes.GetDefaultAuthenticateSchemeAsync() is { } scheme
-            && (
-                await scope
-                    .ServiceProvider.GetRequiredService<IAuthenticationService>()
-                    .AuthenticateAsync(context, scheme.Name)
-            ).Principal
-                is { } user
-        )
+        if (scope.ServiceProvider.GetService<IAuthenticationSchemeProvider>() is not { } schemes)
+            return;
+        if (await schemes.GetDefaultAuthenticateSchemeAsync() is not { } scheme)
+            return;
+        IAuthenticationService authentication = scope.ServiceProvider.GetRequiredService<IAuthenticationService>();
+        AuthenticateResult result = await authentication.AuthenticateAsync(context, scheme.Name);
+        if (result.Principal is { } user)
             context.User = user;
     }
 

@@ -217,12 +217,12 @@ internal sealed class ApiClient : IDisposable
         using (response)
         {
             int status = (int)response.StatusCode;
-            if (
-                response.Content.Headers.ContentType?.MediaType == "application/problem+json"
-                && await ReadAsync(response) is var problem
-                && problem.Text("type").StartsWith("urn:iridium:", StringComparison.Ordinal)
-            )
-                throw new ApiException(status, problem);
+            if (response.Content.Headers.ContentType?.MediaType == "application/problem+json")
+            {
+                JsonElement problem = await ReadAsync(response);
+                if (problem.Text("type").StartsWith("urn:iridium:", StringComparison.Ordinal))
+                    throw new ApiException(status, problem);
+            }
             // An application's own authorization responds before the API does.
             throw status is 401 or 403
                 ? new ApiException(

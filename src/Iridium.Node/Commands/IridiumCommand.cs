@@ -487,13 +487,10 @@ public sealed class IridiumCommand
         string called = FullName(command);
         if (name == "--server" && called.StartsWith("iridium store", StringComparison.Ordinal))
             return new($"`{called}` uses the store itself, and asks no node", "option --server", "give --store");
-        if (
-            !_clients.Contains(command)
-            && _root
-                .Subcommands.Except(_operators.All)
-                .FirstOrDefault(other => other.Options.Any(option => option.Name == name))
-                is { } owner
-        )
+        Command? owner = _root
+            .Subcommands.Except(_operators.All)
+            .FirstOrDefault(other => other.Options.Any(option => option.Name == name));
+        if (!_clients.Contains(command) && owner is not null)
         {
             string way = command.Options.Any(option => option.Name == name) ? called : $"iridium {owner.Name}";
             return new($"`{name}` is not an option here", "command line", $"use `{way} {name} …`");

@@ -38,13 +38,10 @@ internal sealed class HttpSecurity
                 "--jwt-authority and --jwt-audience",
                 "give both, or neither"
             );
-        if (
-            settings.JwtAuthority is { } authority
-            && !(
-                Uri.TryCreate(authority, UriKind.Absolute, out Uri? url)
-                && url is { Scheme: "https" } or { Scheme: "http", IsLoopback: true }
-            )
-        )
+        bool hasSecureAuthority =
+            Uri.TryCreate(settings.JwtAuthority, UriKind.Absolute, out Uri? url)
+            && url is { Scheme: "https" } or { Scheme: "http", IsLoopback: true };
+        if (settings.JwtAuthority is { } authority && !hasSecureAuthority)
             throw Reject(
                 $"`{authority}` is not an HTTPS URL",
                 "--jwt-authority",

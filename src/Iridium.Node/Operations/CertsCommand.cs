@@ -66,21 +66,18 @@ internal sealed record CertsCommand(string Folder, string[] Nodes, string[] Host
                     "use letters, digits, dots, dashes or underscores"
                 )
             );
-        if (
-            Hosts.FirstOrDefault(host =>
-                Uri.CheckHostName(host.StartsWith("*.", StringComparison.Ordinal) ? host[2..] : host)
-                == UriHostNameType.Unknown
-            ) is
-            { } invalid
-        )
+        string? invalid = Hosts.FirstOrDefault(host =>
+            Uri.CheckHostName(host.StartsWith("*.", StringComparison.Ordinal) ? host[2..] : host)
+            == UriHostNameType.Unknown
+        );
+        if (invalid is not null)
             throw new UserErrorException(
                 new($"`{invalid}` is not a host", "option --host", "give a DNS name or an IP address")
             );
-        if (
-            !Replaces
-            && Nodes.FirstOrDefault(node => File.Exists(Path.Combine(Folder, node, NodeCertificate.KeyFile)))
-                is { } existing
-        )
+        string? existing = Nodes.FirstOrDefault(node =>
+            File.Exists(Path.Combine(Folder, node, NodeCertificate.KeyFile))
+        );
+        if (!Replaces && existing is not null)
             throw new UserErrorException(
                 new($"{existing} already has a certificate", Path.Combine(Folder, existing), "pass --force to renew it")
             );

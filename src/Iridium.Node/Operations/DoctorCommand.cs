@@ -175,11 +175,8 @@ internal sealed class DoctorCommand(
         )
         {
             // An application has its own system name and settings, which this command cannot see.
-            if (
-                nodes.Any(node => node.Address == text)
-                && Address.TryParse(text, out Address? member)
-                && member.System != NodeHocon.SystemName
-            )
+            bool isRegistered = nodes.Any(node => node.Address == text);
+            if (isRegistered && Address.TryParse(text, out Address? member) && member.System != NodeHocon.SystemName)
             {
                 await CheckApplicationAsync(member);
                 continue;

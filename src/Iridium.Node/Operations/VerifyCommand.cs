@@ -90,11 +90,8 @@ internal sealed class VerifyCommand(NodeSettings settings, TextWriter output, Te
         output.WriteLine($"Checked {result.Programs:N0} {(result.Programs == 1 ? "program" : "programs")}. {outcome}");
         if (total > result.Findings.Length)
             output.WriteLine($"Only the first {result.Findings.Length:N0} are listed. --tenant checks one tenant.");
-        if (
-            result.Findings.Count(finding => finding is { IsRepairable: true, IsRepaired: false })
-            is > 0
-                and var repairable
-        )
+        int repairable = result.Findings.Count(finding => finding is { IsRepairable: true, IsRepaired: false });
+        if (repairable > 0)
             output.WriteLine($"Run the command again with --repair to repair {repairable:N0} of them.");
     }
 }

@@ -226,16 +226,8 @@ internal sealed partial class HoconReader
         int letter = letters.IndexOf(Current, StringComparison.Ordinal);
         if (letter >= 0 && !AtEnd)
             return "\"\\/\b\f\n\r\t"[letter];
-        if (
-            Current == 'u'
-            && _at + 4 < _text.Length
-            && ushort.TryParse(
-                _text.AsSpan(_at + 1, 4),
-                NumberStyles.AllowHexSpecifier,
-                CultureInfo.InvariantCulture,
-                out ushort code
-            )
-        )
+        ReadOnlySpan<char> digits = Current == 'u' && _at + 4 < _text.Length ? _text.AsSpan(_at + 1, 4) : [];
+        if (ushort.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ushort code))
         {
             _at += 4;
             return (char)code;

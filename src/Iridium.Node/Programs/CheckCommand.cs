@@ -111,12 +111,12 @@ internal sealed class CheckCommand(TextWriter output, TextWriter errors, bool js
 
     private IEnumerable<Finding> Check(string path, string named)
     {
-        if (
-            Path.GetExtension(path) == ".py"
-            && SourceFiles.ReadNow(path, SourceFiles.MaxProgramBytes) is SourceFile.Found python
-            && SourceEncoding.TryDecode(python.Bytes.Span, path, out string? text, out _)
-        )
-            return CheckPython(path, named, text);
+        bool isPython = Path.GetExtension(path) == ".py";
+        if (isPython && SourceFiles.ReadNow(path, SourceFiles.MaxProgramBytes) is SourceFile.Found python)
+        {
+            if (SourceEncoding.TryDecode(python.Bytes.Span, path, out string? text, out _))
+                return CheckPython(path, named, text);
+        }
         SourceFile file = Directory.Exists(path)
             ? new SourceFile.Unreadable($"There is no file *.py or *.iasm in {path}.")
             : SourceFiles.ReadProgram(path, Dependencies);

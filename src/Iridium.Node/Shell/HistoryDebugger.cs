@@ -109,13 +109,7 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
     private string Step(string argument, StepKind kind, int direction, CancellationToken cancellationToken)
     {
         string[] words = argument.Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        if (
-            words is [.., var unit]
-            && (
-                "instructions".StartsWith(unit, StringComparison.Ordinal)
-                || "lines".StartsWith(unit, StringComparison.Ordinal)
-            )
-        )
+        if (words is [.., var unit] && IsUnit(unit))
         {
             kind = unit[0] == 'i' ? StepKind.Instruction : kind;
             words = words[..^1];
@@ -134,6 +128,9 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
                 $"`{string.Join(' ', words)}` is not a number from 1 to {MaxSteps}; use `goto` for longer distances"
             );
     }
+
+    private static bool IsUnit(string word) =>
+        "instructions".StartsWith(word, StringComparison.Ordinal) || "lines".StartsWith(word, StringComparison.Ordinal);
 
     private string Moved(bool hasArrived) =>
         (
@@ -202,12 +199,10 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
 
     private string Failure(CancellationToken cancellationToken)
     {
-        if (
-            history
-                .GetTimeline(cancellationToken)
-                .FirstOrDefault(entry => entry is { Failure: not null, IsStep: false })
-            is not { } failed
-        )
+        TimelineEntry? failed = history
+            .GetTimeline(cancellationToken)
+            .FirstOrDefault(entry => entry is { Failure: not null, IsStep: false });
+        if (failed is null)
             return "The retained history has no failure.";
         history.GoTo(failed, cancellationToken);
         return $"{failed.Failure!.Message}\n{Location()}";

@@ -184,12 +184,8 @@ public static class DisplayWidth
     {
         if (rune.Value < 0x300)
             return rune.Value is < 0x20 or (>= 0x7F and < 0xA0) or 0xAD ? 0 : 1;
-        if (
-            Rune.GetUnicodeCategory(rune)
-            is UnicodeCategory.NonSpacingMark
-                or UnicodeCategory.EnclosingMark
-                or UnicodeCategory.Format
-        )
+        UnicodeCategory category = Rune.GetUnicodeCategory(rune);
+        if (category is UnicodeCategory.NonSpacingMark or UnicodeCategory.EnclosingMark or UnicodeCategory.Format)
             return 0;
         int at = Array.BinarySearch(Wide, rune.Value);
         // A match is a range's boundary. Otherwise the value is inside a range if the next boundary is an end (odd

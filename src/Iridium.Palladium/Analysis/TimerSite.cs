@@ -27,11 +27,10 @@ internal sealed record TimerSite(string Target, string Code, ArraySegment<int> R
             int[] slots = [.. reads.Select(one => one.Item.D)];
             for (int start = 0; start + 1 < code.Length; start++)
             {
-                if (
-                    code[start].Opcode is not (Opcode.Getglobal or Opcode.Method)
-                    || OperandOf(program, code[start]) is not ("send" or "schedule")
-                    || code[start + 1].Opcode != Opcode.Getglobal
-                )
+                bool readsTimerFunction =
+                    code[start].Opcode is Opcode.Getglobal or Opcode.Method
+                    && OperandOf(program, code[start]) is "send" or "schedule";
+                if (!readsTimerFunction || code[start + 1].Opcode != Opcode.Getglobal)
                     continue;
                 EncodedInstruction[] arguments =
                 [

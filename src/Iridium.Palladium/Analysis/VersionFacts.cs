@@ -282,12 +282,11 @@ internal sealed class VersionFacts
         {
             if (NameOf(statement) is { } name)
                 Note(_program.SlotOf(module, name), SlotUse.Defined);
-            if (
-                statement is Statement.Function function
-                && _sources[module] is { } source
-                && IsMigration(source, function)
-            )
-                _migrations.Add((module, function.Name));
+            if (statement is Statement.Function function && _sources[module] is { } source)
+            {
+                if (IsMigration(source, function))
+                    _migrations.Add((module, function.Name));
+            }
             if (
                 statement is Statement.Annotation { Target: Expression.Name target } annotation
                 && IsFinal(annotation.Type)
@@ -308,11 +307,8 @@ internal sealed class VersionFacts
         foreach ((string name, int slot) in _program.Modules[module].Globals)
         {
             // The module's own assignment to such a name makes it a variable.
-            if (
-                !name.StartsWith('_')
-                && Has(SlotOf(imported, name), SlotUse.Bound)
-                && _sources[module]?.Symbols.ContainsKey(name) != true
-            )
+            bool isExported = !name.StartsWith('_') && Has(SlotOf(imported, name), SlotUse.Bound);
+            if (isExported && _sources[module]?.Symbols.ContainsKey(name) != true)
                 NoteImport(slot, imported, name);
         }
     }

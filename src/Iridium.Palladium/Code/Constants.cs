@@ -91,11 +91,9 @@ internal static class Constants
             return null;
         if (expression is Expression.Unary { Operator: "-" } negation)
             return -Fold(negation.Operand, depth + 1);
-        if (
-            expression is not Expression.Binary binary
-            || Fold(binary.Right, depth + 1) is not { } right
-            || Fold(binary.Left, depth + 1) is not { } left
-        )
+        if (expression is not Expression.Binary binary)
+            return null;
+        if (Fold(binary.Right, depth + 1) is not { } right || Fold(binary.Left, depth + 1) is not { } left)
             return null;
         BigInteger? result = binary.Operator switch
         {

@@ -32,15 +32,15 @@ internal sealed partial class FunctionCompiler
             else
                 CallUnpacked(call.Arguments, call.Span, callee);
         }
-        if (
-            _scope != _frame
-            && call is { Arguments: [], Function: Expression.Name { Id: "locals" or "vars" } name }
-            && _scope.Find(name.Id) is null
-            && (_module.Names.Module.UseOf(name.Id) & NameUse.Bound) == 0
-        )
+        if (_scope != _frame && IsCallOfLocals(call))
             AddInlineVariables(callee);
         Move(target, callee);
     }
+
+    private bool IsCallOfLocals(Expression.Call call) =>
+        call is { Arguments: [], Function: Expression.Name { Id: "locals" or "vars" } name }
+        && _scope.Find(name.Id) is null
+        && (_module.Names.Module.UseOf(name.Id) & NameUse.Bound) == 0;
 
     /// <summary>
     /// Supports <c>locals()</c> in comprehensions, whose variables are temporaries without names in the image.
@@ -122,11 +122,9 @@ internal sealed partial class FunctionCompiler
         else
             Emit(Opcode.Dict, named, named, d: 0);
         Argument[] keywords = [.. arguments.Where(IsNamed)];
-        if (
-            arguments.Length == keywords.Length + 1
-            && keywords.Any(keyword => keyword.Value is not Expression.Name)
-            && arguments.Where(argument => argument.Kind == ArgumentKind.Star).ToArray() is [var only]
-        )
+        bool isOrderVisible =
+            arguments.Length == keywords.Length + 1 && keywords.Any(keyword => keyword.Value is not Expression.Name);
+        if (isOrderVisible && arguments.Where(argument => argument.Kind == ArgumentKind.Star).ToArray() is [var only])
         {
             // CPython evaluates a lone starred argument before the keywords, but iterates it after them.
             int iterable = Temporary();

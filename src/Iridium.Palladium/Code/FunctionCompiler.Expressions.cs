@@ -225,11 +225,7 @@ internal sealed partial class FunctionCompiler
     /// <summary>Emits an operation whose left operand is already evaluated.</summary>
     private void Combine(Expression.Binary binary, int left, int target)
     {
-        if (
-            binary.Operator is "+" or "-"
-            && Constants.TryInteger(binary.Right, out int number)
-            && number != int.MinValue
-        )
+        if (ImmediateOf(binary.Operator, binary.Right) is { } number)
         {
             bool minus = binary.Operator == "-";
             At(binary.Span);
@@ -240,6 +236,10 @@ internal sealed partial class FunctionCompiler
         At(binary.Span);
         Emit(OpcodeOf(binary.Operator), target, left, right);
     }
+
+    /// <summary>Returns the constant of an addition or subtraction that one instruction can hold, or null.</summary>
+    private static int? ImmediateOf(string sign, Expression operand) =>
+        sign is "+" or "-" && Constants.TryInteger(operand, out int number) && number != int.MinValue ? number : null;
 
     private static Opcode OpcodeOf(string sign) =>
         sign switch

@@ -20,8 +20,9 @@ internal sealed partial class FunctionCompiler
         if (
             InlineGenerators.GeneratorOf(call) is not { } generator
             || _module.Names[generator].Kind != ScopeKind.Inline
-            || call.Function is not Expression.Name { Id: not "sorted" and var name }
         )
+            return false;
+        if (call.Function is not Expression.Name { Id: not "sorted" and var name })
             return false;
         switch (name)
         {

@@ -240,11 +240,7 @@ internal sealed partial class FunctionCompiler
 
     private void Augment(Statement.Augmentation augmentation, int register)
     {
-        if (
-            augmentation.Operator is "+" or "-"
-            && Constants.TryInteger(augmentation.Value, out int number)
-            && number != int.MinValue
-        )
+        if (ImmediateOf(augmentation.Operator, augmentation.Value) is { } number)
         {
             bool minus = augmentation.Operator == "-";
             At(augmentation.Span);

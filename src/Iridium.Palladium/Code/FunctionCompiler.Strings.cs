@@ -60,12 +60,9 @@ internal sealed partial class FunctionCompiler
     /// </summary>
     private int TruthOperand(Expression expression)
     {
-        if (
-            expression is not Expression.Name name
-            || !IsAccumulator(name.Id)
-            || _scope.Kind is ScopeKind.Class
-            || _scope.IsBoundInClass(name.Id)
-        )
+        if (expression is not Expression.Name name || !IsAccumulator(name.Id))
+            return Operand(expression);
+        if (_scope.Kind is ScopeKind.Class || _scope.IsBoundInClass(name.Id))
             return Operand(expression);
         At(name.Span);
         int register = LocalOf(name.Id);
@@ -86,14 +83,9 @@ internal sealed partial class FunctionCompiler
     /// </summary>
     private bool TryCallLength(Expression.Call call, int callee)
     {
-        if (
-            call
-                is not {
-                    Function: Expression.Name { Id: "len" },
-                    Arguments: [{ Kind: ArgumentKind.Positional, Value: Expression.Name text }]
-                }
-            || !IsAccumulator(text.Id)
-        )
+        if (call is not { Function: Expression.Name { Id: "len" }, Arguments: [var only] })
+            return false;
+        if (only is not { Kind: ArgumentKind.Positional, Value: Expression.Name text } || !IsAccumulator(text.Id))
             return false;
         bool mayBeRebound =
             _scope.Kind is ScopeKind.Class

@@ -119,12 +119,9 @@ internal sealed class LibraryCheck
         HashSet<string>? used = null;
         foreach (FoundImport import in _module.Names.Imports)
         {
-            if (
-                import.Statement is not Statement.ImportFrom from
-                || _module.Names.IsOptional(import)
-                || _module.Resolve(from) is not { } source
-                || _find(source) is not { IsLibrary: false }
-            )
+            if (import.Statement is not Statement.ImportFrom from || _module.Names.IsOptional(import))
+                continue;
+            if (_module.Resolve(from) is not { } source || _find(source) is not { IsLibrary: false })
                 continue;
             if (IsCalled(import.Scope))
                 _own.Imported.UnionWith(from.Names.Select(part => (source, part.Name)));
@@ -138,12 +135,9 @@ internal sealed class LibraryCheck
         }
         foreach (GlobalUse use in _module.Names.GlobalUses)
         {
-            if (
-                use is { Member: { } member, Part: null }
-                && use.Scope.Find(use.Name) is null
-                && IsCalled(use.Scope)
-                && ModuleOf(use.Name) is { } source
-            )
+            if (use is not { Member: { } member, Part: null } || use.Scope.Find(use.Name) is not null)
+                continue;
+            if (IsCalled(use.Scope) && ModuleOf(use.Name) is { } source)
                 _own.NamesUsedFrom(source).Add(member);
         }
     }
@@ -153,11 +147,12 @@ internal sealed class LibraryCheck
     /// </summary>
     private void CheckStarImport()
     {
-        if (
-            _module.Names.Imports.FindAll(import => import.Statement is Statement.ImportFrom { Names.IsEmpty: true })
-                is not [{ Statement: Statement.ImportFrom { Level: 0, Module: var source } }]
-            || !IsPythonName(source)
-        )
+        List<FoundImport> starImports = _module.Names.Imports.FindAll(import =>
+            import.Statement is Statement.ImportFrom { Names.IsEmpty: true }
+        );
+        if (starImports is not [{ Statement: Statement.ImportFrom { Level: 0, Module: var source } }])
+            return;
+        if (!IsPythonName(source))
             return;
         foreach (NameRead read in _module.Names.Reads)
         {
@@ -290,9 +285,10 @@ internal sealed class LibraryCheck
             && !_read.Contains(bound)
             && !_own.Imported.Contains((_module.Name, bound));
         bool isTopLevelImport = bound is not null && import.Scope.Kind == ScopeKind.Module;
+        bool isInImportedTopLevel = isTopLevelImport && _findings.IsImported;
         if (isUnused && (IsStandard(import, part) || MissingModules.IsPrivate(ModuleNamedBy(import, part))))
             unused.Add(part);
-        else if (!guards.Handles(kind, span) && isTopLevelImport && _findings.IsImported && IsStandard(import, part))
+        else if (!guards.Handles(kind, span) && isInImportedTopLevel && IsStandard(import, part))
         {
             _findings.Placeholders.Add(part);
             _findings.AddWarning(span, message, hint);
@@ -341,19 +337,17 @@ internal sealed class LibraryCheck
             if ((inModule & NameUse.Bound) == 0 && ForbiddenFunctions.MessageFor(use.Name) is { } message)
                 _findings.Add(SourceErrorKind.PermissionError, use.Span, message);
         }
-        else if (
-            ModuleOf(use.Name) is { } named
-            && IsLibrary(named)
-            && (use.Part is null ? named : $"{named}.{use.Part}") is var module
-            && LacksMember(module, use.Member)
-            && _reported.Add(use.Span.End)
-        )
-            _findings.Add(
-                SourceErrorKind.AttributeError,
-                use.Span,
-                ErrorMessages.NoModuleMember(module, use.Member),
-                HintForMember(module, use.Member)
-            );
+        else if (ModuleOf(use.Name) is { } named && IsLibrary(named))
+        {
+            string module = use.Part is null ? named : $"{named}.{use.Part}";
+            if (LacksMember(module, use.Member) && _reported.Add(use.Span.End))
+                _findings.Add(
+                    SourceErrorKind.AttributeError,
+                    use.Span,
+                    ErrorMessages.NoModuleMember(module, use.Member),
+                    HintForMember(module, use.Member)
+                );
+        }
     }
 
     private void Check(NameRead inside)
@@ -458,12 +452,8 @@ internal sealed class LibraryCheck
     {
         if (name == "__all__" && IsLibrary(module))
             return _find(module)?.Names.Binding.Contains(name) ?? false;
-        if (
-            module is "builtins" or ProgramCompiler.MainModule
-            || ModuleMembers.Contains(name)
-            || _own.Deferred.Contains(module)
-            || IsAvailable($"{module}.{name}")
-        )
+        bool hasUnknownMembers = module is "builtins" or ProgramCompiler.MainModule || _own.Deferred.Contains(module);
+        if (hasUnknownMembers || ModuleMembers.Contains(name) || IsAvailable($"{module}.{name}"))
             return true;
         if (_find(module) is not { } source)
             return StandardLibrary.Instance.Modules[module].ContainsKey(name);

@@ -90,15 +90,16 @@ internal static class NameCheck
         {
             if (found.Count == ErrorList.MaxErrors)
                 break;
-            if (
-                bound.Contains(read.Name)
-                || ModuleAttributes.Contains(read.Name)
-                || StandardLibrary.Instance.BuiltIns.ContainsKey(read.Name)
-            )
+            bool isPredefined =
+                ModuleAttributes.Contains(read.Name) || StandardLibrary.Instance.BuiltIns.ContainsKey(read.Name);
+            if (bound.Contains(read.Name) || isPredefined)
                 continue;
             // Portable libraries name WindowsError in code that runs only on Windows.
             bool isNeverRun = read.Name == "WindowsError" || names.Guards.IsUnreachable(read.Span);
-            if (isNeverRun || read.Scope.Find(read.Name) is not null || IsClassMember(read) || !isReported(read))
+            if (isNeverRun)
+                continue;
+            bool isInScope = read.Scope.Find(read.Name) is not null || IsClassMember(read);
+            if (isInScope || !isReported(read))
                 continue;
             found.Add(
                 SourceErrorKind.NameError,

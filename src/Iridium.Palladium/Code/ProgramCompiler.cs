@@ -206,11 +206,8 @@ internal sealed class ProgramCompiler
         ];
         foreach (SourceModule module in _found.FindAll(module => module.Errors.Count > 0 && module.Name.Contains('.')))
         {
-            if (
-                required.Contains(module.Name)
-                || named.Contains(module.Name)
-                || ModuleFiles.PathOf(_files, module.Name) is null
-            )
+            bool isAskedFor = required.Contains(module.Name) || named.Contains(module.Name);
+            if (isAskedFor || ModuleFiles.PathOf(_files, module.Name) is null)
                 continue;
             _found.Remove(module);
             _modules[module.Name] = null;

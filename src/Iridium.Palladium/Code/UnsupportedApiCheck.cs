@@ -47,11 +47,8 @@ internal sealed class UnsupportedApiCheck(
         }
         foreach ((Expression.Attribute attribute, Scope scope) in module.Names.Attributes)
         {
-            if (
-                UnsupportedApis.OwnersOf(attribute.Id).Count > 0
-                && isCalled(scope)
-                && !reported.Contains(attribute.Span.End)
-            )
+            bool mayBeUnsupported = UnsupportedApis.OwnersOf(attribute.Id).Count > 0;
+            if (mayBeUnsupported && isCalled(scope) && !reported.Contains(attribute.Span.End))
                 Check(attribute, scope, called.Contains(attribute));
             else if (attribute.Id == "__doc__" && isCalled(scope))
                 CheckDocstring(attribute, scope);
@@ -76,17 +73,11 @@ internal sealed class UnsupportedApiCheck(
             bool mayBeReplaced =
                 owner is "sys.stdin" or "sys.stdout" or "sys.stderr"
                 && (own.Uses("StringIO") || own.HasDynamicAttributes);
-            if (isOfBase || !own.HasAttribute(name) && !mayBeMade && !mayBeReplaced)
+            bool mayExist = own.HasAttribute(name) || mayBeMade || mayBeReplaced;
+            if (isOfBase || !mayExist)
                 Reject(SourceErrorKind.AttributeError, attribute.Span, owner, name);
         }
-        else if (
-            isCall
-            && UnsupportedApis.OwnersOf(name).FirstOrDefault(row => row[^1] == '*' && Imported.Contains(row[..^2]))
-                is { } row
-            && !own.Has(name)
-            && !own.HasDynamicAttributes
-            && !UsesExternalObjects
-        )
+        else if (isCall && ImportedRowOf(name) is { } row && !MayBeDefinedElsewhere(name))
         {
             owner = UnsupportedApis
                 .OwnersOf(name)
@@ -94,6 +85,12 @@ internal sealed class UnsupportedApiCheck(
             Reject(SourceErrorKind.AttributeError, attribute.Span, owner, name);
         }
     }
+
+    /// <summary>Returns the row that stands for all types of an imported module, if a member has one.</summary>
+    private string? ImportedRowOf(string name) =>
+        UnsupportedApis.OwnersOf(name).FirstOrDefault(row => row[^1] == '*' && Imported.Contains(row[..^2]));
+
+    private bool MayBeDefinedElsewhere(string name) => own.Has(name) || own.HasDynamicAttributes || UsesExternalObjects;
 
     /// <summary>The library has no docstrings. Code that only copies them between functions is unaffected.</summary>
     private void CheckDocstring(Expression.Attribute attribute, Scope scope)

@@ -100,9 +100,10 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
     {
         if (Find(steps, out cost) is not { IsBound: true } value)
             return 0;
-        var fingerprint = new ValueFingerprint(value);
-        cost += fingerprint.Cost;
-        return fingerprint.Hash | 1;
+        var contents = new WatchedContents(machine);
+        long digest = contents.Digest(value);
+        cost += contents.Cost;
+        return digest.GetHashCode() | 1;
     }
 
     /// <summary>
@@ -136,11 +137,10 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
                     : Math.Max(CountOf(was), later.CountOf(now));
             if (count == 0)
             {
-                var before = new ValueFingerprint(was);
-                var after = new ValueFingerprint(now);
-                if (before.Hash != after.Hash)
+                var contents = new WatchedContents(machine);
+                if (contents.Digest(was) != contents.Digest(now))
                     return (path, Preview(was), later.Preview(now));
-                cost += ChildCost + before.Cost + after.Cost;
+                cost += ChildCost + contents.Cost;
             }
             cost += count * (long)(ChildCost + path.Length);
             if (count != 0 && cost < MaxComparisonCost)
@@ -235,14 +235,8 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
         }
         if (step[1] is '\'' or '"')
             return parent.Ref is DictObject named ? named.Get(Escaped().Replace(step[2..^2], "$1")) : default;
-        if (
-            !long.TryParse(
-                step.AsSpan(1..^1),
-                NumberStyles.AllowLeadingSign,
-                CultureInfo.InvariantCulture,
-                out long index
-            )
-        )
+        ReadOnlySpan<char> digits = step.AsSpan(1..^1);
+        if (!long.TryParse(digits, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long index))
             return default;
         if (step[0] == '[' && parent.Ref is DictObject numbered)
             return numbered.TryFind(Meter.Unlimited(), index, out int found) && found >= 0

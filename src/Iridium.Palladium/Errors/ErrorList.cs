@@ -50,12 +50,13 @@ internal sealed class ErrorList(SourceText source)
     {
         if (!ErrorMessages.MayFollow(error.Message))
             return false;
-        if (
-            error.Message == ErrorMessages.InvalidSyntax
-            && !SourceText.ContinuesBlock(error.LineText.Trim().Split(' ', ':')[0])
-            && !(error.Line == before.Line && ErrorMessages.MayFollow(before.Message))
-        )
-            return false;
+        if (error.Message == ErrorMessages.InvalidSyntax)
+        {
+            bool continuesBlock = SourceText.ContinuesBlock(error.LineText.Trim().Split(' ', ':')[0]);
+            bool followsInLine = error.Line == before.Line && ErrorMessages.MayFollow(before.Message);
+            if (!continuesBlock && !followsInLine)
+                return false;
+        }
         for (int line = before.Line + 1; line < error.Line; line++)
             if (source.Line(line) is [not (' ' or '\t' or '#' or ')' or ']' or '}'), ..])
                 return false;

@@ -26,7 +26,8 @@ internal sealed class CallScope(PythonMachine machine)
         int topLevel = program.SlotOf(module, "top_level");
         int variables = program.SlotOf(module, "variables");
         int flag = program.SlotOf(module, "is_in_call");
-        if (topLevel < 0 || variables < 0 || flag < 0 || !values.Globals[topLevel].IsBound)
+        bool hasSlots = topLevel >= 0 && variables >= 0 && flag >= 0;
+        if (!hasSlots || !values.Globals[topLevel].IsBound)
             return;
         values.Globals[variables] = values.Globals[topLevel];
         values.Globals[flag] = isInCall;

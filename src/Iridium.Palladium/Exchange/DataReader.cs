@@ -256,10 +256,8 @@ internal sealed class DataReader : IFieldVisitor
         _meter.Loop(type?.Mro.Length ?? 0);
         // The sender chooses the name, which here may stand for a type whose objects have another representation, such
         // as list.
-        if (
-            type is not { IsBuiltIn: false }
-            || type.Layout is var layout && layout != Classes.Object && layout != ZoneObject.BaseType
-        )
+        bool hasPlainLayout = type?.Layout == Classes.Object || type?.Layout == ZoneObject.BaseType;
+        if (type is not { IsBuiltIn: false } || !hasPlainLayout)
             return ReadRecord(name, count);
         _meter.Take(InstanceObject.BytesFor(type));
         var instance = new InstanceObject(type);

@@ -216,11 +216,8 @@ internal sealed class DataWriter : IFieldVisitor
     /// </summary>
     private void WriteLibraryObject(LibraryObject item, string typeName)
     {
-        if (
-            item.Attributes is { } attributes
-            && attributes.Get("_value_").IsBound
-            && attributes.Get("_name_").String is { Length: <= MemberObject.MaxNameLength } member
-        )
+        string? member = item.Attributes?.Get("_value_").IsBound == true ? item.Attributes.Get("_name_").String : null;
+        if (member is { Length: <= MemberObject.MaxNameLength })
             StartMember(item.Class, member);
         Tag(DataTag.Library);
         _to.Text(typeName);

@@ -181,11 +181,10 @@ internal sealed class ExceptionReader(ValueMachine values, Func<string, ClassObj
     private ClassObject NearestClassOf(TupleObject entry)
     {
         string[] names = [.. ItemsOf(entry, ExceptionPart.Classes).Select(name => name.String).OfType<string>()];
-        if (
-            Array.Exists(names, name =>
-                name is "builtins:SystemExit" or "builtins:KeyboardInterrupt" or "builtins:GeneratorExit"
-            )
-        )
+        bool endsProgram = Array.Exists(names, name =>
+            name is "builtins:SystemExit" or "builtins:KeyboardInterrupt" or "builtins:GeneratorExit"
+        );
+        if (endsProgram)
             return ProgramsModule.HostError;
         foreach (string name in names)
         {

@@ -95,11 +95,9 @@ internal sealed class ProgramLoop
         Dictionary<GeneratorObject, bool> found = [];
         for (int index = 0; Tasks is { } tasks && index < tasks.End; index++)
         {
-            if (
-                tasks.IsAt(index)
-                && tasks.KeyAt(index).Ref is InstanceObject task
-                && task.GetAttribute("_coro").Ref is GeneratorObject coroutine
-            )
+            if (!tasks.IsAt(index) || tasks.KeyAt(index).Ref is not InstanceObject task)
+                continue;
+            if (task.GetAttribute("_coro").Ref is GeneratorObject coroutine)
                 found[coroutine] = task.GetAttribute("_cancelling").Bits > 0;
         }
         return found;
@@ -143,17 +141,22 @@ internal sealed class ProgramLoop
     /// Finds who waits for the executing task, directly or through other tasks, <c>gather</c> and the like.
     /// </summary>
     /// <returns>The number of that async call, or 0; and whether it is a blocked <c>asyncio.run</c> instead.</returns>
-    public (long Call, bool IsMain) FindWaiter() =>
-        FindWaiter(Instance?.GetAttribute("_current").Ref as InstanceObject);
+    public (long Call, bool IsMain) FindWaiter()
+    {
+        int visits = MaxWaiters * MaxWaiters;
+        return FindWaiter(Instance?.GetAttribute("_current").Ref as InstanceObject, ref visits);
+    }
 
     /// <summary>Like <see cref="FindWaiter()"/>, for the host call in flight that has this number.</summary>
-    public (long Call, bool IsMain) FindWaiterOf(long hostCall) =>
-        Exists
-        && Variable(TasksModule.LoopModule, "operations").Ref is DictObject operations
-        && operations.TryFind(Meter.Unlimited(), hostCall, out int index)
-        && index >= 0
-            ? FindWaiter(operations.ItemAt(index).Ref as InstanceObject)
-            : (0, false);
+    /// <param name="visits">The futures and callbacks that may still be visited.</param>
+    public (long Call, bool IsMain) FindWaiterOf(long hostCall, ref int visits)
+    {
+        visits--;
+        if (!Exists || Variable(TasksModule.LoopModule, "operations").Ref is not DictObject operations)
+            return (0, false);
+        bool isInFlight = operations.TryFind(Meter.Unlimited(), hostCall, out int index) && index >= 0;
+        return isInFlight ? FindWaiter(operations.ItemAt(index).Ref as InstanceObject, ref visits) : (0, false);
+    }
 
     /// <summary>Notes that the program's own code runs, which can change the conditions of <c>until()</c>.</summary>
     public void NoteChange()
@@ -284,11 +287,12 @@ internal sealed class ProgramLoop
     internal static long CallOf(InstanceObject? task) =>
         task?.GetAttribute("_call") is { IsInteger: true } number ? number.Bits : 0;
 
-    private static InstanceObject? TaskThatAwaits(InstanceObject future)
+    private static InstanceObject? TaskThatAwaits(InstanceObject future, ref int visits)
     {
         ReadOnlySpan<Value> callbacks = future.GetAttribute("_callbacks").Ref is ListObject list ? list.Items : [];
         foreach (Value callback in callbacks[..Math.Min(callbacks.Length, MaxWaiters)])
         {
+            visits--;
             if (
                 callback.Ref is BoundMethod { Self.Ref: InstanceObject task }
                 && task.GetAttribute("_waits_for").Ref == future
@@ -315,15 +319,18 @@ internal sealed class ProgramLoop
             owner.SetAttribute(Meter.Unlimited(), name, value);
     }
 
-    private (long Call, bool IsMain) FindWaiter(InstanceObject? future)
+    private (long Call, bool IsMain) FindWaiter(InstanceObject? future, ref int visits)
     {
         for (int depth = 0; depth < MaxWaiters && future?.GetAttribute("_state").String == "pending"; depth++)
         {
+            visits--;
+            if (visits < 0)
+                break;
             if (Instance!.GetAttribute("_main").Ref == future)
                 return (0, true);
             if (IsTaskOfCall(future))
                 return (CallOf(future), false);
-            future = TaskThatAwaits(future) ?? future.GetAttribute("_waiter").Ref as InstanceObject;
+            future = TaskThatAwaits(future, ref visits) ?? future.GetAttribute("_waiter").Ref as InstanceObject;
         }
         return (0, false);
     }

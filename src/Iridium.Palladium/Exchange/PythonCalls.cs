@@ -201,11 +201,7 @@ internal sealed class PythonCalls(
             machine.Begin(Values.Prelude.Get("call_with_plan"), [callee, plan[0]]);
             return;
         }
-        if (
-            data is not TupleObject { Count: 2 } given
-            || given[0].Ref is not TupleObject positional
-            || given[1].Ref is not DictObject named
-        )
+        if (data is not TupleObject { Items: [{ Ref: TupleObject positional }, { Ref: DictObject named }] })
             throw new InvalidDataException("The call data is corrupt: it is not an argument list.");
         _undo?.AddCall(function, arguments.Span);
         machine.Begin(callee, positional.Items, named.Count > 0 ? named : null);

@@ -78,7 +78,8 @@ internal static class StubWriter
     private static string Write(HostParameter parameter, PythonTypes types)
     {
         string type = parameter.StubType ?? types.ForStub(parameter.Type, isTaken: true);
-        if (parameter.StubType is null && parameter.MayBeNone && !parameter.Type.IsValueType && type != "Any")
+        bool isNullableReference = parameter.MayBeNone && !parameter.Type.IsValueType;
+        if (parameter.StubType is null && isNullableReference && type != "Any")
             type += " | None";
         return parameter.IsRest
             ? $"*{parameter.Name}: {type}"

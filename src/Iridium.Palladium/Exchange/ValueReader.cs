@@ -216,14 +216,12 @@ internal sealed class ValueReader
         {
             Value item = Read(meter, member.Value, depth + 1);
             ReadOnlySpan<byte> name = JsonMarshal.GetRawUtf8PropertyName(member);
-            if (
+            bool hasSameKey =
                 before is not null
-                && (
-                    !before.IsAt(record.Count)
-                    || name.Contains((byte)'\\')
-                    || !Ascii.Equals(name, before.KeyAt(record.Count).String)
-                )
-            )
+                && before.IsAt(record.Count)
+                && !name.Contains((byte)'\\')
+                && Ascii.Equals(name, before.KeyAt(record.Count).String);
+            if (!hasSameKey)
                 before = null;
             if (before is null)
                 record.TrySet(meter, NewString(meter, member.Name), item);

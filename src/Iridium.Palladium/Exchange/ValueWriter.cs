@@ -236,15 +236,12 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
                 var mixed = new Dictionary<object, object?>(dict.Count, SeededComparer<object>.Instance);
                 for (int index = 0; index < dict.End; index++)
                 {
+                    if (!dict.IsAt(index))
+                        continue;
+                    object key = ToObject(dict.KeyAt(index), walk.Deeper) ?? "None";
                     // The message of Add would contain the key, and writing the digits of a large integer takes
                     // minutes.
-                    if (
-                        dict.IsAt(index)
-                        && !mixed.TryAdd(
-                            ToObject(dict.KeyAt(index), walk.Deeper) ?? "None",
-                            ToObject(dict.ItemAt(index), walk.Deeper)
-                        )
-                    )
+                    if (!mixed.TryAdd(key, ToObject(dict.ItemAt(index), walk.Deeper)))
                         throw new ArgumentException("Two of its keys are equal there.");
                 }
                 return mixed;

@@ -102,12 +102,12 @@ internal sealed class WaitingTasks(PythonMachine machine, ProgramLoop loop)
         Dictionary<string, int> namesakes = [];
         for (int index = tasks.Start; index < tasks.End; index++)
         {
+            if (!tasks.IsAt(index) || tasks.KeyAt(index).Ref is not InstanceObject task)
+                continue;
+            if (task.GetAttribute("_waits_for").Ref is not InstanceObject future)
+                continue;
             if (
-                !tasks.IsAt(index)
-                || tasks.KeyAt(index).Ref is not InstanceObject task
-                || task.GetAttribute("_waits_for").Ref is not InstanceObject future
-                || task.GetAttribute("_coro").Ref
-                    is not GeneratorObject { IsCompleted: false, IsRunning: false } coroutine
+                task.GetAttribute("_coro").Ref is not GeneratorObject { IsCompleted: false, IsRunning: false } coroutine
             )
                 continue;
             string name = NameOf(task);

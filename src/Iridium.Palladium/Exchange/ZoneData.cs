@@ -15,11 +15,9 @@ internal static class ZoneData
     /// <summary>Returns the <c>tzinfo</c> if its attributes are a few simple values; otherwise None.</summary>
     public static Value OwnerOf(ProgramZone zone)
     {
-        if (
-            zone.Visible.Ref is not InstanceObject { Payload.IsBound: false } owner
-            || owner.GetAttribute("_value_").IsBound
-            || (owner.Attributes?.End ?? owner.Shape.Count) > 4 * MaxValues
-        )
+        if (zone.Visible.Ref is not InstanceObject { Payload.IsBound: false } owner)
+            return Value.None;
+        if (owner.GetAttribute("_value_").IsBound || (owner.Attributes?.End ?? owner.Shape.Count) > 4 * MaxValues)
             return Value.None;
         int left = MaxValues;
         foreach ((string name, Value value) in DataWriter.AttributesOf(owner))

@@ -100,11 +100,11 @@ internal static class InlineGenerators
     /// <summary>Returns the consumers whose names might refer to something else anywhere in the module.</summary>
     private static HashSet<string> FindShadowed(NameTable table)
     {
-        if (
+        bool mayBindAnyName =
             table.HasStarImport
             || table.Reads.Any(read => DynamicBinders.Contains(read.Name))
-            || CanReachNamespace(table)
-        )
+            || CanReachNamespace(table);
+        if (mayBindAnyName)
             return [.. Consumers];
         // The names in a class body are not visible to its methods.
         return

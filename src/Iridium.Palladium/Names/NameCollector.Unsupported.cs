@@ -32,23 +32,24 @@ internal sealed partial class NameCollector
     private void CheckBase(Expression parent, Statement.Class type)
     {
         errors.Source.Spend(type.Body.Length / 64);
-        if (
-            parent is Expression.Name { Id: "map" or "zip" or "enumerate" } iterator
-            && IsBuiltIn(iterator.Id)
-            && type.Body.OfType<Statement.Function>().FirstOrDefault(method => method.Name == "__next__") is { } next
-        )
-            Reject($"overriding __next__ of {iterator.Id}", "store an instance in an attribute", next.Header);
+        if (parent is Expression.Name { Id: "map" or "zip" or "enumerate" } iterator && IsBuiltIn(iterator.Id))
+        {
+            if (MethodOf(type, "__next__") is { } next)
+                Reject($"overriding __next__ of {iterator.Id}", "store an instance in an attribute", next.Header);
+        }
         if (parent is Expression.Name { Id: "super" or "reversed" or "filter" } name && IsBuiltIn(name.Id))
             Reject($"deriving from {LastName(parent)}", "store an instance in an attribute", parent.Span);
     }
 
+    private static Statement.Function? MethodOf(Statement.Class type, string name) =>
+        type.Body.OfType<Statement.Function>().FirstOrDefault(method => method.Name == name);
+
     private void CheckMetaclass(Statement.Class type)
     {
-        if (
-            type.Arguments.Any(parent =>
-                parent.Kind == ArgumentKind.Positional && LastName(parent.Value) is "type" or "ABCMeta"
-            ) && type.Body.OfType<Statement.Function>().FirstOrDefault(method => method.Name == "mro") is { } order
-        )
+        bool isMetaclass = type.Arguments.Any(parent =>
+            parent.Kind == ArgumentKind.Positional && LastName(parent.Value) is "type" or "ABCMeta"
+        );
+        if (isMetaclass && MethodOf(type, "mro") is { } order)
             Reject("mro() in a metaclass", "reorder the bases", order.Header);
     }
 

@@ -594,11 +594,10 @@ internal sealed partial class SignatureReader
     private TypeHint ReadMembers(ModuleNames module, Statement.Class type, bool isStrEnum)
     {
         // These methods make an enum accept other values than the ones that are written down.
-        if (
-            type.Body.Any(member =>
-                member is Statement.Function { Name: "_missing_" or "__new__" or "_generate_next_value_" }
-            )
-        )
+        bool hasOtherValues = type.Body.Any(member =>
+            member is Statement.Function { Name: "_missing_" or "__new__" or "_generate_next_value_" }
+        );
+        if (hasOtherValues)
             return TypeHint.Any;
         List<Expression> values = [];
         foreach (Statement.Assignment member in type.Body.OfType<Statement.Assignment>())

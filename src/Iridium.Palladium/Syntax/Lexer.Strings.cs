@@ -136,7 +136,8 @@ internal sealed partial class Lexer
         var content = new System.Text.StringBuilder();
         while (!AtQuotes(quotes))
         {
-            if (AtEnd || Current == '\n' && quotes.Count == 1 && !specification)
+            bool mustEndInLine = quotes.Count == 1 && !specification;
+            if (AtEnd || Current == '\n' && mustEndInLine)
             {
                 ReportUnterminatedFormat(quotes);
                 return;
@@ -204,7 +205,8 @@ internal sealed partial class Lexer
                 return;
             }
             int at = _at;
-            if (_brackets.Count > level || Current is not ('}' or ':' or '!') || Current == '!' && Next == '=')
+            bool isDelimiter = Current is '}' or ':' || Current == '!' && Next != '=';
+            if (_brackets.Count > level || !isDelimiter)
             {
                 if (_brackets.Count == level && Current is ')' or ']')
                 {

@@ -151,7 +151,8 @@ internal sealed partial class Parser
             Fail(isLambda ? ErrorMessages.LambdaParentheses : ErrorMessages.ParameterParentheses);
         ParameterKind kind = starred ? ParameterKind.KeywordOnly : ParameterKind.Positional;
         Parameter parameter = ParseParameter(kind, Start, isLambda);
-        if (!starred && parameter.Default is null && parameters.Count > 0 && parameters[^1].Default is not null)
+        bool followsDefault = parameters.Count > 0 && parameters[^1].Default is not null;
+        if (!starred && parameter.Default is null && followsDefault)
             Fail(parameter.Span, ErrorMessages.DefaultOrder);
         parameters.Add(parameter);
     }

@@ -169,7 +169,8 @@ internal sealed partial class Parser
                 break;
             items.Add(ParseWithItem());
         } while (Take(","));
-        if (_failed || _at == closing && items.Count > 0 && Take(")"))
+        bool isComplete = _at == closing && items.Count > 0;
+        if (_failed || isComplete && Take(")"))
             return items.ToImmutable();
         _at = before;
         _height = height;

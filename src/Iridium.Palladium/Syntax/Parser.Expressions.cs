@@ -147,7 +147,8 @@ internal sealed partial class Parser
         bool print = left is Expression.Name { Id: "print" or "exec" };
         bool prefix = _tokens[first].Kind == TokenKind.Name && _tokens[first + 1].Kind == TokenKind.String;
         bool softKeyword = _tokens[first].Text is "match" or "case" or "type" or "_";
-        if (!print && (prefix || softKeyword) || Current.Kind == TokenKind.Broken)
+        bool hasOtherCause = !print && (prefix || softKeyword);
+        if (hasOtherCause || Current.Kind == TokenKind.Broken)
         {
             Fail();
             return;

@@ -165,7 +165,8 @@ internal sealed partial class Parser
         if (At(":=") && value is not Expression.Name)
             FailWalrus(value);
         string sign = Current.Text;
-        if (!_failed && sign.Length > 1 && sign[^1] == '=' && sign is not (":=" or "==" or "!=" or "<=" or ">="))
+        bool isAugmenting = sign is [_, .., '='] and not (":=" or "==" or "!=" or "<=" or ">=");
+        if (!_failed && isAugmenting)
         {
             Take(sign);
             Expression change = ParseYieldOrExpressions();

@@ -142,19 +142,17 @@ internal sealed class Baseline
             {
                 if (other.Globals[slot].Ref is HeapObject item)
                     owners.TryAdd(item, slot);
-                if (
-                    !other.Globals[slot].IsBound
-                    || _structure.AreEqual(Values.Globals[slot], other.Globals[slot], (left, right) =>
-                        definitions.Decide(left, right)
-                        ?? (
-                            owners.TryGetValue(right, out int owner)
-                            && owner != slot
-                            && Values.Globals[owner].Ref == left
-                                ? true
-                                : null
-                        )
+                if (!other.Globals[slot].IsBound)
+                    continue;
+                bool isReproduced = _structure.AreEqual(Values.Globals[slot], other.Globals[slot], (left, right) =>
+                    definitions.Decide(left, right)
+                    ?? (
+                        owners.TryGetValue(right, out int owner) && owner != slot && Values.Globals[owner].Ref == left
+                            ? true
+                            : null
                     )
-                )
+                );
+                if (isReproduced)
                     continue;
                 found.Add(slot);
             }

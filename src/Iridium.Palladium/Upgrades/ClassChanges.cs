@@ -20,11 +20,8 @@ internal sealed class ClassChanges
         _runner = runner;
         foreach ((ClassObject old, ClassObject fresh) in heaps.Definitions.Classes)
         {
-            if (
-                heaps.Link.HasSameCode
-                || IsOfLibrary(heaps.Live, old)
-                || transfer.CopyOf(fresh) is not ClassObject type
-            )
+            bool mayHaveChanged = !heaps.Link.HasSameCode && !IsOfLibrary(heaps.Live, old);
+            if (!mayHaveChanged || transfer.CopyOf(fresh) is not ClassObject type)
                 continue;
             string[] fields =
             [
@@ -45,14 +42,12 @@ internal sealed class ClassChanges
             ];
             if (fields.Length + attributes.Length > 0)
                 _required[type] = [.. fields.Union(attributes)];
-            if (
-                ObjectRepair
-                    .FieldsOf(old, runner)
-                    .Select(one => one.Name)
-                    .Except(ObjectRepair.FieldsOf(fresh, runner).Select(one => one.Name))
-                    .FirstOrDefault() is
-                { } dropped
-            )
+            string? dropped = ObjectRepair
+                .FieldsOf(old, runner)
+                .Select(one => one.Name)
+                .Except(ObjectRepair.FieldsOf(fresh, runner).Select(one => one.Name))
+                .FirstOrDefault();
+            if (dropped is not null)
                 DroppedFields[type] = Excerpt.Of(dropped);
             NoteRemovedWithin(old, isNew: true, heaps, transfer);
         }
@@ -154,11 +149,9 @@ internal sealed class ClassChanges
     {
         foreach ((string name, Value member) in _runner.Named(outer.Attributes))
         {
-            if (
-                member.Ref is ClassObject nested
-                && nested.QualifiedName == $"{outer.QualifiedName}.{name}"
-                && heaps.Definitions.Find(nested) is null
-            )
+            if (member.Ref is not ClassObject nested || nested.QualifiedName != $"{outer.QualifiedName}.{name}")
+                continue;
+            if (heaps.Definitions.Find(nested) is null)
                 NoteRemoved(nested, isNew, hasOtherLayout: false, heaps, transfer);
         }
     }

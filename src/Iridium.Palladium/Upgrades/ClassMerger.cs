@@ -36,11 +36,9 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
             for (int index = 0; known is not null && index < known.End; index++)
             {
                 runner.Charge(1);
-                if (
-                    !known.IsAt(index)
-                    || known.ItemAt(index).Ref is not InstanceObject flag
-                    || heaps.Definitions.Find(flag) is not null
-                )
+                if (!known.IsAt(index) || known.ItemAt(index).Ref is not InstanceObject flag)
+                    continue;
+                if (heaps.Definitions.Find(flag) is not null)
                     continue;
                 if (
                     (flag.GetAttribute("_name_").String ?? $"{flag.GetAttribute("_value_").Bits}")
@@ -81,7 +79,9 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
         {
             MergeAttributes(old, heaps.Baseline.Definitions.Find(old) as ClassObject, type);
             bool areTuples = old.Layout == Classes.Tuple && type.Layout == Classes.Tuple;
-            if (areTuples && FieldsOf(old) is { } before && FieldsOf(type) is { } after && !before.SequenceEqual(after))
+            if (!areTuples)
+                continue;
+            if (FieldsOf(old) is { } before && FieldsOf(type) is { } after && !before.SequenceEqual(after))
                 _tuples[old] = new TupleChange(before, after, type);
         }
     }
@@ -159,11 +159,11 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
         bool isLibrary = ClassChanges.IsOfLibrary(heaps.Live, old);
         foreach ((string name, Value live) in runner.Named(old.Attributes))
         {
-            if (
+            bool isMadeByClass =
                 IsGenerated(name)
                 || live.Ref is MemberObject or TupleField
-                || DefinitionMap.MembersOf(old)?.Contains(name) == true
-            )
+                || DefinitionMap.MembersOf(old)?.Contains(name) == true;
+            if (isMadeByClass)
                 continue;
             Value before = initial?.Attributes!.Get(name) ?? default;
             Value fresh = type.Attributes!.Get(name);
@@ -191,25 +191,22 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
             }
             else if (function is null && fresh.Ref is HeapObject)
                 heaps.KeepIfEqual(live, fresh);
-            else if (
-                !isLibrary
-                && function is not null
-                && before.IsBound
-                && !heaps.Baseline.CarriesNoState(function, DefinitionMap.FunctionOf(before)!)
-            )
+            else if (!isLibrary && function is not null && CarriesState(function, before))
                 report.Warnings.Add(
                     $"the cache, counter or other values that {type.Name}.{Excerpt.Of(name)}() "
                         + $"carries start again"
                 );
         }
         foreach ((string name, _) in runner.Named(initial?.Attributes))
-            if (
-                !IsGenerated(name)
-                && !old.Attributes!.Contains(name)
-                && type.Attributes!.Find(name) is >= 0 and var deleted
-            )
+        {
+            bool wasDeleted = !IsGenerated(name) && !old.Attributes!.Contains(name);
+            if (wasDeleted && type.Attributes!.Find(name) is >= 0 and var deleted)
                 type.Attributes.RemoveAt(meter, deleted);
+        }
     }
+
+    private bool CarriesState(FunctionObject function, Value initial) =>
+        initial.IsBound && !heaps.Baseline.CarriesNoState(function, DefinitionMap.FunctionOf(initial)!);
 
     private sealed record TupleChange(string[] Before, string[] After, ClassObject Class)
     {

@@ -38,11 +38,9 @@ internal sealed class DefinitionMap
         {
             for (int slot = 0; slot < from.Program.Base.Globals.Length; slot++)
             {
-                if (
-                    from.Globals[slot].Ref is HeapObject { Mark: not HeapObject.Shared } item
-                    && Defines(from, facts, slot, item) == isDefining
-                    && Names(from, facts, slot, item)
-                )
+                if (from.Globals[slot].Ref is not HeapObject { Mark: not HeapObject.Shared } item)
+                    continue;
+                if (Defines(from, facts, slot, item) == isDefining && Names(from, facts, slot, item))
                     Add(item, valueIn(slot));
             }
         }
@@ -90,11 +88,9 @@ internal sealed class DefinitionMap
 
     public void Add(HeapObject item, Value counterpart)
     {
-        if (
-            item.Mark == HeapObject.Shared
-            || counterpart.Ref is not HeapObject other
-            || _counterparts.ContainsKey(item)
-        )
+        if (item.Mark == HeapObject.Shared || _counterparts.ContainsKey(item))
+            return;
+        if (counterpart.Ref is not HeapObject other)
             return;
         // A decorator can return anything. Frames, instances and closures rely on the type and the state of these
         // objects.
@@ -185,11 +181,9 @@ internal sealed class DefinitionMap
             Value counterpart = to.FindUserMember(name);
             if (isNested || member.Ref!.GetType() == counterpart.Ref?.GetType())
                 Add((HeapObject)member.Ref!, counterpart);
-            if (
-                FunctionOf(member) is { } function
-                && FunctionOf(counterpart) is { } other
-                && (!IsNamed(function) || function.Code.Name == name)
-            )
+            if (FunctionOf(member) is not { } function || FunctionOf(counterpart) is not { } other)
+                continue;
+            if (!IsNamed(function) || function.Code.Name == name)
                 Add(function, other);
         }
     }

@@ -129,16 +129,15 @@ internal sealed class HeapMerge
     public bool KeepIfEqual(Value live, Value fresh)
     {
         var pairs = new Dictionary<HeapObject, HeapObject>();
-        if (
-            !Structure.AreEqual(
-                live,
-                fresh,
-                (left, right) =>
-                    Definitions.Decide(left, right)
-                    ?? (_kept.TryGetValue(right, out HeapObject? kept) ? kept == left : null),
-                pairs
-            )
-        )
+        bool areEqual = Structure.AreEqual(
+            live,
+            fresh,
+            (left, right) =>
+                Definitions.Decide(left, right)
+                ?? (_kept.TryGetValue(right, out HeapObject? kept) ? kept == left : null),
+            pairs
+        );
+        if (!areEqual)
             return false;
         foreach ((HeapObject item, HeapObject old) in pairs)
             _kept.TryAdd(item, old);

@@ -66,13 +66,11 @@ internal sealed class MergedProgram
         foreach (ClassObject type in objects.OfType<ClassObject>())
         {
             bool isRemoved = _classes.IsRemoved(type);
-            if (
+            bool isUnknownToBase =
                 !isRemoved
-                && !(
-                    type.QualifiedName.Contains("<locals>", StringComparison.Ordinal)
-                    && type.Bases.Any(parent => !parent.IsBuiltIn && !joined.Contains((parent, type)))
-                )
-            )
+                && type.QualifiedName.Contains("<locals>", StringComparison.Ordinal)
+                && type.Bases.Any(parent => !parent.IsBuiltIn && !joined.Contains((parent, type)));
+            if (!isRemoved && !isUnknownToBase)
                 continue;
             _runner.Charge(type.Bases.Sum(parent => (long)parent.Subclasses.Count) / 32);
             if (isRemoved)

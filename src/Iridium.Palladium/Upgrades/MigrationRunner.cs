@@ -82,11 +82,9 @@ internal sealed class MigrationRunner(
             variables,
             read
         );
-        if (
-            runner
-                .Call(machine, UpgradeStep.Migration, what, values.Globals[values.Program.SlotOf(module, name)], old)
-                .Ref is GeneratorObject
-        )
+        Value migration = values.Globals[values.Program.SlotOf(module, name)];
+        Value result = runner.Call(machine, UpgradeStep.Migration, what, migration, old);
+        if (result.Ref is GeneratorObject)
             throw new UpgradeRejection(
                 $"{what} is async or a generator, so its body did not run. "
                     + $"Make it a plain function, which can create tasks."
@@ -105,11 +103,10 @@ internal sealed class MigrationRunner(
                 && (before.ContainsKey(key) || !link.New.AssignedBy(module, name).Contains(slot))
             )
                 continue;
-            if (
-                link.New.Has(slot, SlotUse.PassedOn)
-                && globals[slot].Ref is ListObject or HashTable or InstanceObject
-                && globals[slot].Ref != values.Globals[slot].Ref
-            )
+            bool replacesObject =
+                globals[slot].Ref is ListObject or HashTable or InstanceObject
+                && globals[slot].Ref != values.Globals[slot].Ref;
+            if (link.New.Has(slot, SlotUse.PassedOn) && replacesObject)
                 report.Warnings.Add(
                     $"{name}() assigns `{report.NameOf(key)}`, but the top-level code has passed on its "
                         + $"previous object, which imports, defaults and tables keep; change it in place instead"

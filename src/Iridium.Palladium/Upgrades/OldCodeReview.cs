@@ -121,12 +121,8 @@ internal sealed class OldCodeReview(ValueMachine machine, HeapMerge heaps, Repor
                         ];
                 Operand callee = loaded[instruction.A];
                 int positional = instruction.B - keywords.Length;
-                if (
-                    callee.Value.Ref is NativeFunction
-                    && callee.Name is "send" or "schedule"
-                    && positional > 0
-                    && instruction.A < 255
-                )
+                bool isTimerCall = callee.Value.Ref is NativeFunction && callee.Name is "send" or "schedule";
+                if (isTimerCall && positional > 0 && instruction.A < 255)
                 {
                     callee = loaded[instruction.A + 1] with { Before = default };
                     positional = positional - 1;

@@ -81,11 +81,8 @@ internal sealed class Retention
             for (int slot = Program.Own.Globals; slot < Program.Globals.Length && Runnable.Count > 0; slot++)
             {
                 (string name, int module) = Program.Globals[slot];
-                if (
-                    _attributes.Contains(name)
-                    && _machine.Globals[slot].IsBound
-                    && (module < Program.Own.Modules || Modules.Contains(module))
-                )
+                bool isModuleKept = module < Program.Own.Modules || Modules.Contains(module);
+                if (_attributes.Contains(name) && _machine.Globals[slot].IsBound && isModuleKept)
                     KeepGlobal(slot);
             }
         }

@@ -21,13 +21,9 @@ internal sealed class StateCheck(ValueMachine machine, HeapWalker walker, ClassC
         for (; _checked < walker.Objects.Count; _checked++)
         {
             HeapObject item = walker.Objects[_checked];
-            if (
-                (
-                    classes.FindProblem(item, allowsRetained)
-                    ?? (item is HashTable ? repair.InvalidTables.GetValueOrDefault(item) : null)
-                )
-                is not { } problem
-            )
+            var problem = classes.FindProblem(item, allowsRetained)
+                ?? (item is HashTable ? repair.InvalidTables.GetValueOrDefault(item) : null);
+            if (problem is null)
                 continue;
             List<HeapObject> path = walker.PathTo(item);
             throw new UpgradeRejection(

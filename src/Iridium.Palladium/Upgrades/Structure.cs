@@ -1,4 +1,4 @@
-using System.Diagnostics.CodeAnalysis;
+using Iridium.Palladium.Debugging;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Vm.Values;
@@ -6,7 +6,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Upgrades;
 
 /// <summary>Compares and classifies values by their types and contents, without running user code.</summary>
-internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeRunner runner) : ObjectVisitor(machine)
+internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeRunner runner) : ValueContents(machine)
 {
     private static readonly HashSet<string> ImmutableModules =
     [
@@ -41,11 +41,8 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
     private const int BytesPerReference = 16;
 
     private readonly Dictionary<FunctionBody, bool> _assignsCaptures = [];
-    private List<Value> _parts = [];
 
     public UpgradeRunner Runner => runner;
-
-    public override bool IsReading => false;
 
     public static bool IsEnumMember(HeapObject item) =>
         item is InstanceObject && item.Class.Attributes?.Contains("_member_map_") == true;
@@ -112,11 +109,8 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
                 return false;
             if (decision == true || !seen.Add((one, other)))
                 continue;
-            if (
-                one.GetType() != other.GetType()
-                || one is NativeFunction or SingletonObject or ClassObject { IsBuiltIn: true }
-                || CountOf(one) != CountOf(other)
-            )
+            bool hasOnlyIdentity = one is NativeFunction or SingletonObject or ClassObject { IsBuiltIn: true };
+            if (one.GetType() != other.GetType() || hasOnlyIdentity || CountOf(one) != CountOf(other))
                 return false;
             (List<Value> first, List<Value> second) = (PartsOf(one), PartsOf(other));
             if (first.Count != second.Count)
@@ -131,38 +125,6 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
                 waiting.Push((first[index], second[index]));
         }
         return true;
-    }
-
-    /// <summary>
-    /// Returns a hash of a value's structure, for a variable whose source is no longer there to compare it with.
-    /// </summary>
-    public long Digest(Value value)
-    {
-        var seen = new HashSet<HeapObject>();
-        long digest = 0;
-        for (var waiting = new Stack<Value>([value]); waiting.TryPop(out Value next); )
-        {
-            string? name = next.Ref switch
-            {
-                string text => text,
-                ClassObject type => type.QualifiedName,
-                FunctionObject function => function.QualifiedName,
-                ModuleObject module => module.Name,
-                InstanceObject member when IsEnumMember(member) => member.GetAttribute("_name_").String ?? "",
-                _ => null,
-            };
-            runner.Charge(1 + (name?.Length ?? 0) / 64);
-            digest = PlainData.Combine(
-                digest,
-                name is null ? next.Bits + 1 : PlainData.HashString(name, 0),
-                isOrdered: true
-            );
-            if (name is not null || next.Ref is not HeapObject item || !seen.Add(item))
-                continue;
-            foreach (Value part in PartsOf(item))
-                waiting.Push(part);
-        }
-        return digest;
     }
 
     /// <summary>Whether neither a value nor anything in it can be changed.</summary>
@@ -202,86 +164,22 @@ internal sealed class Structure(ValueMachine machine, UpgradeLink link, UpgradeR
         return true;
     }
 
-    /// <summary>Lists an object's class, contents and attributes. Capacities and stored hashes are left out.</summary>
-    public List<Value> PartsOf(HeapObject item)
-    {
-        _parts = [item.Class];
-        switch (item)
+    protected override void Charge(long work) => runner.Charge(work);
+
+    protected override long FingerprintOf(FunctionBody function) => (long)link.FingerprintOf(function);
+
+    protected override string? StandInFor(HeapObject item) =>
+        item switch
         {
-            case ListObject list:
-                _parts.AddRange(list.Items);
-                break;
-            // The order of a set's items depends on its history, which is no difference in content.
-            case SetObject set
-                when Enumerable.Range(0, set.End).Where(set.IsAt).Select(set.KeyAt).ToArray() is var keys
-                    && keys.All(key => key.Ref is not HeapObject):
-                runner.Charge(keys.Sum(key => 64L + (key.String?.Length ?? 0)) / 256 * int.Log2(keys.Length + 1));
-                _parts.AddRange(keys.OrderBy(key => key.String, StringComparer.Ordinal).ThenBy(key => key.Bits));
-                break;
-            case HashTable table:
-                for (int index = 0; index < table.End; index++)
-                    if (table.IsAt(index))
-                        _parts.AddRange(table.KeyAt(index), table is DictObject dict ? dict.ItemAt(index) : default);
-                break;
-            case InstanceObject instance:
-                _parts.Add(instance.Payload);
-                break;
-            case ClassObject type:
-                _parts.AddRange([type.QualifiedName, .. type.Bases.Select(parent => (Value)parent)]);
-                break;
-            case FunctionObject function:
-                _parts.AddRange([
-                    (long)link.FingerprintOf(function.Body),
-                    function.Defaults,
-                    function.KeywordDefaults ?? default(Value),
-                    .. function.Cells.Select(cell => (Value)cell),
-                ]);
-                break;
-            default:
-                if (item is TupleObject)
-                    _parts.Add(item.Class.FindUserMember("_fields"));
-                item.Visit(this);
-                break;
-        }
-        foreach ((string name, Value value) in AttributesOf(item))
-            if (name is not ("__firstlineno__" or "__module__"))
-                _parts.AddRange(name, value);
-        runner.Charge(
-            _parts.Count
-                + item.Class.Mro.Length / 4
-                + (((item as HashTable)?.End ?? 0) + (item.Attributes?.End ?? 0)) / 16
-        );
-        return _parts;
-    }
+            ClassObject type => type.QualifiedName,
+            FunctionObject function => function.QualifiedName,
+            ModuleObject module => module.Name,
+            InstanceObject member when IsEnumMember(member) => member.GetAttribute("_name_").String ?? "",
+            _ => null,
+        };
 
-    public override int ValidateLength(int length, int used) => length;
-
-    public override void Visit(ref Value field) => _parts.Add(field);
-
-    public override void Visit(ref long field) => _parts.Add(field);
-
-    public override void Visit(ref int field) => _parts.Add(field);
-
-    public override void Visit(ref double field) => _parts.Add(field);
-
-    public override void Visit(ref bool field) => _parts.Add(field);
-
-    public override void Visit([NotNullIfNotNull(nameof(field))] ref string? field) =>
-        _parts.Add(field ?? default(Value));
-
-    public override void Visit([NotNullIfNotNull(nameof(field))] ref byte[]? field)
-    {
-        runner.Charge((field?.Length ?? 0) / 16);
-        _parts.Add(System.Text.Encoding.Latin1.GetString(field ?? []));
-    }
-
-    public override void Visit([NotNullIfNotNull(nameof(field))] ref Value[]? field) => _parts.AddRange(field.AsSpan());
-
-    public override void Visit(ref Value[] field, int used) => _parts.AddRange(field.AsSpan(0, used));
-
-    public override void Visit(ref FunctionBody field) => _parts.Add((long)link.FingerprintOf(field));
-
-    public override void VisitTracedFunction(ref int number) { }
+    protected override IEnumerable<(string Name, Value Value)> AttributesThatCount(HeapObject item) =>
+        AttributesOf(item).Where(attribute => attribute.Name is not ("__firstlineno__" or "__module__"));
 
     private static int CountOf(HeapObject item) =>
         (item as ListObject)?.Count ?? (item as HashTable)?.Count ?? (item as BytesObject)?.Bytes.Length ?? 0;

@@ -126,11 +126,8 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
         bool hasFiles = false;
         foreach (ModuleObject module in request.Machine.Values.Modules.All.OfType<ModuleObject>())
         {
-            if (
-                values.Program.ModulesByName.GetValueOrDefault(module.Name) is > 1 and var number
-                && number < values.Program.Own.Modules
-                && values.Modules.All[number] is null
-            )
+            int number = values.Program.ModulesByName.GetValueOrDefault(module.Name);
+            if (number > 1 && number < values.Program.Own.Modules && values.Modules.All[number] is null)
             {
                 // The program may have written files before it imported the module.
                 if (!hasFiles && !values.Program.Modules[number].IsLibrary)

@@ -182,11 +182,8 @@ internal sealed class Upgrader
             variables.Set(meter, key, value);
         foreach ((int slot, int target) in _link.Working.Globals.Index())
         {
-            if (
-                Live.Globals[slot].IsBound
-                && !_link.IsLibrary(target)
-                && !VariableMerger.IsSpecial(_link.NameOf(target))
-            )
+            bool isUserVariable = Live.Globals[slot].IsBound && !_link.IsLibrary(target);
+            if (isUserVariable && !VariableMerger.IsSpecial(_link.NameOf(target)))
                 variables.Set(meter, _link.KeyOf(target), GrowingString.Peek(Live.Globals[slot], _runner.Meter));
         }
         return variables;

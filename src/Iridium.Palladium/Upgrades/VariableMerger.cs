@@ -87,13 +87,11 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
 
     private void ReportChange(int slot, int old, Value live, Value fresh)
     {
-        if (
-            live.Ref is FunctionObject function
-            && fresh.Ref is FunctionObject
-            && IsOwner(slot)
-            && heaps.Definitions.Find(function) is null
-        )
-            heaps.Definitions.Add(function, fresh);
+        if (live.Ref is FunctionObject function && fresh.Ref is FunctionObject)
+        {
+            if (IsOwner(slot) && heaps.Definitions.Find(function) is null)
+                heaps.Definitions.Add(function, fresh);
+        }
         string name = report.NameOf(slot);
         string before = heaps.Baseline.Values.Globals[old] is { IsBound: true } initial ? heaps.Preview(initial) : "";
         string after = heaps.Preview(fresh);
@@ -130,12 +128,12 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
     {
         Merged[slot] = GrowingString.Peek(live, strings);
         // The host, or another module, gave the program a variable that neither version binds.
-        if (
+        bool isGiven =
             live.IsBound
             && slot < Link.Working.To.Own.Globals
             && !IsRetained(old)
-            && !Link.Old.Has(old, SlotUse.Bound | SlotUse.Rebound)
-        )
+            && !Link.Old.Has(old, SlotUse.Bound | SlotUse.Rebound);
+        if (isGiven)
             return;
         Value origin =
             !live.IsBound ? default
@@ -151,12 +149,9 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
     private void MergeDefinition(int slot, int old, Value live)
     {
         // Numbers and strings have no identity by which an import of a kept variable could be recognized.
-        if (
-            Link.New.SourceOfImport(slot) is >= 0 and var source
-            && _state.Contains(source)
-            && !Link.New.Has(source, SlotUse.Rebound)
-            && _initial[slot].Ref is not HeapObject
-        )
+        int source = Link.New.SourceOfImport(slot);
+        bool importsState = source >= 0 && _state.Contains(source) && !Link.New.Has(source, SlotUse.Rebound);
+        if (importsState && _initial[slot].Ref is not HeapObject)
         {
             Merged[slot] = Merged[source];
             _state.Add(slot);
@@ -170,20 +165,20 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
             return;
         if (!live.IsBound || IsRetained(old))
             report.Added.Add(report.Describe(slot, _initial[slot]));
-        else if (
-            Link.HasChanged(slot)
-            || heaps.Baseline.Values.Globals[old] is { IsBound: true } before
-                && !heaps.Baseline.IsVolatile(old)
-                && !heaps.HasSameSurroundings(before, _initial[slot], _owners.ContainsKey)
-        )
+        else if (Link.HasChanged(slot) || HasOtherSurroundings(slot, old))
             report.Changed.Add(report.Describe(slot, _initial[slot]));
-        if (
+        bool carriesState =
             live.Ref is not (null or ClassObject)
             && heaps.Baseline.Values.Globals[old] is { IsBound: true } defined
-            && !heaps.Baseline.CarriesNoState(live, defined)
-        )
+            && !heaps.Baseline.CarriesNoState(live, defined);
+        if (carriesState)
             report.Warnings.Add($"the cache, counter or other values that {report.NameOf(slot)}() carries start again");
     }
+
+    private bool HasOtherSurroundings(int slot, int old) =>
+        heaps.Baseline.Values.Globals[old] is { IsBound: true } before
+        && !heaps.Baseline.IsVolatile(old)
+        && !heaps.HasSameSurroundings(before, _initial[slot], _owners.ContainsKey);
 
     private void MergeVariable(int slot, int old, Value live)
     {
@@ -254,27 +249,21 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
         _state.Add(slot);
         // After `plan = PLANS["free"]`, a function may rebind `plan`. Its current value must not replace the entry of
         // the table.
-        if (
-            !IsOwner(slot)
-            || IsRebound(slot, old)
-                && (
-                    _insideNewValues.Contains((HeapObject)_initial[slot].Ref!)
-                    || heaps.Structure.IsImmutable(_initial[slot])
-                )
-        )
+        if (!IsOwner(slot) || IsRebound(slot, old) && IsSharedOrImmutable((HeapObject)_initial[slot].Ref!))
             return;
         KeepWithParts(_initial[slot], live, depth: Link.IsLibrary(slot) ? 1 : 3);
     }
+
+    private bool IsSharedOrImmutable(HeapObject fresh) =>
+        _insideNewValues.Contains(fresh) || heaps.Structure.IsImmutable(fresh);
 
     /// <summary>New values can also refer to a part of a kept variable, as in <c>@audited(app.log)</c>.</summary>
     private void KeepWithParts(Value fresh, Value live, int depth)
     {
         heaps.Keep(fresh, live);
-        if (
-            depth == 0
-            || fresh.Ref is not (HeapObject item and (DictObject or InstanceObject))
-            || live.Ref?.GetType() != item.GetType()
-        )
+        if (depth == 0 || fresh.Ref is not (HeapObject item and (DictObject or InstanceObject)))
+            return;
+        if (live.Ref?.GetType() != item.GetType())
             return;
         heaps.Structure.Runner.Charge((item as DictObject ?? item.Attributes)?.End ?? 0);
         foreach (
@@ -282,12 +271,7 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
         )
         {
             heaps.Structure.Runner.Charge(name.Length / 16);
-            if (
-                part.Ref is not HeapObject inner
-                || _owners.ContainsKey(inner)
-                || _insideNewValues.Contains(inner)
-                || heaps.Structure.IsImmutable(part)
-            )
+            if (part.Ref is not HeapObject inner || _owners.ContainsKey(inner) || IsSharedOrImmutable(inner))
                 continue;
             KeepWithParts(
                 part,
@@ -333,11 +317,8 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
         else
         {
             KeepState(slot, old, live);
-            if (
-                live.Ref is DictObject table
-                && fresh.Ref is DictObject more
-                && !Link.KeyOf(slot).StartsWith($"{TasksModule.LoopModule}.", StringComparison.Ordinal)
-            )
+            bool isOfLoop = Link.KeyOf(slot).StartsWith($"{TasksModule.LoopModule}.", StringComparison.Ordinal);
+            if (live.Ref is DictObject table && fresh.Ref is DictObject more && !isOfLoop)
                 AddRegistrations(table, more);
         }
     }
@@ -362,9 +343,7 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
         if (missing.Length == 0 || !table.Class.IsBuiltIn)
             return;
         var both = new DictObject(heaps.Fresh.Meter);
-        for (int index = 0; index < table.End; index++)
-            if (table.IsAt(index))
-                both.AddFrom(meter, table, index, table.ItemAt(index));
+        both.CopyFrom(meter, table);
         foreach (int index in missing)
             both.AddFrom(meter, more, index, more.ItemAt(index));
         heaps.Rebuilt[table] = both;

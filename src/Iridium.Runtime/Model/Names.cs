@@ -28,11 +28,11 @@ internal static class Names
     public static void ValidateTenant(string tenant, string parameter)
     {
         ArgumentNullException.ThrowIfNull(tenant, parameter);
-        if (
-            tenant is "" or "." or ".."
-            || tenant.Length > MaxTenantLength
-            || tenant.AsSpan().ContainsAnyExcept(TenantCharacters)
-        )
+        bool isValid =
+            tenant is not ("" or "." or "..")
+            && tenant.Length <= MaxTenantLength
+            && !tenant.AsSpan().ContainsAnyExcept(TenantCharacters);
+        if (!isValid)
             throw new ArgumentException(
                 $"A tenant's name must be 1 to {MaxTenantLength} of A-Z a-z 0-9 . _ - @, and not '.' or '..'.",
                 parameter

@@ -13,6 +13,12 @@ namespace Iridium.Runtime.Programs;
 internal sealed class CallChains(ProgramContext context, EventLog log, Inbox inbox, ProgramSnapshot snapshot)
 {
     /// <summary>
+    /// The futures and callbacks that one search for late waits may visit. It costs no fuel, because no replay repeats
+    /// it. A deadlock that it misses ends by a timeout.
+    /// </summary>
+    private const int MaxVisits = 2000;
+
+    /// <summary>
     /// They are kept apart from their calls, because a call may be part of an event that is not serialized yet. A
     /// replay would then see the extension too early.
     /// </summary>
@@ -93,8 +99,14 @@ internal sealed class CallChains(ProgramContext context, EventLog log, Inbox inb
         List<LateWait> found = [];
         if (isCall && inbox.RunningCall(machine) is { } running && ExtensionOf(running) is not null)
             Compare(pending!.Message, pending.Chain, OfBlockingCall(machine));
+        int visits = MaxVisits;
         foreach (Operation call in awaited.Where(call => hasExtensions || call.Chain.Count == 0))
-            Compare(call.Message, call.Chain, OfAwaitedCall(machine, machine.Calls!.Loop.FindWaiterOf(call.Number)));
+        {
+            (long Call, bool IsMain) waiter = machine.Calls!.Loop.FindWaiterOf(call.Number, ref visits);
+            Compare(call.Message, call.Chain, OfAwaitedCall(machine, waiter));
+            if (visits <= 0)
+                break;
+        }
         found.Sort((first, second) => first.Message.CompareTo(second.Message));
         return found;
 

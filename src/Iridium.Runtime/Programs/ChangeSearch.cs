@@ -61,11 +61,8 @@ internal sealed class ChangeSearch(HistoryCursor cursor, HistoryStepper stepper,
         cursor.GoTo(old);
         var change = new VariableChange(before.Fingerprint is null ? null : Tree()?.Preview(steps), newValue, isByLine);
         // A preview is short, and need not reach what has changed.
-        if (
-            later is not null
-            && change.Before == change.After
-            && Tree()?.FindChangedPart(steps, later) is { Steps.Length: > 0 } part
-        )
+        bool looksUnchanged = change.Before == change.After;
+        if (later is not null && looksUnchanged && Tree()?.FindChangedPart(steps, later) is { Steps.Length: > 0 } part)
             change = new VariableChange(part.Before, part.After, isByLine) { Part = string.Concat(steps) + part.Steps };
         if (!change.IsByLine)
             cursor.GoTo(after.Position);

@@ -65,12 +65,7 @@ internal sealed class FailureLog(EventLog log, ProgramOutput output, long count)
             string message = PythonTraceback.MessageOf(machine);
             Report("", message.Split(':')[0], message, PythonTraceback.Of(machine)!);
         }
-        else if (
-            machine is PythonMachine
-            {
-                State.Fault: Fault.HeapLimit or Fault.OutputLimit or Fault.WorkLimit or Fault.FuelLimit
-            }
-        )
+        else if (machine is PythonMachine && IsLimit(machine.State.Fault))
         {
             string message = limits.MessageOf("The script", machine.State.Fault);
             Report("", "Crash", message, $"{PythonTraceback.LocationOf(machine)}{message}\n");
@@ -78,6 +73,9 @@ internal sealed class FailureLog(EventLog log, ProgramOutput output, long count)
         else
             Report("", "Crash", $"The program {machine.State.ToText()}.", PythonTraceback.Of(machine) ?? "");
     }
+
+    private static bool IsLimit(Fault fault) =>
+        fault is Fault.HeapLimit or Fault.OutputLimit or Fault.WorkLimit or Fault.FuelLimit;
 
     /// <summary>
     /// Returns the new failures to log and keep, each with the number of failures so far. A replay repeats them with

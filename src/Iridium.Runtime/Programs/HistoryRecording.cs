@@ -233,7 +233,7 @@ internal sealed class HistoryRecording : IRequestTracker
             rest.Length > 0 ? -1
             : _segment + 1 < _segments.Count ? _segments[_segment + 1].Position
             : long.MaxValue;
-        while (TryAdvance(Present, entries, end) || (end < 0 && IsRunning(Present) && _budget.Replay(Present)))
+        while (TryAdvance(Present, entries, end) || (end < 0 && TryRunOn()))
             KeepOutput();
         KeepOutput();
         foreach (ProgramEvent happened in rest)
@@ -244,6 +244,8 @@ internal sealed class HistoryRecording : IRequestTracker
                 Replaying(happened);
         }
     }
+
+    private bool TryRunOn() => IsRunning(Present) && _budget.Replay(Present);
 
     private void Answer(RecordedStep step, HostResult result)
     {

@@ -357,8 +357,9 @@ internal sealed class HostCallBroker(
         if (isCancelled && log.IsLive && _request is HostCallRequest.HostFunction)
             gate.Emit(new ProgramEffect.CancelHostCall(result.Number));
         // The callee may not have accepted a call that timed out, so it is kept until it has, as a send would be.
+        bool hasTimedOut = result is { Type: "TimeoutError", Value.IsEmpty: true };
         if (
-            result is { Type: "TimeoutError", Value.IsEmpty: true }
+            hasTimedOut
             && Pending is { Message: not 0, IsCancelling: false }
             && RequestOf(machine) is HostCallRequest.Call call
         )

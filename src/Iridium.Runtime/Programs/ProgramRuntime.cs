@@ -804,7 +804,9 @@ internal sealed class ProgramRuntime
         if (_inbox.FindPending(key) is not { } call)
             return;
         RuntimeMachine current = _executor.Current!;
-        bool isBlockedOut = current.IsRunning && !_executor.Service.HasStarted(call, current);
+        // The chain is out of date if this program has stopped waiting for other programs.
+        bool waitsForProgram = _host.Request is HostCallRequest.Call || _host.Pending is { AwaitsOperation: true };
+        bool isBlockedOut = current.IsRunning && waitsForProgram && !_executor.Service.HasStarted(call, current);
         Record(_host.Chains.EventFor(call, chain, isBlockedOut));
         AnnounceLateWaits();
     }
@@ -815,6 +817,9 @@ internal sealed class ProgramRuntime
         if (!_log.IsLive || _log.Tracker is not null || _executor.Current is not { } current)
             return;
         IReadOnlyList<LateWait> waits = _host.FindLateWaits(current);
+        // The number of a message depends on the time.
+        if (waits.Count > 0)
+            _log.RecordTime();
         for (int index = 0; index < waits.Count; index++)
             Record(new ProgramEvent { WaitNoticed = waits[index] });
     }

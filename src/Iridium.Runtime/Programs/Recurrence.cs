@@ -110,7 +110,8 @@ internal sealed partial class Recurrence
             if (cron.GetNextOccurrence(from + offset, isInclusive) is not { } local)
                 return null;
             DateTime end = interval.HasEnd ? interval.End.ToDateTimeUtc() : DateTime.MaxValue;
-            int readings = zone.MapLocal(LocalDateTime.FromDateTime(local)).Count;
+            ZoneLocalMapping readings = zone.MapLocal(LocalDateTime.FromDateTime(local));
+            bool isSecondReading = readings.Count == 2 && readings.LateInterval.Equals(interval);
             if (local - offset >= end)
             {
                 if (isFixedHour && local < end + zone.GetUtcOffset(interval.End).ToTimeSpan())
@@ -118,11 +119,7 @@ internal sealed partial class Recurrence
                 from = end;
                 isInclusive = true;
             }
-            else if (
-                isFixedHour
-                && readings == 2
-                && zone.MapLocal(LocalDateTime.FromDateTime(local)).LateInterval.Equals(interval)
-            )
+            else if (isFixedHour && isSecondReading)
             {
                 from = local - offset;
                 isInclusive = false;

@@ -70,11 +70,11 @@ internal sealed class RequestHandler(
         var key = CallKey.Of(request.Sender, request.Number, invoke.IdempotencyKey);
         if (!IsNew(request, invoke, stored))
             return OnDuplicate(requester, invoke, key, stored);
-        if (
+        bool isOfOtherSource =
             request.Creation?.SourceHash is { } source
             && !context.Template.HasSource(source)
-            && request.Creation.Lineage != context.Template.Lineage
-        )
+            && request.Creation.Lineage != context.Template.Lineage;
+        if (isOfOtherSource)
             return Respond(
                 new Failed(FailureKind.Rejected, $"The name '{context.Id}' is taken by a program with other source.")
             );
@@ -207,12 +207,12 @@ internal sealed class RequestHandler(
         CallResult? result = inbox.FindResult(key) ?? stored;
         if (key.IdempotencyKey is not null)
             NoteRetry(requester.Request);
-        if (
+        bool reusesKey =
             key.IdempotencyKey is not null
             && result is not { IsCorrupt: true }
             && Call.HashOf(invoke.Function, invoke.Arguments)
-                != (pending is null ? result!.Request : pending.RequestHash)
-        )
+                != (pending is null ? result!.Request : pending.RequestHash);
+        if (reusesKey)
         {
             return Respond(
                 new Failed(

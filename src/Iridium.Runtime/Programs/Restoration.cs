@@ -65,9 +65,10 @@ internal static class Restoration
     /// </param>
     public static void Combine(ProgramSnapshot past, ProgramSnapshot present, long[]? started)
     {
-        // A task continues in its host function. Repeating its step would call the function as if it were new.
-        bool isTaskBlockedInHost = past is { Machine.Step: (int)LoopStep.Run, Pending.Message: 0 };
-        if (!isTaskBlockedInHost)
+        // A task continues within its step, because repeating the step would repeat its effects. A blocking call is
+        // then made again, so it must not be one that had been cancelled.
+        bool continuesStep = past is { Machine.Step: (int)LoopStep.Run, Pending: null or { IsCancelling: false } };
+        if (!continuesStep)
             UndoRunningCall(past);
         MarkStarted(past, present, started);
         // Clients' delayed calls and lines were pending, and have either run or failed since.
@@ -136,7 +137,8 @@ internal static class Restoration
         ];
         if (present.Pending is { MayHaveStarted: false })
             unstarted.Add(present.Machine.HostCalls + 1);
-        if (started is null)
+        // A retry gives a call another number, so a mark that matches no call in flight could belong to any.
+        if (started is null || !unstarted.IsSupersetOf(started))
             unstarted.Clear();
         else
             unstarted.ExceptWith(started);

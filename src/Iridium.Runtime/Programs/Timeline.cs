@@ -542,11 +542,7 @@ internal sealed class Timeline(
         /// <summary>Marks the moves that happened by this point.</summary>
         private void AddMoves(long steps, long position)
         {
-            while (
-                _moves.TryPeek(out (Move Move, DateTimeOffset Time) next)
-                && next.Move.Steps <= steps
-                && next.Move.Position <= position
-            )
+            while (HasMoveUpTo(steps, position))
             {
                 (Move move, DateTimeOffset time) = _moves.Dequeue();
                 long at = Math.Min(move.Position, _limit.Position);
@@ -559,6 +555,11 @@ internal sealed class Timeline(
                 Marks.Add(new Mark(new Unpaired(), IsEnd: true, time, () => entry));
             }
         }
+
+        private bool HasMoveUpTo(long steps, long position) =>
+            _moves.TryPeek(out (Move Move, DateTimeOffset Time) next)
+            && next.Move.Steps <= steps
+            && next.Move.Position <= position;
 
         /// <summary>
         /// Returns the journal entry that includes the step that is being taken; null if there is none yet.

@@ -74,11 +74,8 @@ internal sealed class HistoryRestorer(ProgramContext context, StoredHistory stor
                     + "Give the number of an earlier event."
             );
         }
-        if (
-            number == 0
-            || number > last
-            || _history.UpTo(number, isBeforeUpgrade ? number - 1 : number) is not { } span
-        )
+        bool isRecorded = number != 0 && number <= last;
+        if (!isRecorded || _history.UpTo(number, isBeforeUpgrade ? number - 1 : number) is not { } span)
         {
             StoredEntry first = entries is [{ SequenceNr: 1 } created, ..]
                 ? created

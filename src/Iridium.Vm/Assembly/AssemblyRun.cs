@@ -204,11 +204,10 @@ internal sealed class AssemblyRun
     {
         // Value instructions cannot be mixed with others, including those that a REPL already has.
         int newest = _start.Interactive ? InstructionSet.NewestVersion : InstructionSet.ValueVersion;
-        if (
-            directive.Arguments is [{ Syntax: OperandSyntax.Number } argument]
-            && _scope.Evaluate(argument.Value, report: false) is { } value
-            && value.Fits(0, newest)
-        )
+        Number? requested = directive.Arguments is [{ Syntax: OperandSyntax.Number } argument]
+            ? _scope.Evaluate(argument.Value, report: false)
+            : null;
+        if (requested is { } value && value.Fits(0, newest))
         {
             _requestedVersion = (int)value.Whole;
             _encoder.Require(_requestedVersion.Value);

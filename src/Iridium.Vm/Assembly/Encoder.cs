@@ -221,7 +221,8 @@ internal sealed class Encoder(Scope scope, DiagnosticList diagnostics)
                 ? argument.Syntax != OperandSyntax.String
                 : argument.Syntax is OperandSyntax.String or OperandSyntax.Register
         );
-        if (wrong is not null || directive.Arguments.Count == 0 || (single && directive.Arguments.Count > 1))
+        bool hasWrongCount = directive.Arguments.Count == 0 || (single && directive.Arguments.Count > 1);
+        if (wrong is not null || hasWrongCount)
         {
             Report(
                 (wrong ?? directive.Arguments.Skip(1).FirstOrDefault())?.Span ?? directive.Span,

@@ -80,7 +80,8 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
                     CultureInfo.InvariantCulture,
                     out _
                 );
-            if (exponent && Current is '+' or '-' && _at + 1 < _text.Length && char.IsAsciiDigit(_text[_at + 1]))
+            bool isDigitNext = _at + 1 < _text.Length && char.IsAsciiDigit(_text[_at + 1]);
+            if (exponent && Current is '+' or '-' && isDigitNext)
             {
                 _at++;
                 while (IsWordPart(Current))
@@ -200,26 +201,8 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
         if (c is '<' or '>' && Current == c)
             _at++;
         string sign = _text[start.._at];
-        if (
-            sign
-            is "$"
-                or "#"
-                or "@"
-                or ","
-                or "("
-                or ")"
-                or "+"
-                or "-"
-                or "*"
-                or "/"
-                or "%"
-                or "&"
-                or "|"
-                or "^"
-                or "~"
-                or "<<"
-                or ">>"
-        )
+        bool isOperator = sign is "<<" or ">>" || sign is [var only] && "$#@,()+-*/%&|^~".Contains(only);
+        if (isOperator)
             Add(TokenKind.Operator, sign, start);
         else
             Report(

@@ -55,11 +55,8 @@ internal readonly record struct Number
         };
         // The leading zero prevents the first digit from being read as a sign bit.
         string whole = $"0{digits.AsSpan(prefix.Length).TrimStart('0')}";
-        if (
-            digits.Length > prefix.Length
-            && whole.Length <= MaxDigits
-            && BigInteger.TryParse(whole, style, CultureInfo.InvariantCulture, out BigInteger value)
-        )
+        bool hasValidLength = digits.Length > prefix.Length && whole.Length <= MaxDigits;
+        if (hasValidLength && BigInteger.TryParse(whole, style, CultureInfo.InvariantCulture, out BigInteger value))
             return OfWhole(value);
         if (prefix.Length > 0 && whole.AsSpan().ContainsAnyExcept("0123456789abcdefABCDEF"))
             return null;

@@ -225,7 +225,7 @@ internal sealed class Parser(IReadOnlyList<Token> tokens, IEnumerable<string> ma
     /// <summary>Outside parentheses, + and - continue an operand only without spaces: <c>@table+4</c>.</summary>
     private Expression? ParseTight(Expression? left, Token sign)
     {
-        while (left is not null && (Current.Is("+") || Current.Is("-")) && Current.Touches(tokens[_at - 1]))
+        while (left is not null && IsAtTightSign())
         {
             Token op = tokens[_at++];
             if (ParsePrimary() is not { } right)
@@ -234,6 +234,8 @@ internal sealed class Parser(IReadOnlyList<Token> tokens, IEnumerable<string> ma
         }
         return left;
     }
+
+    private bool IsAtTightSign() => (Current.Is("+") || Current.Is("-")) && Current.Touches(tokens[_at - 1]);
 
     private Expression? ParsePrimary()
     {

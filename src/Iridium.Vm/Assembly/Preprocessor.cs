@@ -60,11 +60,7 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
                 Report(token.Span, DiagnosticKind.Macro, "no macro is open here");
                 at++;
             }
-            else if (
-                token.Kind == TokenKind.Word
-                && _macros.TryGetValue(token.Text, out Macro? macro)
-                && !IsPartOfOperand(tokens, at)
-            )
+            else if (MacroNamedBy(token) is { } macro && !IsPartOfOperand(tokens, at))
                 at = Use(macro, tokens, at, depth);
             else
             {
@@ -73,6 +69,9 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
             }
         }
     }
+
+    private Macro? MacroNamedBy(Token token) =>
+        token.Kind == TokenKind.Word ? _macros.GetValueOrDefault(token.Text) : null;
 
     /// <summary>Expands the replacement for a macro or include, unless that exceeds a limit.</summary>
     private void Expand(Token cause, IEnumerable<Token> replacement, int depth)
@@ -215,11 +214,7 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
         int open = 0;
         bool text = tokens[at].Kind == TokenKind.String;
         int end = at + 1;
-        while (
-            !text
-            && tokens[end].Kind is TokenKind.Word or TokenKind.Operator or TokenKind.String
-            && (open > 0 || (tokens[end].Touches(tokens[end - 1]) && !tokens[end].Is(",")))
-        )
+        while (!text && ContinuesOperand(tokens[end], tokens[end - 1], isInParentheses: open > 0))
         {
             if (tokens[end].Is("("))
                 open++;
@@ -229,6 +224,10 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
         }
         return end;
     }
+
+    private static bool ContinuesOperand(Token token, Token previous, bool isInParentheses) =>
+        token.Kind is TokenKind.Word or TokenKind.Operator or TokenKind.String
+        && (isInParentheses || (token.Touches(previous) && !token.Is(",")));
 
     private static IEnumerable<Token> Substitute(Macro macro, List<List<Token>> arguments, int use)
     {

@@ -76,11 +76,11 @@ public sealed class JitEngine : IEngine
         while (true)
         {
             int region = program.RegionOf(machine.Index);
+            bool canRun = left > 0 && machine.Index < program.Program.Length;
             if (
                 program.At(region) is { } compiled
-                && machine.Index < program.Program.Length
+                && canRun
                 && compiled.Entries[machine.Index - compiled.Start] is >= 0 and short entry
-                && left > 0
             )
             {
                 mayEnd = Enter(machine, program, region, compiled, entry, ref left);

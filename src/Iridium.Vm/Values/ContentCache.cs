@@ -59,16 +59,14 @@ internal sealed class ContentCache
     [Amortized("Each part is computed once, and creating the number has paid for that.")]
     public static (BigInteger Number, BigInteger Count) HighPart(Meter meter, BigIntegerObject number, BigInteger count)
     {
-        while (
-            number.Size > MaxUncachedBytes
-            && BigInteger.Abs(number.Number).GetBitLength() is var bits
-            && bits - bits / PartDivisor is var dropped
-            && count >= dropped
-            && count <= bits
-        )
+        while (number.Size > MaxUncachedBytes)
         {
+            long bits = BigInteger.Abs(number.Number).GetBitLength();
+            long dropped = bits - bits / PartDivisor;
+            if (count < dropped || count > bits)
+                break;
             number = FactsOf(meter, number).HighPart ??= new BigIntegerObject(number.Number >> (int)dropped);
-            count = count - dropped;
+            count -= dropped;
         }
         return (number.Number, count);
     }
@@ -76,14 +74,15 @@ internal sealed class ContentCache
     [Amortized("Each part is computed once, and creating the number has paid for that.")]
     private static BigIntegerObject FindLowPart(Meter meter, BigIntegerObject number, long bits)
     {
-        while (
-            number.Size > MaxUncachedBytes
-            && BigInteger.Abs(number.Number).GetBitLength() / PartDivisor is var kept
-            && kept >= bits
-        )
+        while (number.Size > MaxUncachedBytes)
+        {
+            long kept = BigInteger.Abs(number.Number).GetBitLength() / PartDivisor;
+            if (kept < bits)
+                break;
             number = FactsOf(meter, number).LowPart ??= new BigIntegerObject(
                 number.Number & ((BigInteger.One << (int)kept) - 1)
             );
+        }
         return number;
     }
 

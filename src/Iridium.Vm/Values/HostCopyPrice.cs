@@ -140,11 +140,8 @@ internal sealed class HostCopyPrice : IFieldVisitor
     {
         _meter.Work(name.Length / 16);
         // A conversion skips private attributes, except for writing the digits of a fraction.
-        if (
-            !_isConversion
-            || name is not ['_', ..]
-            || name is "_numerator" or "_denominator" && value.Ref is BigIntegerObject
-        )
+        bool isLargeTerm = name is "_numerator" or "_denominator" && value.Ref is BigIntegerObject;
+        if (!_isConversion || name is not ['_', ..] || isLargeTerm)
             Charge(value);
     }
 

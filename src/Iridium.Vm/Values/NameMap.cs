@@ -62,7 +62,8 @@ internal sealed class NameMap(int capacity = 8)
         int place = end < start + MaxProbes && entries[end & mask].Name is not null ? end : start;
         for (; place < start + MaxProbes && entries[place & mask].Name is { } known; place++)
         {
-            if (known.Length != name.Length || known.Length > 0 && known[^1] != name[^1] || known != name)
+            bool mayBeEqual = known.Length == name.Length && (known.Length == 0 || known[^1] == name[^1]);
+            if (!mayBeEqual || known != name)
                 continue;
             value = entries[place & mask].Value;
             return true;

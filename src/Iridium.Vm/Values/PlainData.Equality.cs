@@ -46,11 +46,9 @@ internal static partial class PlainData
                 return Unsafe.As<LibraryObject>(left.Ref!).TryEquals(meter, right, out equal);
         if (ComparesByProgram(left) || ComparesByProgram(right))
         {
-            if (
-                left.Ref is not InstanceObject first
-                || right.Ref is not InstanceObject second
-                || first.Class != second.Class
-            )
+            if (left.Ref is not InstanceObject first || right.Ref is not InstanceObject second)
+                return false;
+            if (first.Class != second.Class)
                 return false;
             using (meter.Nest(depth + 1))
                 return first.Class.GeneratedMethods.Equal?.TryEqual(meter, first, second, out equal) == true;

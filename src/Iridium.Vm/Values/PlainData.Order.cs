@@ -119,11 +119,9 @@ internal static partial class PlainData
         }
         if (!HasUserOrdering(left) && !HasUserOrdering(right))
             return TryOrderContent(meter, left, right, comparison, out holds, depth);
-        if (
-            left.Ref is not InstanceObject first
-            || right.Ref is not InstanceObject second
-            || first.Class != second.Class
-        )
+        if (left.Ref is not InstanceObject first || right.Ref is not InstanceObject second)
+            return false;
+        if (first.Class != second.Class)
             return false;
         ComparedFields.Methods methods = first.Class.GeneratedMethods;
         using (meter.Nest(depth + 1))

@@ -44,11 +44,8 @@ internal struct RetentionAudit
         _uncharged = Math.Max(0, _uncharged + difference - _difference);
         _difference = difference;
         long most = meter.Limit + meter.Limit / 2 + SlackBytes;
-        if (
-            _uncharged < MinInterval
-            || meter.Used + _excess + _uncharged <= most
-            || machine.Stopped is not (Stop.OutOfFuel or Stop.Halted)
-        )
+        bool mayRetainTooMuch = _uncharged >= MinInterval && meter.Used + _excess + _uncharged > most;
+        if (!mayRetainTooMuch || machine.Stopped is not (Stop.OutOfFuel or Stop.Halted))
             return;
         long live = MemoryCounter.Measure(machine);
         _uncharged = 0;

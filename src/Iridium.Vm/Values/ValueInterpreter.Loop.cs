@@ -349,11 +349,9 @@ internal static unsafe partial class ValueInterpreter
                         && (result = CallBuiltIn(machine, native.FastPath, ref first, count)).Ref is not null
                     )
                         goto Result;
-                    if (
-                        callee is not FunctionObject function
-                        || function.Body.PlainArguments != count
-                        || !TryPush(machine, op, function.Body)
-                    )
+                    if (callee is not FunctionObject function || function.Body.PlainArguments != count)
+                        goto case Special.CallNamed;
+                    if (!TryPush(machine, op, function.Body))
                         goto case Special.CallNamed;
                     Span<Value> registers = machine.StackWindow(machine.Base);
                     r = ref registers[0];

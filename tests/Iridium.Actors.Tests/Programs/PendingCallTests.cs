@@ -11,7 +11,7 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
 {
     private const string Source = """
         import asyncio, host
-        from iridium import call, HostError
+        from iridium import call, instance, HostError
         def outcome(error): return f"{type(error).__name__}: {error}"
         def blocking(name, *arguments):
             try: return str(getattr(host, name)(*arguments))
@@ -26,6 +26,13 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
         async def noted(style, *arguments):
             await asyncio.sleep(0)
             outcomes.append(blocking(*arguments) if style == "blocking" else await awaited(*arguments))
+        async def hold():
+            outcomes.append("held")
+            await asyncio.sleep(3600)
+        async def relay():
+            await asyncio.sleep(0)
+            blocking("mail")
+            instance("shop", "other").hold()
         """;
 
     private readonly TestStore _store = new();
@@ -363,8 +370,28 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
         return (call, Assert.Single(await Pending.WaitAsync("shop").WaitAsync(TestNode.Patience)));
     }
 
+    [Fact]
+    public async Task A_restore_continues_a_task_in_the_call_that_it_was_blocked_in()
+    {
+        await DeployAsync();
+        _release.SetResult();
+        IProgramHandle other = _node.Client.GetProgram("shop", "other");
+        await other.Call("ping");
+        await Shop.SendAsync("relay", []);
+        await TestNode.Until(async () => await other.QueryAsync<int>("len(outcomes)") == 1);
+
+        await Shop.RestoreAsync(LatestEvent());
+
+        await TestNode.Until(async () => await other.QueryAsync<int>("len(outcomes)") == 2);
+        Assert.Single(_effects);
+    }
+
     private RestorePoint LatestEvent() =>
-        RestorePoint.AtEvent(_store.Scalar("SELECT MAX(sequence) FROM iridium_journal"));
+        RestorePoint.AtEvent(
+            _store.Scalar(
+                "SELECT MAX(sequence) FROM iridium_journal JOIN iridium_program USING (instance) WHERE name = 'shop'"
+            )
+        );
 
     private async Task<string> NotedAsync()
     {

@@ -47,16 +47,19 @@ internal sealed class BenchmarkStore : IDisposable
     public void CopyCatalogRow(string program, int count, int first = 1)
     {
         const string Same =
-            "tenant, origin, created_at, epoch, exit_code, restarts, calls, fuel, memory_bytes, failures, "
+            "tenant, origin, epoch, exit_code, restarts, calls, fuel, memory_bytes, failures, "
             + "billed_bytes, billed_sequence, held_version, last_failure";
+        const int Idle = (int)ProgramStatus.Idle;
+        int last = first + count - 1;
+        string deployment = program.Split('/')[0];
+        // The copies were created a millisecond apart, which is about as fast as a node creates programs.
         Execute(
             $"""
-            WITH RECURSIVE numbers(n) AS (SELECT {first} UNION ALL SELECT n + 1 FROM numbers WHERE n < {first
-                + count
-                - 1})
-            INSERT INTO iridium_program (instance, name, status, {Same})
-            SELECT n, '{program.Split('/')[0]}/' || (10000000 + n), {(int)
-                ProgramStatus.Idle}, {Same} FROM numbers, iridium_program WHERE name = '{program}'
+            WITH RECURSIVE numbers(n) AS (SELECT {first} UNION ALL SELECT n + 1 FROM numbers WHERE n < {last})
+            INSERT INTO iridium_program (instance, name, status, created_at, {Same})
+            SELECT n, '{deployment}/' || (10000000 + n), {Idle},
+                created_at - CAST(n AS BIGINT) * {TimeSpan.TicksPerMillisecond}, {Same}
+            FROM numbers, iridium_program WHERE name = '{program}'
             """
         );
     }
@@ -68,7 +71,8 @@ internal sealed class BenchmarkStore : IDisposable
             : new SqliteConnection($"Data Source={Location};Pooling=false");
         connection.Open();
         using DbCommand command = connection.CreateCommand();
-        (command.CommandText, command.CommandTimeout) = (sql, 0);
+        command.CommandText = sql;
+        command.CommandTimeout = 0;
         return command.ExecuteScalar();
     }
 

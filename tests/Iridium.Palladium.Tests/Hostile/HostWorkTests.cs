@@ -37,9 +37,10 @@ public sealed class HostWorkTests
     [Fact]
     public void A_debugger_hashes_a_shared_string_once()
     {
-        var shared = new ValueFingerprint(Evaluate("['a' * 100_000] * 10"));
-        Assert.InRange(shared.Cost, 6250, 6300);
-        Assert.Equal(new ValueFingerprint(Evaluate("['a' * (100_000 + 0 * i) for i in range(10)]")).Hash, shared.Hash);
+        var contents = new WatchedContents(new UpgradedProgram("pass").Machine.Values);
+        long shared = contents.Digest(Evaluate("['a' * 100_000] * 10"));
+        Assert.InRange(contents.Cost, 100_000 / 64, 2 * 100_000 / 64);
+        Assert.Equal(contents.Digest(Evaluate("['a' * (100_000 + 0 * i) for i in range(10)]")), shared);
     }
 
     [Fact]

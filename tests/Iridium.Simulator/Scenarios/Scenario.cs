@@ -17,7 +17,11 @@ internal sealed record Scenario(string Name, Func<ScenarioRun, Task<string[]>> P
         .. WorkflowScenarios.All,
         .. UpgradeScenarios.All,
         .. RetryScenarios.All,
+        .. ScaleScenarios.All,
     ];
+
+    /// <summary>Whether it also runs with passivation and crashes. One that counts work does not.</summary>
+    public bool IsDisturbed { get; init; } = true;
 
     /// <summary>Changes the options of all nodes.</summary>
     public Action<IridiumOptions>? Configure { get; init; }

@@ -47,7 +47,9 @@ internal sealed class ScenarioRunner
         var clock = Stopwatch.StartNew();
         if (await RunAsync(scenario, new Disturbance()) is not { } commits)
             return false;
-        Disturbance[] disturbances = [new() { Passivates = true }, .. ChooseCrashes(scenario, commits)];
+        Disturbance[] disturbances = scenario.IsDisturbed
+            ? [new() { Passivates = true }, .. ChooseCrashes(scenario, commits)]
+            : [];
         foreach (Disturbance disturbance in disturbances)
         {
             if (await RunAsync(scenario, disturbance) is null)

@@ -28,7 +28,7 @@ internal sealed class RestoreWorkload(Simulation world, Clients clients) : Workl
         RestorePoint point = RestorePoint.AtTime(SimulatedProcess.Origin + Now);
         await World.Timeline.DelayAsync(Margin);
         await AddAsync();
-        Task reading = WhileBusyAsync(2, () => Clients.CallOnceAsync<string[]>(Diary, "state"));
+        Task reading = WhileBusyAsync(2, ReadAsync);
         await RestoreAsync(point);
         _later = await AddAsync();
         await reading;
@@ -51,6 +51,20 @@ internal sealed class RestoreWorkload(Simulation world, Clients clients) : Workl
             $"A restore keeps exactly the past, {string.Concat(_kept)}, and then {string.Concat(_later)} were added. "
                 + $"But it has {string.Concat(log)}."
         );
+    }
+
+    /// <summary>A restore fails the calls that the program has accepted and not completed.</summary>
+    private async Task ReadAsync()
+    {
+        try
+        {
+            await Clients.CallOnceAsync<string[]>(Diary, "state");
+        }
+        catch (ProgramRejectedException failure)
+            when (failure.Message.Contains("was restored", StringComparison.Ordinal))
+        {
+            World.Log.Write("client", "has lost a call to the restore", Diary.Name);
+        }
     }
 
     private async Task<string[]> AddAsync()

@@ -168,8 +168,16 @@ internal sealed class SimulatedNode : ILogger
         _world.Log.Write(_name, $"logs: {text}", program);
         if (eventId.Name == "ProgramFaulted")
             _world.CheckQuarantine(program, text);
-        else if (logLevel >= LogLevel.Error && !ExpectedErrors.Contains(eventId.Name) && !IsInjected(exception))
+        else if (logLevel >= LogLevel.Error && !IsExpected(eventId, exception))
             _world.Log.Fail(program, $"{this} has logged an error: {text} {exception}");
+    }
+
+    private bool IsExpected(EventId error, Exception? failure)
+    {
+        // Until it renews its lease, a node can ask for the code of a version that a rewind has taken back.
+        bool mayHaveMetRewind = _world.Store.MayHaveLost(_world.Timeline.Now - LeasePolicy.Duration);
+        bool isLostCode = failure is StoreDamagedException && mayHaveMetRewind;
+        return ExpectedErrors.Contains(error.Name) || IsInjected(failure) || isLostCode;
     }
 
     private bool IsInjected(Exception? failure) =>

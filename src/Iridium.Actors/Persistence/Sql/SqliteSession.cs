@@ -125,11 +125,9 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
     {
         if (!_statements.TryGetValue(statement.Sql, out PreparedStatement? prepared))
         {
-            if (
-                IsBusy(
-                    raw.sqlite3_prepare_v2(_handle, SqlDialect.Sqlite.Translate(statement.Sql), out sqlite3_stmt handle)
-                )
-            )
+            string sql = SqlDialect.Sqlite.Translate(statement.Sql);
+            int result = raw.sqlite3_prepare_v2(_handle, sql, out sqlite3_stmt handle);
+            if (IsBusy(result))
                 return false;
             _statements.Add(statement.Sql, prepared = new PreparedStatement(handle));
         }

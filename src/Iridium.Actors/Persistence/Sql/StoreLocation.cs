@@ -91,11 +91,11 @@ internal sealed class StoreLocation
     {
         if (string.IsNullOrEmpty(settings.Host))
             throw Invalid("it names no host");
-        if (
+        bool hasMergedSettings =
             settings.Host.AsSpan().ContainsAny('=', '@')
             || MentionsPassword(settings.Database)
-            || MentionsPassword(settings.Username)
-        )
+            || MentionsPassword(settings.Username);
+        if (hasMergedSettings)
         {
             throw Invalid("its settings are not separated by semicolons");
         }

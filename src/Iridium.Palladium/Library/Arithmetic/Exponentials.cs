@@ -88,13 +88,12 @@ internal static class Exponentials
         if (exponent == 0.5)
             return Math.Sqrt(number);
         bool isNegative = number < 0 && Math.Abs(exponent) < 9007199254740992 && (long)exponent % 2 != 0;
-        if (
-            double.IsNormal(number)
-            && exponent is not (3 or 4)
-            && Estimates.Log(Math.Abs(number)) * exponent is var product
-            && TryEstimateExp(product, Estimates.Error * (1 + Math.Abs(product.High)), out double estimate)
-        )
-            return isNegative ? -estimate : estimate;
+        if (double.IsNormal(number) && exponent is not (3 or 4))
+        {
+            DoubleDouble product = Estimates.Log(Math.Abs(number)) * exponent;
+            if (TryEstimateExp(product, Estimates.Error * (1 + Math.Abs(product.High)), out double estimate))
+                return isNegative ? -estimate : estimate;
+        }
         // Only multiplication gets a result exactly that is halfway between two floats.
         if (isInteger && exponent > 0 && exponent * (Math.Abs(Math.ILogB(number)) + 1) < 900)
             return Multiply(number, (int)exponent);
@@ -149,12 +148,12 @@ internal static class Exponentials
         double size = Math.Abs(number);
         if (size > 22)
             return Math.Sign(number);
-        if (
-            size > 0.125
-            && Estimates.Exp(2 * size, out double scale).Scale(scale) is var exponential
-            && Estimates.TryRound((exponential - 1) / (exponential + 1), Estimates.Error, out double estimate)
-        )
-            return Math.CopySign(estimate, number);
+        if (size > 0.125)
+        {
+            DoubleDouble exponential = Estimates.Exp(2 * size, out double scale).Scale(scale);
+            if (Estimates.TryRound((exponential - 1) / (exponential + 1), Estimates.Error, out double estimate))
+                return Math.CopySign(estimate, number);
+        }
         DoubleDouble growth = size < 0.25 ? Small(2 * size) : Exp(2 * size, out int power) * Power(power) - 1;
         return Math.CopySign((growth / (growth + 2)).High, number);
     }

@@ -68,7 +68,8 @@ internal static class Trigonometry
 
     public static double Atan2(double y, double x)
     {
-        if (x == 0 || y == 0 || !double.IsFinite(x) || !double.IsFinite(y))
+        bool areFinite = double.IsFinite(x) && double.IsFinite(y);
+        if (x == 0 || y == 0 || !areFinite)
             return Math.Atan2(y, x);
         int power = Math.Max(Math.ILogB(x), Math.ILogB(y));
         (double nearX, double nearY) = (Math.ScaleB(x, -power), Math.ScaleB(y, -power));

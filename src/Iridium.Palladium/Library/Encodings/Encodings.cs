@@ -44,14 +44,10 @@ internal static class Encodings
             }
             else
             {
+                bool reportsRuns = errors is "strict" or "surrogateescape" or "surrogatepass" && codec is not WideCodec;
                 int end = offset;
                 do end += CodePoints.IsPair(text, end) ? 2 : 1;
-                while (
-                    errors is "strict" or "surrogateescape" or "surrogatepass"
-                    && codec is not WideCodec
-                    && end < text.Length
-                    && codec.Encode(Characters.CodeAt(text, end), room) == 0
-                );
+                while (reportsRuns && end < text.Length && codec.Encode(Characters.CodeAt(text, end), room) == 0);
                 if (!TryHandleError(ref call, bytes, codec, text, offset, end, errors))
                     return default;
                 offset = end;

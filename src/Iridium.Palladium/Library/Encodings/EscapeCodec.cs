@@ -78,19 +78,19 @@ internal sealed class EscapeCodec(bool isRaw) : Codec(isRaw ? "rawunicodeescape"
             length = 1;
             return '\\';
         }
-        if (
-            bytes.Length >= 2 + digits
-            && int.TryParse(
+        if (bytes.Length >= 2 + digits)
+        {
+            bool isNumber = int.TryParse(
                 bytes.Slice(2, digits),
                 NumberStyles.AllowHexSpecifier,
                 CultureInfo.InvariantCulture,
                 out int code
-            )
-            && code is >= 0 and <= 0x10FFFF
-        )
-        {
-            length = 2 + digits;
-            return code;
+            );
+            if (isNumber && code is >= 0 and <= 0x10FFFF)
+            {
+                length = 2 + digits;
+                return code;
+            }
         }
         while (length < Math.Min(2 + digits, bytes.Length) && char.IsAsciiHexDigit((char)bytes[length]))
             length++;

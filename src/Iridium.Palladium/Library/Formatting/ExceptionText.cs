@@ -86,17 +86,10 @@ internal static class ExceptionText
         [
             .. UnicodeDetails.Select((name, place) => Field(exception, name, translates ? place - 1 : place)),
         ];
-        if (
-            fields
-            is not [
-                var encoding,
-                var subject,
-                { IsInteger: true, Bits: var start },
-                { IsInteger: true, Bits: var end },
-                var why,
-            ]
-        )
+        if (fields is not [var encoding, var subject, { IsInteger: true } from, { IsInteger: true } to, var why])
             return false;
+        long start = from.Bits;
+        long end = to.Bits;
         if (translates && subject.Ref is string original)
             buffer.AppendAll("can't translate ", DescribeCharacters(meter, original, start, end));
         else if (Is(exception, ErrorKind.UnicodeEncodeError) && subject.Ref is string text)

@@ -285,11 +285,11 @@ internal ref struct PercentFormat
         if (isPlain && type is 's' or 'r' && !_isBytes)
         {
             int start = buffer.Length;
-            if (
+            bool isWritten =
                 type == 's'
                     ? Representation.TryAppendText(ref buffer, _machine, value)
-                    : Representation.TryAppend(ref buffer, _machine, value)
-            )
+                    : Representation.TryAppend(ref buffer, _machine, value);
+            if (isWritten)
                 return true;
             buffer.Truncate(start);
             return false;

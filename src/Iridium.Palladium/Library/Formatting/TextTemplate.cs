@@ -75,12 +75,12 @@ internal ref struct TextTemplate
             return;
         if (field.Conversion is not ('\0' or 'r' or 's' or 'a'))
             throw ProgramErrors.Value($"Unknown conversion specifier {field.Conversion}");
-        if (
-            path is null
-            && specification.Ref is string plain
-            && (TryWrite(ref result.Buffer, value, field.Conversion, plain) || HasRaised)
-        )
-            return;
+        if (path is null && specification.Ref is string plain)
+        {
+            bool isWritten = TryWrite(ref result.Buffer, value, field.Conversion, plain);
+            if (isWritten || HasRaised)
+                return;
+        }
         // User code can keep the keys and the specification, which were cut from the template.
         _machine.Meter.Take(
             ValueMachine.StringBytes(field.Name!.Length) + ValueMachine.StringBytes(field.Specification.Length)

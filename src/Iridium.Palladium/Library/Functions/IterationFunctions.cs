@@ -208,12 +208,11 @@ internal static class IterationFunctions
             call[0].Ref is ListObject or TupleObject or DictViewObject
             && call[0].Object!.Class != DictViewObject.Pairs
             && call[0].Object!.Class.IsBuiltIn;
-        if (
-            isPlainCollection
-            && Iterables.TryGet(ref call, call[0], out ReadOnlySpan<Value> items)
-            && total.TryAddAll(call.Meter, items)
-        )
-            return total.Result;
+        if (isPlainCollection && Iterables.TryGet(ref call, call[0], out ReadOnlySpan<Value> items))
+        {
+            if (total.TryAddAll(call.Meter, items))
+                return total.Result;
+        }
         if (!Iterables.TryOpen(ref call, call[0], out Value iterator))
             return call.Machine.Outcome == NativeOutcome.Nothing
                 ? call.Defer("sum_portions", call[0], call[1])

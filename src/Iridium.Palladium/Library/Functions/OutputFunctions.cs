@@ -126,11 +126,8 @@ internal static class OutputFunctions
         var buffer = new TextBuffer(call.Meter);
         if (ValueFormat.TryAppend(ref buffer, call.Machine, value, specification, isOwn))
             return buffer.Finish();
-        if (
-            call.Machine.Outcome == NativeOutcome.Nothing
-            && !isOwn
-            && Formatting.Representation.HasUserFormatting(call.Machine, value, "__format__")
-        )
+        bool mayCallMethod = call.Machine.Outcome == NativeOutcome.Nothing && !isOwn;
+        if (mayCallMethod && Formatting.Representation.HasUserFormatting(call.Machine, value, "__format__"))
         {
             buffer.Release();
             return call.Defer("format_by_method", value, specification);

@@ -61,12 +61,10 @@ internal static class PatternFunctions
     {
         ClassObject actual = Classes.Of(call[0]);
         call.Meter.Loop(actual.Mro.Length);
-        if (
-            call[1].Ref is not ClassObject type
-            || actual.OverridesClass
-            || actual == Classes.Method
-            || (type == actual ? true : InstanceChecks.TryDecide(call.Machine, call[0], type)) is not { } isInstance
-        )
+        if (call[1].Ref is not ClassObject type || actual.OverridesClass || actual == Classes.Method)
+            return MatchClassInPrelude(ref call);
+        bool? decision = type == actual ? true : InstanceChecks.TryDecide(call.Machine, call[0], type);
+        if (decision is not { } isInstance)
             return MatchClassInPrelude(ref call);
         if (!isInstance)
             return Value.None;
@@ -77,7 +75,8 @@ internal static class PatternFunctions
         {
             bool hasOnePattern = count == 1 && keywords.IsEmpty;
             bool isExactBuiltIn = type.IsBuiltIn && type == actual;
-            if (hasOnePattern && isExactBuiltIn && IsPlain(call[0]) && !call[0].IsNone)
+            bool matchesItself = hasOnePattern && isExactBuiltIn && IsPlain(call[0]) && !call[0].IsNone;
+            if (matchesItself)
                 return Parts(call.Meter, [call[0]]);
             if (
                 call.Machine.Members.FindMember(type, "__match_args__").Ref is not TupleObject order

@@ -70,7 +70,7 @@ internal sealed class MappingProxy(DictObject dict) : LibraryObject(Type), IComp
                 // The dict of a class must never reach the program, whose changes to it would bypass the caches of
                 // attributes.
                 if (name is "__or__" or "__ror__" && call[1].Ref is MappingProxy other)
-                    arguments[1] = dict.Class.IsBuiltIn ? other.Dict : DictMembers.Copy(call.Meter, other.Dict);
+                    arguments[1] = dict.Class.IsBuiltIn ? other.Dict : DictObject.CopyOf(call.Meter, other.Dict);
                 return call.Call(method, arguments);
             });
         }

@@ -41,11 +41,8 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
         if (!IsPart(left) || !IsPart(right))
             return SingletonObject.NotImplemented;
         Meter meter = call.Meter;
-        if (
-            left.Ref is ClassObject
-            && (right.IsNone ? Classes.None : right) is { Ref: ClassObject } second
-            && second.Ref != left.Ref
-        )
+        Value second = right.IsNone ? Classes.None : right;
+        if (left.Ref is ClassObject && second.Ref is ClassObject && second.Ref != left.Ref)
         {
             meter.Take(TupleObject.BytesFor(2));
             return new UnionType(new TupleObject(left, second));

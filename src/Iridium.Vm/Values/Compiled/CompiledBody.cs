@@ -149,12 +149,12 @@ internal sealed unsafe class CompiledBody
     internal int Fallback(ValueMachine machine, Value* locals, int depth, int at)
     {
         Op* op = _start + at;
-        if (
-            _misses < MaxMisses
-            && _tiering.Record(machine, op) != _assumed[at].Seen
-            && Interlocked.Increment(ref _misses) == MaxMisses
-        )
-            _tiering.Discard();
+        if (_misses < MaxMisses && _tiering.Record(machine, op) != _assumed[at].Seen)
+        {
+            int misses = Interlocked.Increment(ref _misses);
+            if (misses == MaxMisses)
+                _tiering.Discard();
+        }
         return machine.Perform(op) ? at + 1 : Continue(machine, locals, depth);
     }
 

@@ -123,11 +123,10 @@ internal sealed class ClassFactory(ValueMachine machine)
         DictObject members = made.Attributes!;
         for (int index = 0; index < members.End; index++)
         {
-            if (
+            bool mayHaveHook =
                 members.IsAt(index)
-                && members.ItemAt(index).Ref is LibraryObject or HeapObject { Class.IsBuiltIn: false }
-                && machine.Members.FindMember(members.ItemAt(index), "__set_name__").IsBound
-            )
+                && members.ItemAt(index).Ref is LibraryObject or HeapObject { Class.IsBuiltIn: false };
+            if (mayHaveHook && machine.Members.FindMember(members.ItemAt(index), "__set_name__").IsBound)
                 return true;
         }
         return false;

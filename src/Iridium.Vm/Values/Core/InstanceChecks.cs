@@ -16,13 +16,10 @@ internal static class InstanceChecks
             wanted.Class == Classes.Type ? default : machine.Members.FindMember(wanted.Class, "__instancecheck__");
         if (check.Ref is null or NativeFunction { Owner: "type" })
             return actual.IsSubclassOf(wanted);
-        if (
-            !machine.IsLibraryFunction(check, "ABCMeta.__instancecheck__")
-            || !machine.IsLibraryFunction(
-                machine.Members.FindMember(wanted.Class, "__subclasscheck__"),
-                "ABCMeta.__subclasscheck__"
-            )
-        )
+        if (!machine.IsLibraryFunction(check, "ABCMeta.__instancecheck__"))
+            return null;
+        Value subclassCheck = machine.Members.FindMember(wanted.Class, "__subclasscheck__");
+        if (!machine.IsLibraryFunction(subclassCheck, "ABCMeta.__subclasscheck__"))
             return null;
         // The class keeps its earlier results.
         return

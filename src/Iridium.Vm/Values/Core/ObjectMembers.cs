@@ -45,7 +45,8 @@ internal static class ObjectMembers
                 $"object.__new__(X): X is not a type object ({Classes.Of(call[0]).FullName})"
             );
         bool hasArguments = call.Object<TupleObject>(1).Count + call.Object<DictObject>(2).Count > 0;
-        if (hasArguments && (type == Classes.None || type == Classes.Ellipsis || type == Classes.NotImplemented))
+        bool isSingleton = type == Classes.None || type == Classes.Ellipsis || type == Classes.NotImplemented;
+        if (hasArguments && isSingleton)
             return call.Raise(ErrorKind.TypeError, $"{type.Name} takes no arguments");
         if (type == Classes.None)
             return Value.None;

@@ -15,11 +15,9 @@ internal static unsafe partial class FastPaths
 
     public static bool SetAttribute(InlineCache caches, object? target, Value value)
     {
-        if (
-            target is not InstanceObject instance
-            || caches.For(instance.Shape) is not { } found
-            || (uint)found.Slot >= (uint)instance.Capacity
-        )
+        if (target is not InstanceObject instance || caches.For(instance.Shape) is not { } found)
+            return false;
+        if ((uint)found.Slot >= (uint)instance.Capacity)
             return false;
         if (found.After != instance.Shape)
             instance.Shape = found.After!;
@@ -151,7 +149,8 @@ internal static unsafe partial class FastPaths
     {
         const int MaxBytes = 500;
         bool isReversed = step is { IsInteger: true, Bits: -1 };
-        if (!(from.IsInteger || from.IsNone) || !(to.IsInteger || to.IsNone) || !(isReversed || step.IsNone))
+        bool hasPlainBounds = (from.IsInteger || from.IsNone) && (to.IsInteger || to.IsNone);
+        if (!hasPlainBounds || !(isReversed || step.IsNone))
             return default;
         var text = source.Ref as string;
         ReadOnlySpan<Value> items = default;
@@ -277,12 +276,11 @@ internal static unsafe partial class FastPaths
     /// </summary>
     public static ref Value ItemsToUnpack(ValueMachine machine, object? source, int count)
     {
-        if (
-            source is TupleObject tuple
-            && tuple.Count == count
-            && (tuple.Shape == machine.TupleShape || !tuple.Class.Has(ClassTraits.Iteration))
-        )
-            return ref MemoryMarshal.GetReference(tuple.Items);
+        if (source is TupleObject tuple && tuple.Count == count)
+        {
+            if (tuple.Shape == machine.TupleShape || !tuple.Class.Has(ClassTraits.Iteration))
+                return ref MemoryMarshal.GetReference(tuple.Items);
+        }
         return ref source is ListObject list && list.Length == count && list.Shape == machine.ListShape
             ? ref MemoryMarshal.GetReference(list.Items)
             : ref Unsafe.NullRef<Value>();

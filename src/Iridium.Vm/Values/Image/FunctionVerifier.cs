@@ -33,19 +33,17 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
         bool constantsExist =
             (uint)(head.Documentation + 1) <= (uint)constants.Length
             && (uint)(head.Defaults + 1) <= (uint)constants.Length;
-        if (!parametersFit || !constantsExist || head.Defaults >= 0 && constants[head.Defaults].Ref is not TupleObject)
+        bool isConsistent =
+            parametersFit && constantsExist && (head.Defaults < 0 || constants[head.Defaults].Ref is TupleObject);
+        if (!isConsistent)
             throw Invalid(ImageErrorKind.Data, head, 0, "has inconsistent parameters");
         UsedConstants = Math.Max(UsedConstants, Math.Max(head.Documentation, head.Defaults) + 1);
         foreach ((_, byte register) in head.Variables)
             CheckRegister(head, 0, register);
         foreach (HandlerRange range in head.Handlers)
         {
-            if (
-                range.First < 0
-                || range.First > range.End
-                || range.End > head.Length
-                || (uint)range.Handler >= (uint)head.Length
-            )
+            bool coversCode = range.First >= 0 && range.First <= range.End && range.End <= head.Length;
+            if (!coversCode || (uint)range.Handler >= (uint)head.Length)
                 throw Invalid(ImageErrorKind.Target, head, 0, "has a handler outside of its code");
             CheckRegister(head, range.Handler, range.Register);
         }
@@ -156,12 +154,12 @@ internal sealed class FunctionVerifier(Value[] constants, int globals, FunctionB
 
     private void CheckNames(FunctionCode head, int index, long constant, int count)
     {
-        if (
-            (ulong)constant >= (ulong)constants.Length
-            || constants[constant].Ref is not TupleObject names
-            || names.Count > count
-            || names.Items.ToArray().Any(name => name.String is null)
-        )
+        bool isValid =
+            (ulong)constant < (ulong)constants.Length
+            && constants[constant].Ref is TupleObject names
+            && names.Count <= count
+            && names.Items.ToArray().All(name => name.String is not null);
+        if (!isValid)
             throw Invalid(
                 ImageErrorKind.Data,
                 head,

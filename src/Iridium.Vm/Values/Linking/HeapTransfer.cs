@@ -78,11 +78,9 @@ internal sealed class HeapTransfer(ValueMachine source, ValueMachine roots, Relo
     /// <exception cref="ImageException">The layouts differ.</exception>
     public void CheckLayout(HeapObject item)
     {
-        if (
-            !item.Class.IsBuiltIn
-            && _replacements.GetValueOrDefault(item.Class) is { } replacement
-            && (replacement as ClassObject)?.Layout != item.Class.Layout
-        )
+        if (item.Class.IsBuiltIn || _replacements.GetValueOrDefault(item.Class) is not { } replacement)
+            return;
+        if ((replacement as ClassObject)?.Layout != item.Class.Layout)
             throw new ImageException(
                 ImageErrorKind.Data,
                 0,
@@ -110,16 +108,7 @@ internal sealed class HeapTransfer(ValueMachine source, ValueMachine roots, Relo
                 BytesObject bytes => new BytesObject([.. bytes.Bytes]),
                 BigIntegerObject big => new BigIntegerObject(big.Number),
                 ComplexObject complex => new ComplexObject(complex.Number),
-                _ => CopyOf((SetObject)item),
+                _ => SetObject.CopyOf(Meter.Unlimited(), (SetObject)item, isFrozen: true),
             };
-
-        static HeapObject CopyOf(SetObject set)
-        {
-            var meter = Meter.Unlimited();
-            var copy = new SetObject(meter, isFrozen: true);
-            for (int index = 0; index < set.End; index++)
-                copy.AddFrom(meter, set, index);
-            return copy;
-        }
     }
 }

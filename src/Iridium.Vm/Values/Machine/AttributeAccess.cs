@@ -40,12 +40,12 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
         )
             return default;
         // A module can create attributes on first access.
-        if (
-            machine.Outcome == NativeOutcome.Nothing
-            && target.Ref is ModuleObject module
-            && machine.Modules.GetVariable(module, "__getattr__") is { IsBound: true } maker
-        )
-            return machine.Call(maker, name);
+        if (machine.Outcome == NativeOutcome.Nothing && target.Ref is ModuleObject module)
+        {
+            Value maker = machine.Modules.GetVariable(module, "__getattr__");
+            if (maker.IsBound)
+                return machine.Call(maker, name);
+        }
         Value fallback = machine.Members.FindSpecial(type, "__getattr__");
         if (!fallback.IsBound)
             return found;
@@ -59,12 +59,12 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
     public Value GetAttribute(Value target, string name)
     {
         // The module type has only special names.
-        if (
-            target.Ref is ModuleObject { Class.IsBuiltIn: true } module
-            && name is not ['_', ..]
-            && machine.Modules.GetVariable(module, name) is { IsBound: true } member
-        )
-            return member;
+        if (target.Ref is ModuleObject { Class.IsBuiltIn: true } module && name is not ['_', ..])
+        {
+            Value member = machine.Modules.GetVariable(module, name);
+            if (member.IsBound)
+                return member;
+        }
         Value found = FindAttribute(target, name);
         return found.IsBound || machine.Outcome != NativeOutcome.Nothing ? found : RaiseNoAttribute(target, name);
     }
@@ -135,11 +135,8 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
     public Value FindInClass(ClassObject type, string name)
     {
         Value meta = machine.Members.FindMember(type.Class, name);
-        if (
-            meta.IsBound
-            && machine.Members.IsData(meta)
-            && (meta.Ref is not InstanceObject || machine.Members.FindMember(meta, "__get__").IsBound)
-        )
+        bool isData = meta.IsBound && machine.Members.IsData(meta);
+        if (isData && (meta.Ref is not InstanceObject || machine.Members.FindMember(meta, "__get__").IsBound))
             return Bind(meta, type, type.Class);
         Value member = machine.Members.FindMember(type, name);
         if (member.IsBound)
@@ -230,21 +227,17 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
         if (name == "__class__" && !machine.Members.FindUserMember(type, name).IsBound)
             return ChangeClass(target, value);
         Value member = machine.Members.FindMember(type, name);
-        if (
-            member.Object is { Class.IsBuiltIn: false }
-            && machine.Members.FindMember(member, value.IsBound ? "__set__" : "__delete__")
-                is { IsBound: true } descriptor
-        )
+        Value descriptor = member.Object is { Class.IsBuiltIn: false }
+            ? machine.Members.FindMember(member, value.IsBound ? "__set__" : "__delete__")
+            : default;
+        if (descriptor.IsBound)
             return value.IsBound
                 ? machine.Call(descriptor, member, target, value)
                 : machine.Call(descriptor, member, target);
         if (member.Ref is PropertyObject property)
         {
-            if (
-                !value.IsBound
-                && property is { Mark: HeapObject.Shared, Setter.IsNone: false }
-                && target.Ref is not LibraryObject
-            )
+            bool hasBuiltInSetter = property is { Mark: HeapObject.Shared, Setter.IsNone: false };
+            if (!value.IsBound && hasBuiltInSetter && target.Ref is not LibraryObject)
                 return DeleteBuiltIn(target, name, property.Setter);
             Value way = value.IsBound ? property.Setter : property.Deleter;
             if (way.IsNone)
@@ -264,17 +257,17 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
             );
         if (machine.Members.IsData(member))
             return machine.Raise(ErrorKind.AttributeError, value.IsBound ? "__set__" : "__delete__");
-        if (
-            name == "__dict__"
-            && target.Ref is HeapObject item and not ClassObject
-            && (type.Allows(name) || item is FunctionObject or ExceptionObject)
-        )
-            return ReplaceAttributes(
-                item,
-                value.IsBound ? value
-                    : item is InstanceObject ? new DictObject(Meter)
-                    : Value.None
-            );
+        if (name == "__dict__" && target.Ref is HeapObject item and not ClassObject)
+        {
+            bool hasDictionary = type.Allows(name) || item is FunctionObject or ExceptionObject;
+            if (hasDictionary)
+                return ReplaceAttributes(
+                    item,
+                    value.IsBound ? value
+                        : item is InstanceObject ? new DictObject(Meter)
+                        : Value.None
+                );
+        }
         return value.IsBound ? Put(target, type, name, value) : Remove(target, name);
     }
 
@@ -317,11 +310,7 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
                     ? $"__class__ must be set to a class, not '{Classes.Of(value).Name}' object"
                     : "can't delete __class__ attribute"
             );
-        if (
-            target.Ref is not HeapObject { Class.IsBuiltIn: false } instance
-            || instance is ClassObject
-            || type.IsBuiltIn
-        )
+        if (target.Ref is not (HeapObject { Class.IsBuiltIn: false } instance and not ClassObject) || type.IsBuiltIn)
             return machine.Raise(
                 ErrorKind.TypeError,
                 "__class__ assignment only supported for mutable types or ModuleType subclasses"
@@ -436,11 +425,11 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
         if (name == "__module__")
             type.Module = value.String ?? "";
         type.OnMembersChanged(Meter, name, isResized: !before.IsBound);
-        if (
+        bool affectsCaches =
             !before.IsBound
             || InlineCacheFiller.InvalidatesCaches(before)
-            || InlineCacheFiller.InvalidatesCaches(value)
-        )
+            || InlineCacheFiller.InvalidatesCaches(value);
+        if (affectsCaches)
             machine.CacheFiller.InvalidateMembers();
     }
 
@@ -501,7 +490,10 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
     {
         const int MaxConvertedLength = 64;
         Value field = record.Get(name);
-        if (field.IsBound || isMember || name.Length > MaxConvertedLength || name.IndexOf('_') <= 0)
+        if (field.IsBound || isMember)
+            return field;
+        bool isSnakeCase = name.Length <= MaxConvertedLength && name.IndexOf('_') > 0;
+        if (!isSnakeCase)
             return field;
         Meter.Work(10);
         string[] words = name.Split('_', StringSplitOptions.RemoveEmptyEntries);

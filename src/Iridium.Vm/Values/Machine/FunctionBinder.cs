@@ -25,12 +25,8 @@ internal sealed class FunctionBinder(ValueMachine machine)
         if (names.Count == 0 && count <= code.Positional && code.Parameters.Length == code.Positional)
             return FillDefaults(function, window, count);
 
-        if (
-            names.Count == 0
-            && count >= code.Positional
-            && code.TakesRest
-            && code.Parameters.Length == code.Positional + (code.TakesKeywords ? 2 : 1)
-        )
+        bool endsWithRest = code.TakesRest && code.Parameters.Length == code.Positional + (code.TakesKeywords ? 2 : 1);
+        if (names.Count == 0 && count >= code.Positional && endsWithRest)
             return CollectRest(code, window, count);
         // A keyword-only default is found by hashing its name.
         if (function.Body.KeywordFuel is > 0 and var fuel)

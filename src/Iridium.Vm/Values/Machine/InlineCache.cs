@@ -159,10 +159,8 @@ internal sealed class InlineCache
     public bool TryLoadCallee(ValueMachine machine, Value target, ref Value callee)
     {
         HeapObject? item = target.Object;
-        if (
-            Place is MemberPlace.Method or MemberPlace.ClassMethod
-            && (OwnName is null || item is null || !OwnAttribute(machine, item).IsBound)
-        )
+        bool isMethod = Place is MemberPlace.Method or MemberPlace.ClassMethod;
+        if (isMethod && !IsHiddenByAttribute(machine, item))
         {
             FastPaths.Put(ref Unsafe.Add(ref callee, 1), Place == MemberPlace.Method ? target : Owner!);
             FastPaths.Put(ref callee, Member);
@@ -174,6 +172,10 @@ internal sealed class InlineCache
         FastPaths.Put(ref callee, found);
         return true;
     }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private bool IsHiddenByAttribute(ValueMachine machine, HeapObject? item) =>
+        OwnName is not null && item is not null && OwnAttribute(machine, item).IsBound;
 
     private Value OwnAttribute(ValueMachine machine, HeapObject target) =>
         target is InstanceObject instance

@@ -234,7 +234,8 @@ internal sealed unsafe class InlineCacheFiller(ValueMachine machine)
             return null;
         int slot = shape.Find(name);
         // No count includes the names in a shape, so they must not be those of a unit that can be released.
-        if (slot < 0 && Program.Loaded is not null && !CodePoints.IsShared(name) && Program.NumberOf(name) == -1)
+        bool mayBeOfUnit = slot < 0 && Program.Loaded is not null && !CodePoints.IsShared(name);
+        if (mayBeOfUnit && Program.NumberOf(name) == -1)
             return null;
         InlineCache cache = NewCache(op, shape);
         (cache.Slot, cache.After) = slot >= 0 ? (slot, shape) : (shape.Count, shape.With(name, Meter));

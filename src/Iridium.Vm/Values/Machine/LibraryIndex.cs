@@ -116,10 +116,11 @@ internal sealed class LibraryIndex
             OperatorNames names = OperatorNames.Of((Opcode)((int)Opcode.Addv + index / 2));
             bool isInPlace = index % 2 == 1 && Find(type, names.InPlace).IsBound;
             // Adding to a total has its own rules.
+            if (type == RunningTotal.Type)
+                continue;
+            Value member = Find(type, isInPlace ? names.InPlace : names.Method);
             if (
-                type != RunningTotal.Type
-                && Find(type, isInPlace ? names.InPlace : names.Method).Ref
-                    is NativeFunction { IsMethod: true, ParameterCount: 2 } method
+                member.Ref is NativeFunction { IsMethod: true, ParameterCount: 2 } method
                 && method.NeedsOnlyDefaults(2, 2)
             )
                 operators[index] = (method, isInPlace ? ReturnKind.InPlace : ReturnKind.Operator);

@@ -99,12 +99,14 @@ internal sealed unsafe class MemberLookup(ValueMachine machine)
                 if ((own.Seed == Meter.Heap.Seed ? own.Find(name, hash) : own.Find(name)) is >= 0 and var index)
                     return new(own.ItemAt(index), one, index);
             }
-            else if (
-                machine.LibraryIndex.Find(one, name).IsBound
-                && machine.Library.Members.TryGetValue(one, out var members)
-                && members.TryGetValue(name, out Value member)
-            )
-                return new(member);
+            else if (machine.LibraryIndex.Find(one, name).IsBound)
+            {
+                if (
+                    machine.Library.Members.TryGetValue(one, out var members)
+                    && members.TryGetValue(name, out Value member)
+                )
+                    return new(member);
+            }
         }
         return default;
     }

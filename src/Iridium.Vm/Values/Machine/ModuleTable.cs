@@ -167,12 +167,13 @@ internal sealed class ModuleTable(ValueMachine machine)
         // Each module hashes the name.
         Meter.Loop(All.Length * (1L + name.Length / 16));
         for (int module = 0; module < All.Length; module++)
-            if (
-                !Program.Modules[module].IsLibrary
-                && Program.SlotOf(module, name) is >= 0 and var slot
-                && (!machine.Globals[slot].IsBound || PlainData.AreSame(Meter, machine.Globals[slot], before))
-            )
+        {
+            int slot = Program.Modules[module].IsLibrary ? -1 : Program.SlotOf(module, name);
+            if (slot < 0)
+                continue;
+            if (!machine.Globals[slot].IsBound || PlainData.AreSame(Meter, machine.Globals[slot], before))
                 machine.Globals[slot] = value;
+        }
     }
 
     /// <summary>Returns a copy of a module's variables, for <c>globals()</c> and <c>vars(module)</c>.</summary>
@@ -303,11 +304,9 @@ internal sealed class ModuleTable(ValueMachine machine)
             own.Identity = module.Identity;
             for (int index = 0; module.Attributes is { } attributes && index < attributes.End; index++)
             {
-                if (
-                    attributes.IsAt(index)
-                    && attributes.KeyAt(index).String is { } name
-                    && Program.SlotOf(own.Number, name) < 0
-                )
+                if (!attributes.IsAt(index) || attributes.KeyAt(index).String is not { } name)
+                    continue;
+                if (Program.SlotOf(own.Number, name) < 0)
                     (own.Attributes ??= new DictObject(Meter)).Set(Meter, name, attributes.ItemAt(index));
             }
             replacements[module] = own;

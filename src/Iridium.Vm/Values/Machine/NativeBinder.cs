@@ -174,7 +174,8 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
         if (Name == "type")
             return Fail("type() takes 1 or 3 arguments");
         bool hasOptions = _parameters.Names.Length > _parameters.Positional;
-        if (_parameters.PositionalOnly < _parameters.Positional && max > 0 && !(Name is "int" or "str" && given > max))
+        bool takesNames = _parameters.PositionalOnly < _parameters.Positional && max > 0;
+        if (takesNames && !(Name is "int" or "str" && given > max))
         {
             if (given + self < _parameters.PositionalOnly)
                 return Fail(
@@ -189,7 +190,8 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
         }
         if (max == 0 && hasOptions)
             return Fail($"{Name}() takes no positional arguments");
-        if (least == max && max <= 1 && !hasOptions && function.Name != "__new__")
+        bool takesNoneOrOne = least == max && max <= 1 && !hasOptions;
+        if (takesNoneOrOne && function.Name != "__new__")
             return Fail($"{FullName}() takes {(max == 0 ? "no arguments" : "exactly one argument")} ({given} given)");
         string bound =
             least == max ? $"{max}"

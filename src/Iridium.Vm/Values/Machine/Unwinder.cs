@@ -185,11 +185,9 @@ internal sealed unsafe class Unwinder(ValueMachine machine)
                 return true;
             if (IsEnding(depth))
                 return false;
-            if (
-                isEnd && machine.Frames[depth].Kind is ReturnKind.Next or ReturnKind.Delegate or ReturnKind.Close
-                || machine.Frames[depth].Generator is not null
-                || machine.Frames[depth].Kind == ReturnKind.Module
-            )
+            ReturnKind kind = machine.Frames[depth].Kind;
+            bool endsIteration = isEnd && kind is ReturnKind.Next or ReturnKind.Delegate or ReturnKind.Close;
+            if (endsIteration || machine.Frames[depth].Generator is not null || kind == ReturnKind.Module)
                 return true;
         }
         return false;

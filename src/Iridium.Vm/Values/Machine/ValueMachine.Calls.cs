@@ -214,10 +214,8 @@ public sealed unsafe partial class ValueMachine
     {
         var generator = new GeneratorObject(body, registers);
         Meter.Take(generator.Size);
-        if (
-            (IsConsumedByLoop(kind) || body.Code.Handlers.Length > 0 && IsConsumedByBuiltIn(kind))
-            && !Program.Modules[body.Code.Module].IsLibrary
-        )
+        bool isConsumed = IsConsumedByLoop(kind) || body.Code.Handlers.Length > 0 && IsConsumedByBuiltIn(kind);
+        if (isConsumed && !Program.Modules[body.Code.Module].IsLibrary)
             generator.Identity = GeneratorObject.Anonymous;
         return generator;
     }

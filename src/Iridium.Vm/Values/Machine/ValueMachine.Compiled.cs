@@ -149,7 +149,8 @@ public sealed unsafe partial class ValueMachine
     {
         var function = (FunctionObject)callee->Ref!;
         FunctionBody body = function.Body;
-        if (!body.MakesGenerator || count != body.FirstCell || count != body.Positional || body.CellsFuel != 0)
+        bool bindsDirectly = count == body.FirstCell && count == body.Positional && body.CellsFuel == 0;
+        if (!body.MakesGenerator || !bindsDirectly)
             return PerformCall(op);
         body.Prepare();
         BeginInstruction(op);
@@ -214,7 +215,9 @@ public sealed unsafe partial class ValueMachine
     internal bool TryPopDirect(int depth, Op* op, object? result)
     {
         ref Frame frame = ref Frames[depth];
-        if (frame.IsSpecial || result is null || frame.Kind != ReturnKind.Store && !IsUsual(frame.Kind, result))
+        if (frame.IsSpecial || result is null)
+            return false;
+        if (frame.Kind != ReturnKind.Store && !IsUsual(frame.Kind, result))
             return false;
         PopDirect(ref frame, op);
         return true;
@@ -295,11 +298,9 @@ public sealed unsafe partial class ValueMachine
             return null;
         if (function.Code.TakesRest)
         {
-            if (
-                !names.IsEmpty
-                || callee is ClassObject
-                || !TryCollectRest(locals, function, self, Locals.Range(arguments, count))
-            )
+            if (!names.IsEmpty || callee is ClassObject)
+                return null;
+            if (!TryCollectRest(locals, function, self, Locals.Range(arguments, count)))
                 return null;
         }
         else
@@ -307,17 +308,13 @@ public sealed unsafe partial class ValueMachine
             if (self + positional > body.Positional || self + count > body.FirstCell)
                 return null;
             Locals.Load(locals + self, ref *arguments, positional);
-            if (
-                self + positional < body.FirstCell
-                && !FastPaths.TryFindParameters(
-                    Locals.Range(locals, body.Registers),
-                    function,
-                    self + positional,
-                    Locals.Range(arguments + positional, names.Length),
-                    names
-                )
-            )
-                return null;
+            if (self + positional < body.FirstCell)
+            {
+                Span<Value> parameters = Locals.Range(locals, body.Registers);
+                Span<Value> named = Locals.Range(arguments + positional, names.Length);
+                if (!FastPaths.TryFindParameters(parameters, function, self + positional, named, names))
+                    return null;
+            }
         }
         if (callee is BoundMethod bound)
             Locals.Store(locals, bound.Self);
@@ -337,12 +334,8 @@ public sealed unsafe partial class ValueMachine
     {
         int named = function.Body.Positional - self;
         bool takesKeywords = function.Code.TakesKeywords;
-        if (
-            named < 0
-            || arguments.Length < named
-            || arguments.Length >= FreeArguments
-            || ShortcutOf(function) is not null
-        )
+        bool argumentsFit = named >= 0 && arguments.Length >= named && arguments.Length < FreeArguments;
+        if (!argumentsFit || ShortcutOf(function) is not null)
             return false;
         long bytes = TupleObject.BytesFor(arguments.Length - named);
         if (!Meter.HasRoom(bytes + HashTable.EmptyBytes))
@@ -366,11 +359,9 @@ public sealed unsafe partial class ValueMachine
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal int TryPushGenerator(Value* locals, int entry, int registers, Op* call, GeneratorObject generator)
     {
-        if (
-            generator.IsRunning | generator.IsCompleted
-            || generator.Handled is not null
-            || !HasRoomForCall(locals, entry, registers)
-        )
+        if (generator.IsRunning | generator.IsCompleted || generator.Handled is not null)
+            return 0;
+        if (!HasRoomForCall(locals, entry, registers))
             return 0;
         int depth = PushDirect(locals, entry, registers, call);
         ref Frame frame = ref Frames[depth];

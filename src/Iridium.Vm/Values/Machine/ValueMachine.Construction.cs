@@ -168,8 +168,7 @@ public sealed unsafe partial class ValueMachine
                 // __new__ and __init__ get the same arguments.
                 PutFirst(type, window, count);
                 if (
-                    Members.FindMember(type, "__new__").Ref is CallShortcut shortcut
-                    && !Members.FindOverride(type, "__init__").IsBound
+                    ShortcutOfNew(type) is { } shortcut
                     && TryShortcut(shortcut, kind, window, count + 1, names) is { } isDone
                 )
                     return isDone;
@@ -181,6 +180,13 @@ public sealed unsafe partial class ValueMachine
         Register(Next->A) = instance;
         return Enter(ReturnKind.Construct, initializer, window, count + 1, names);
     }
+
+    /// <summary>Returns a class's shortcut for <c>__new__</c>, unless <c>__init__</c> must run too.</summary>
+    private CallShortcut? ShortcutOfNew(ClassObject type) =>
+        Members.FindMember(type, "__new__").Ref is CallShortcut shortcut
+        && !Members.FindOverride(type, "__init__").IsBound
+            ? shortcut
+            : null;
 
     private bool ThrowAbout(string before, ClassObject type, string after) =>
         Throw(ErrorKind.TypeError, $"{before}{type.Name}{after}");

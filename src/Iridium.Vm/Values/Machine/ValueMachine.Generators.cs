@@ -29,11 +29,9 @@ public sealed unsafe partial class ValueMachine
     /// </summary>
     internal Value CloseIfDropped(ref Value argument)
     {
-        if (
-            argument.Ref is not GeneratorObject { HasStarted: true, IsCompleted: false, IsRunning: false } generator
-            || generator.Class != Classes.Generator
-            || Exceptions.HandlerAt(generator.Body, generator.Instruction) is null
-        )
+        if (argument.Ref is not GeneratorObject { HasStarted: true, IsCompleted: false, IsRunning: false } generator)
+            return Value.None;
+        if (generator.Class != Classes.Generator || Exceptions.HandlerAt(generator.Body, generator.Instruction) is null)
             return Value.None;
         argument = Value.None;
         return GeneratorSearch.Finds(this, item => item == generator) == false
@@ -67,7 +65,8 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Resumes a generator until it yields or completes.</summary>
     private bool Resume(ReturnKind kind, GeneratorObject generator, Value sent)
     {
-        if (generator.IsRunning || generator.IsCompleted || !generator.HasStarted && !sent.IsNone)
+        bool isSentTooEarly = !generator.HasStarted && !sent.IsNone;
+        if (generator.IsRunning || generator.IsCompleted || isSentTooEarly)
             return RejectResume(kind, generator);
         if (!Reopen(kind, generator))
             return false;
@@ -259,11 +258,9 @@ public sealed unsafe partial class ValueMachine
     private int YieldInPlace(ref Frame frame, ref Value r, Op* op, long budget)
     {
         Op* loop = frame.Call;
-        if (
-            budget - loop->E <= (long)(op + 1)
-            || frame.Handled is not null
-            || frame.Generator is not { Body.MayYieldInPlace: true, Handled: null } generator
-        )
+        if (budget - loop->E <= (long)(op + 1) || frame.Handled is not null)
+            return 0;
+        if (frame.Generator is not { Body.MayYieldInPlace: true, Handled: null } generator)
             return 0;
         Value* locals = Frames[Depth - 1].Locals;
         Span<Value> caller = RegistersOf(ref Frames[Depth - 1], frame.CallerBase);

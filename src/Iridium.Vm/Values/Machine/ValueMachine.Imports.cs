@@ -22,13 +22,12 @@ public sealed unsafe partial class ValueMachine
                     "attempted relative import with no known parent package"
                 )
             );
-        if (
-            IsInUserCode
-            && Modules.Find(ImportModule) is { } imports
-            && Modules.IsInternal(ImportModule)
-            && Modules.GetVariable(imports, "load") is { IsBound: true } load
-        )
-            return Invoke(ReturnKind.Store, load, [name]);
+        if (IsInUserCode && Modules.Find(ImportModule) is { } imports && Modules.IsInternal(ImportModule))
+        {
+            Value load = Modules.GetVariable(imports, "load");
+            if (load.IsBound)
+                return Invoke(ReturnKind.Store, load, [name]);
+        }
         Meter.Scan<char>(name.Length);
         for (int dot = name.IndexOf('.'); ; dot = name.IndexOf('.', dot + 1))
         {

@@ -301,10 +301,11 @@ public sealed unsafe partial class ValueMachine
             if (!more.IsAt(index))
                 continue;
             Value key = more.KeyAt(index);
-            if (op->C == 1 && key.String is { } name && target.TryFind(Meter, key, out int known) && known >= 0)
+            bool isKeyword = op->C == 1 && key.String is not null;
+            if (isKeyword && target.TryFind(Meter, key, out int known) && known >= 0)
                 return Throw(
                     ErrorKind.TypeError,
-                    $"{NameOfCallee(op)} got multiple values for keyword argument '{name}'"
+                    $"{NameOfCallee(op)} got multiple values for keyword argument '{key.String}'"
                 );
             if (!target.TrySet(Meter, key, more.ItemAt(index)))
                 return Invoke(ReturnKind.Discard, Prelude.Get("dict_update"), [target, source]);

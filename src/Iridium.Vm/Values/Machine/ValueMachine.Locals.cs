@@ -204,16 +204,15 @@ public sealed unsafe partial class ValueMachine
                 bool isDead =
                     register >= count
                     || register >= body.Variables && register != result && !IsLive(body, depth, instruction, register);
-                if (register < count && (isDead || frame.IsOffStack(register)) && !IsArgument(first + register))
+                bool isUnusedOnStack = register < count && (isDead || frame.IsOffStack(register));
+                if (isUnusedOnStack && !IsArgument(first + register))
                     Stack[first + register] = default;
                 if (!isDead && frame.IsOffStack(register))
                     continue;
                 if (register < frame.InPlace?.Length)
                     frame.InPlace[register] = default;
-                if (
-                    frame.Locals is not null
-                    && !(isCalling && register > result && frame.Locals + register < _argumentsEnd)
-                )
+                bool isPassedOn = isCalling && register > result && frame.Locals + register < _argumentsEnd;
+                if (frame.Locals is not null && !isPassedOn)
                     frame.Locals[register] = default;
             }
         }

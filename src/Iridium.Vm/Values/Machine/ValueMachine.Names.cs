@@ -138,15 +138,15 @@ public sealed unsafe partial class ValueMachine
     {
         Value target = Register(op->A);
         string name = NameOf(op);
-        if (
-            target.Ref is InstanceObject instance
-            && CacheFiller.CacheAssignment(op, instance.Shape, name) is { } cache
-            && cache.Slot < instance.Capacity
-        )
+        if (target.Ref is InstanceObject instance)
         {
-            instance.SlotAt(cache.Slot) = Register(op->B);
-            instance.Shape = cache.After!;
-            return Complete(ReturnKind.Discard, Value.None);
+            InlineCache? cache = CacheFiller.CacheAssignment(op, instance.Shape, name);
+            if (cache is not null && cache.Slot < instance.Capacity)
+            {
+                instance.SlotAt(cache.Slot) = Register(op->B);
+                instance.Shape = cache.After!;
+                return Complete(ReturnKind.Discard, Value.None);
+            }
         }
         // For the lookups in the class, which no instruction's cache saves.
         Meter.Work(2);

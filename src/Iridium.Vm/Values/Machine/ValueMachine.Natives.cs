@@ -21,12 +21,8 @@ public sealed unsafe partial class ValueMachine
             && FastPaths.CallBuiltIn(this, native.FastPath, ref Stack[window], count) is { IsBound: true } result
         )
             return Finish(ReturnKind.Store, result);
-        if (
-            native.FastPath == FastPath.Next
-            && count == 1
-            && Stack[window].Ref is GeneratorObject generator
-            && FastPaths.IsResumedByNext(generator)
-        )
+        bool isPlainNext = native.FastPath == FastPath.Next && count == 1;
+        if (isPlainNext && Stack[window].Ref is GeneratorObject generator && FastPaths.IsResumedByNext(generator))
             return Resume(ReturnKind.Store, generator, Value.None);
         return native.Parameters.TryComplete(Stack.AsSpan(window), ref count)
             ? Complete(ReturnKind.Store, RunOnStack(native, window, count))
@@ -117,11 +113,7 @@ public sealed unsafe partial class ValueMachine
                 return Complete(kind, default);
         }
         Value result = RunOnStack(native, window, parameters.Count);
-        if (
-            subclass is not null
-            && result.Ref is LibraryObject { Class.IsBuiltIn: true } made
-            && subclass.IsSubclassOf(made.Class)
-        )
+        if (result.Ref is LibraryObject { Class.IsBuiltIn: true } made && subclass?.IsSubclassOf(made.Class) == true)
             result = made.CopyAs(subclass);
         return Complete(kind, result);
     }
@@ -147,16 +139,15 @@ public sealed unsafe partial class ValueMachine
             count = 2;
             names = TupleObject.Empty;
         }
-        else if (
-            maker.Owner is "float" or "tuple" or "frozenset"
-            && names.Count > 0
-            && Members.FindUserMember(subclass, "__init__").IsBound
-        )
+        else if (names.Count > 0 && LeavesKeywordsToInitializer(maker, subclass))
         {
             count = positional;
             names = TupleObject.Empty;
         }
     }
+
+    private bool LeavesKeywordsToInitializer(NativeFunction maker, ClassObject subclass) =>
+        maker.Owner is "float" or "tuple" or "frozenset" && Members.FindUserMember(subclass, "__init__").IsBound;
 
     /// <summary>Whether the current function is user code.</summary>
     internal bool IsInUserCode => Depth > 0 && !Program.Modules[Function.Code.Module].IsLibrary;
@@ -171,12 +162,11 @@ public sealed unsafe partial class ValueMachine
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private Value RunBound(NativeFunction native, Span<Value> arguments)
     {
-        if (
-            native.Receiver is { } receiver
-            && !IsValidReceiver(native, receiver, arguments[0])
-            && FindInvalidReceiver(native, receiver, arguments[0]) is { } wrong
-        )
-            return Raise(ErrorKind.TypeError, wrong);
+        if (native.Receiver is { } receiver && !IsValidReceiver(native, receiver, arguments[0]))
+        {
+            if (FindInvalidReceiver(native, receiver, arguments[0]) is { } wrong)
+                return Raise(ErrorKind.TypeError, wrong);
+        }
         return RunChecked(native, arguments);
     }
 

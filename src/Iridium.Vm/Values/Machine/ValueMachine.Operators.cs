@@ -30,13 +30,10 @@ public sealed unsafe partial class ValueMachine
     private bool Binary(Op* op, ref Value r)
     {
         // Decimals, dates and sets. Between operands of one built-in type, the left one's method is always tried first.
-        if (
-            op->Plain != Opcode.Addiv
-            && FastPaths.At(ref r, op->B).Object is { } item
-            && item.Shape == FastPaths.At(ref r, op->C).Object?.Shape
-            && item.Class.IsBuiltIn
-            && LibraryIndex.OperatorOf(item.Class, op->Plain, IsInPlace(op)) is ({ } method, var kind)
-        )
+        if (op->Plain == Opcode.Addiv || FastPaths.At(ref r, op->B).Object is not { } item)
+            return BinaryOfAny(op, ref r);
+        bool areOfOneType = item.Shape == FastPaths.At(ref r, op->C).Object?.Shape && item.Class.IsBuiltIn;
+        if (areOfOneType && LibraryIndex.OperatorOf(item.Class, op->Plain, IsInPlace(op)) is ({ } method, var kind))
             return RunOperator(kind, method, item, FastPaths.At(ref r, op->C));
         return BinaryOfAny(op, ref r);
     }
@@ -98,7 +95,8 @@ public sealed unsafe partial class ValueMachine
     private bool Join(Op* op, string left, string right)
     {
         long length = (long)left.Length + right.Length;
-        if (left.Length > 0 && right.Length > 0 && (!Meter.TryTake(StringBytes(length)) || length > MaxStringLength))
+        bool allocates = left.Length > 0 && right.Length > 0;
+        if (allocates && (!Meter.TryTake(StringBytes(length)) || length > MaxStringLength))
             return ThrowMemory();
         Register(op->A) = left + right;
         return true;

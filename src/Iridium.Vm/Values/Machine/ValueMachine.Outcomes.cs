@@ -178,14 +178,12 @@ public sealed unsafe partial class ValueMachine
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal bool Finish(ReturnKind kind, Value result)
     {
-        if (
-            kind is not (ReturnKind.Store or ReturnKind.Next)
-            && (
-                kind is < ReturnKind.InPlace or > ReturnKind.OperatorLast
-                || result.Ref == SingletonObject.NotImplemented
-            )
-        )
-            return FinishOther(kind, result);
+        if (kind is not (ReturnKind.Store or ReturnKind.Next))
+        {
+            bool isOperator = kind is >= ReturnKind.InPlace and <= ReturnKind.OperatorLast;
+            if (!isOperator || result.Ref == SingletonObject.NotImplemented)
+                return FinishOther(kind, result);
+        }
         SetRegister(Next->A, result);
         return true;
     }

@@ -39,7 +39,8 @@ public sealed unsafe partial class ValueMachine
         ref Value callee = ref Register(op->A);
         Span<Value> arguments = Registers((ushort)(op->A + (op->C != 0 ? Op.Bytes : 0)), op->B + 1);
         ref Value first = ref arguments[0];
-        if (type.Shortcut is not { } shortcut || !type.IsCalledPlainly || op->C != 0 && first.IsBound)
+        bool hasReceiver = op->C != 0 && first.IsBound;
+        if (type.Shortcut is not { } shortcut || !type.IsCalledPlainly || hasReceiver)
             return null;
         bool initializes = type.Instantiation == Instantiation.Object;
         if (initializes)

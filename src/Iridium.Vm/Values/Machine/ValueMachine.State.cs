@@ -175,7 +175,8 @@ public sealed unsafe partial class ValueMachine
             int end = Frames[depth].Top;
             if (!isLast)
                 end = Math.Min(end, depth + 1 == Depth ? Base : Frames[depth + 2].CallerBase);
-            if (fields.IsReading && (first < 0 || at is null || at == Program.End))
+            bool isInCode = at is not null && at != Program.End;
+            if (fields.IsReading && (first < 0 || !isInCode))
                 throw Corrupt("The frames are inconsistent.");
             FunctionBody body = Program.FunctionAt(at);
             if (fields.IsReading && Frames[depth].Top != first + body.Registers)

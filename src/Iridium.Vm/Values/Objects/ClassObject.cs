@@ -469,13 +469,7 @@ internal sealed class ClassObject : HeapObject
         ClassTraits traits = ClassTraits.Known | (isUnhashable ? ClassTraits.Unhashable : 0);
         // A built-in base may lack __bool__ and __len__, so a mixin behind it can supply them.
         foreach ((string name, ClassTraits trait) in IsBuiltIn ? [] : TraitsByMember)
-            if (
-                IsInAnyUserClass(name)
-                && (
-                    trait is ClassTraits.Call or ClassTraits.Truth or ClassTraits.Length or ClassTraits.DataDescriptor
-                    || FindUserMember(name).IsBound
-                )
-            )
+            if (IsInAnyUserClass(name) && (MayComeFromMixin(trait) || FindUserMember(name).IsBound))
                 traits |= trait;
         if (
             hash.Ref is FunctionObject { Code.QualifiedName: "Enum.__hash__" } function
@@ -484,4 +478,7 @@ internal sealed class ClassObject : HeapObject
             traits |= ClassTraits.HashByName;
         return _traits = traits;
     }
+
+    private static bool MayComeFromMixin(ClassTraits trait) =>
+        trait is ClassTraits.Call or ClassTraits.Truth or ClassTraits.Length or ClassTraits.DataDescriptor;
 }

@@ -3,6 +3,14 @@ namespace Iridium.Vm.Values;
 /// <summary>A <c>dict</c> or an instance of a <c>dict</c> subclass.</summary>
 internal sealed class DictObject(Meter meter, ClassObject? @class = null) : HashTable(meter, @class ?? Classes.Dict)
 {
+    /// <summary>Copies to a plain dict.</summary>
+    internal static DictObject CopyOf(Meter meter, DictObject dict)
+    {
+        var copy = new DictObject(meter);
+        copy.CopyFrom(meter, dict);
+        return copy;
+    }
+
     /// <summary>Returns the value of the existing entry at an index.</summary>
     public ref Value ItemAt(int index) => ref Item(index);
 

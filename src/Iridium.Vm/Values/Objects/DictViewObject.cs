@@ -31,7 +31,9 @@ internal sealed class DictViewObject : LibraryObject
     public override bool TryEquals(Meter meter, Value other, out bool equal)
     {
         equal = ReferenceEquals(this, other.Ref);
-        if (equal || Class == Values || !IsSet(other, out int count) || count != Dict.Count)
+        if (equal || Class == Values)
+            return true;
+        if (!IsSet(other, out int count) || count != Dict.Count)
             return true;
         if (other.Ref is DictViewObject view)
             return view.TryContainAll(meter, this, out equal);

@@ -33,13 +33,11 @@ internal abstract partial class HashTable
     {
         int index = hint;
         bool isSmall = _used <= FreeSteps && key.Length <= FreeLength;
-        if (
-            isSmall
-            && (uint)index < (uint)_used
-            && _entries[index].Key.Ref is string text
-            && FastPaths.AreEqual(text, key)
-        )
-            return index;
+        if (isSmall && (uint)index < (uint)_used)
+        {
+            if (_entries[index].Key.Ref is string text && FastPaths.AreEqual(text, key))
+                return index;
+        }
         index = ProbeString(key, needsHash: false, out _);
         if (index >= 0 && isSmall)
             hint = index;
@@ -56,11 +54,12 @@ internal abstract partial class HashTable
             FastPaths.Put(ref _items[index], item);
         if (index != -1)
             return index >= 0;
-        if (
-            _used == _entries.Length
-            && (_used >= FreeSteps || Count != _used || !meter.HasRoom(EntryBytes * WithoutBuckets))
-        )
-            return false;
+        if (_used == _entries.Length)
+        {
+            bool growsForFree = _used < FreeSteps && Count == _used && meter.HasRoom(EntryBytes * WithoutBuckets);
+            if (!growsForFree)
+                return false;
+        }
         meter.BeginStep();
         AddFolded(meter, key, hash, item);
         return true;
@@ -124,9 +123,9 @@ internal abstract partial class HashTable
             return Undecided;
         if (instance.Class.Has(ClassTraits.HashByName))
             return FindMember(instance);
+        bool hasOwnIdentity = instance.Identity != 0 && instance.Mark != Shared;
         if (
-            instance.Identity == 0
-            || instance.Mark == Shared
+            !hasOwnIdentity
             || instance.Payload.IsBound
             || instance.Class.Has(ClassTraits.Hash | ClassTraits.Unhashable)
         )
@@ -174,11 +173,10 @@ internal abstract partial class HashTable
         ReadOnlySpan<Value> others = found.Items;
         for (int place = 0; place < items.Length; place++)
         {
-            if (
-                items[place].Ref is string text
-                    ? others[place].Ref is not string other || !FastPaths.AreEqual(text, other)
-                    : !others[place].IsInteger || others[place].Bits != items[place].Bits
-            )
+            bool isEqual = items[place].Ref is string text
+                ? others[place].Ref is string other && FastPaths.AreEqual(text, other)
+                : others[place].IsInteger && others[place].Bits == items[place].Bits;
+            if (!isEqual)
                 return Undecided;
         }
         return index;

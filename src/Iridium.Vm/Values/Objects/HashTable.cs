@@ -329,7 +329,10 @@ internal abstract partial class HashTable : HeapObject
         bool hasChanged = false;
         for (int index = 0; index < _used; index++)
         {
-            if (!IsAt(index) || hashOf(index) is not { } hash || !IsAt(index) || _entries[index].Hash == Fold(hash))
+            if (!IsAt(index) || hashOf(index) is not { } hash)
+                continue;
+            // Hashing can run user code, which can remove the entry.
+            if (!IsAt(index) || _entries[index].Hash == Fold(hash))
                 continue;
             OwnKeys(meter: null);
             _entries[index].Hash = Fold(hash);
@@ -459,6 +462,20 @@ internal abstract partial class HashTable : HeapObject
             return;
         meter.Take(BytesPerEntry * (capacity - _entries.Length));
         Reallocate(meter, capacity, start: 0);
+    }
+
+    /// <summary>Fills a new table with the entries of another, without hashing their keys again.</summary>
+    /// <param name="other">A dict if this is one. A set takes only the keys.</param>
+    internal void CopyFrom(Meter meter, HashTable other)
+    {
+        if (TryCopyFrom(meter, other))
+            return;
+        meter.Work(other.Count);
+        other.ChargeForDeletedEntries(meter);
+        Reserve(meter, other.Count);
+        for (int index = 0; index < other.End; index++)
+            if (other.IsAt(index))
+                AddFrom(meter, other, index, this is DictObject ? other.Item(index) : default);
     }
 
     /// <summary>

@@ -11,6 +11,14 @@ internal sealed class SetObject(Meter meter, bool isFrozen = false, ClassObject?
 
     public bool IsFrozen => _isFrozen;
 
+    /// <summary>Copies the keys of a table to a plain set or frozenset.</summary>
+    internal static SetObject CopyOf(Meter meter, HashTable table, bool isFrozen = false)
+    {
+        var copy = new SetObject(meter, isFrozen);
+        copy.CopyFrom(meter, table);
+        return copy;
+    }
+
     /// <summary>Returns the hash that <see cref="CacheHash"/> was given, or 0.</summary>
     public long CachedHash(int seed) => seed == Seed ? _hash : 0;
 

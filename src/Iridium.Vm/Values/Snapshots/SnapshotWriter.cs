@@ -238,11 +238,9 @@ internal sealed class SnapshotWriter : ObjectVisitor
         {
             string key = table.KeyAt(index).String!;
             string otherKey = other.KeyAt(index).String!;
-            if (
-                !ReferenceEquals(key, otherKey)
-                && !CodePoints.IsShared(key)
-                && !ReferenceEquals(Resolve(key).Text, Resolve(otherKey).Text)
-            )
+            if (ReferenceEquals(key, otherKey) || CodePoints.IsShared(key))
+                continue;
+            if (!ReferenceEquals(Resolve(key).Text, Resolve(otherKey).Text))
                 return false;
         }
         return true;

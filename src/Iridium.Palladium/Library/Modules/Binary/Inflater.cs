@@ -142,7 +142,8 @@ internal ref struct Inflater(Meter meter, ReadOnlySpan<byte> input, ReadOnlySpan
                 18 => 11 + Bits(7),
                 _ => 1,
             };
-            if (symbol < 0 || symbol == 16 && index == 0 || index + repeats > total)
+            bool repeatsNothing = symbol == 16 && index == 0;
+            if (symbol < 0 || repeatsNothing || index + repeats > total)
                 return false;
             lengths
                 .Slice(index, repeats)

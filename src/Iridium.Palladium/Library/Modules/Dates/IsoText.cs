@@ -83,22 +83,17 @@ internal static class IsoText
             int weekday = 1;
             if (text.Length > start + 2)
             {
-                if (
-                    dash == 1 && text[start + 2] != '-'
-                    || text.Length != start + 3 + dash
-                    || !TryRead(text, start + 2 + dash, 1, out weekday)
-                )
+                bool hasWeekdayForm = text.Length == start + 3 + dash && (dash != 1 || text[start + 2] == '-');
+                if (!hasWeekdayForm || !TryRead(text, start + 2 + dash, 1, out weekday))
                     return false;
             }
             dayNumber = DayObject.DayOfIsoWeek(year, week, weekday);
             return true;
         }
         bool hasCalendarForm = text.Length == 8 + 2 * dash && (dash != 1 || text[7] == '-');
-        if (
-            !hasCalendarForm
-            || !TryRead(text, 4 + dash, 2, out int month)
-            || !TryRead(text, 6 + 2 * dash, 2, out int day)
-        )
+        if (!hasCalendarForm)
+            return false;
+        if (!TryRead(text, 4 + dash, 2, out int month) || !TryRead(text, 6 + 2 * dash, 2, out int day))
             return false;
         return DayObject.TryFindDay(year, month, day, out dayNumber, out error);
     }
@@ -201,7 +196,8 @@ internal static class IsoText
         at += 2 + colon;
         if (at == text.Length)
             return true;
-        if (text[at] is not ('.' or ',') && (colon == 0 || text[at] != ':') || at + 1 == text.Length)
+        bool startsFraction = text[at] is '.' or ',' || colon != 0 && text[at] == ':';
+        if (!startsFraction || at + 1 == text.Length)
             return false;
         at++;
         if (text[at..].ContainsAnyExceptInRange('0', '9'))

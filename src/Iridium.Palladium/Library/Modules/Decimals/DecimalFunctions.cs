@@ -114,7 +114,8 @@ internal static class DecimalFunctions
             return order == 0 ? new DecimalObject(false, 1, 0)
                 : order > 0 != exponent.IsNegative ? exponent.WithSign(false)
                 : new DecimalObject(false, 0, 0);
-        if (isInteger && (order == 0 && size.Exponent == 0 || exponent.Adjusted < 6))
+        bool hasSizeOne = order == 0 && size.Exponent == 0;
+        if (isInteger && (hasSizeOne || exponent.Adjusted < 6))
             return PowerOfInteger(meter, context, number, (int)(whole % 1_000_000), exponent.IsNegative);
         int places = (int)ChargeSeries(meter, context.Precision) + Guard;
         int more = places + (int)Math.Clamp(exponent.Adjusted, 0, 30) + 10;
@@ -145,12 +146,9 @@ internal static class DecimalFunctions
     )
     {
         const int maxExactDigits = 300;
-        if (
-            !isInverse
-            && number.SmallDigits > 0
-            && (long)number.DigitCount * exponent <= maxExactDigits
-            && Math.Abs(number.Exponent) <= DecimalObject.MaxExponent
-        )
+        bool hasShortResult =
+            !isInverse && number.SmallDigits > 0 && (long)number.DigitCount * exponent <= maxExactDigits;
+        if (hasShortResult && Math.Abs(number.Exponent) <= DecimalObject.MaxExponent)
         {
             meter.Work(8);
             return context.Finish(

@@ -55,14 +55,10 @@ internal static class DecimalText
         int mark = text.IndexOfAny('e', 'E');
         if (mark >= 0)
         {
-            if (
-                !long.TryParse(
-                    text[(mark + 1)..],
-                    NumberStyles.AllowLeadingSign,
-                    CultureInfo.InvariantCulture,
-                    out exponent
-                ) || exponent is < -DecimalObject.MaxExponent or > DecimalObject.MaxExponent
-            )
+            ReadOnlySpan<char> written = text[(mark + 1)..];
+            if (!long.TryParse(written, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out exponent))
+                return null;
+            if (exponent is < -DecimalObject.MaxExponent or > DecimalObject.MaxExponent)
                 return null;
             text = text[..mark];
         }

@@ -25,10 +25,13 @@ internal sealed class PartialCall() : CallShortcut(Type)
         // A subclass might compute these attributes.
         if (
             arguments[..^keywords.Length] is not [{ Ref: InstanceObject { Class.Mro.Length: 2 } partial }, .. var given]
-            || partial.GetAttribute("func") is not { IsBound: true } function
-            || partial.GetAttribute("args").Ref is not TupleObject stored
-            || partial.GetAttribute("keywords").Ref is not DictObject named
         )
+            return default;
+        if (partial.GetAttribute("func") is not { IsBound: true } function)
+            return default;
+        if (partial.GetAttribute("args").Ref is not TupleObject stored)
+            return default;
+        if (partial.GetAttribute("keywords").Ref is not DictObject named)
             return default;
         bool mergesKeywords = !keywords.IsEmpty && named.Count > 0;
         if (mergesKeywords || stored.Count + arguments.Length > FieldSlots.MaxFields)

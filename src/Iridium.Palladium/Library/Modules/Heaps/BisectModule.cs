@@ -28,11 +28,8 @@ internal static class BisectModule
             return call.Raise(ErrorKind.ValueError, "lo must be non-negative");
         Value high = call[3].IsNone ? Value.None : call.Integer(3);
         Value wanted = inserts ? KeyOf(ref call, call[1]) : call[1];
-        if (
-            !wanted.IsBound
-            || TrySearch(ref call, call[0], wanted, low, high, isRight) is not (>= 0 and var place)
-            || inserts && call[0].Ref is not ListObject
-        )
+        long place = wanted.IsBound ? TrySearch(ref call, call[0], wanted, low, high, isRight) : -1;
+        if (place < 0 || inserts && call[0].Ref is not ListObject)
             return call.Machine.Outcome == NativeOutcome.Nothing
                 ? call.Defer("bisect_items", call[0], call[1], low, high, call[4], isRight, inserts)
                 : default;

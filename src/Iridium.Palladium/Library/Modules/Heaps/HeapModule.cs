@@ -139,15 +139,13 @@ internal static class HeapModule
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool TryLessFast(Value left, Value right, out bool less)
     {
-        if (
-            left.Ref is TupleObject { Count: > 0 } first
-            && right.Ref is TupleObject { Count: > 0 } second
-            && first.Shape == second.Shape
-            && first.Shape == Classes.Tuple.EmptyShape
-        )
+        if (left.Ref is TupleObject { Count: > 0 } first && right.Ref is TupleObject { Count: > 0 } second)
         {
-            left = first[0];
-            right = second[0];
+            if (first.Shape == second.Shape && first.Shape == Classes.Tuple.EmptyShape)
+            {
+                left = first[0];
+                right = second[0];
+            }
         }
         less = left.IsInteger ? left.Bits < right.Bits : left.Float < right.Float;
         return left.Ref == right.Ref

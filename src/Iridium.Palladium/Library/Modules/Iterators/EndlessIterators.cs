@@ -61,11 +61,8 @@ internal sealed class CountIterator(Value next, Value step) : NativeIterator(Typ
     {
         for (int index = 1; index <= 2; index++)
         {
-            if (
-                !PlainData.IsNumber(call[index])
-                && call[index].Ref is not ComplexObject
-                && !call.Machine.Members.FindMember(call[index], "__float__").IsBound
-            )
+            bool isNumber = PlainData.IsNumber(call[index]) || call[index].Ref is ComplexObject;
+            if (!isNumber && !call.Machine.Members.FindMember(call[index], "__float__").IsBound)
                 return call.Raise(ErrorKind.TypeError, "a number is required");
         }
         return new CountIterator(call[1].IsBoolean ? call[1].Bits : call[1], call[2]);

@@ -204,10 +204,7 @@ internal sealed partial class JsonWriter : LibraryObject
                 return;
             case DictObject dict:
                 int first = index;
-                while (
-                    index < dict.End
-                    && (!dict.IsAt(index) || _style.SkipsKeys && !IsKey(PlainData.Unwrap(dict.KeyAt(index))))
-                )
+                while (index < dict.End && IsSkipped(dict, index))
                     index++;
                 meter.Work((index - first) / 8);
                 if (index < dict.End)
@@ -223,6 +220,9 @@ internal sealed partial class JsonWriter : LibraryObject
                 return;
         }
     }
+
+    private bool IsSkipped(DictObject dict, int index) =>
+        !dict.IsAt(index) || _style.SkipsKeys && !IsKey(PlainData.Unwrap(dict.KeyAt(index)));
 
     private void Take(Value item, Span<Value> level, int index)
     {

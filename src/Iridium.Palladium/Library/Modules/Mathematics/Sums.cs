@@ -38,7 +38,8 @@ internal static class Sums
         for (int index = 0; index < left.Length; index++)
         {
             (Value a, Value b) = (PlainData.Unwrap(left[index]), PlainData.Unwrap(right[index]));
-            if (!a.IsFloat && !b.IsFloat && PlainData.IsNumber(a) && PlainData.IsNumber(b))
+            bool areIntegers = !a.IsFloat && !b.IsFloat && PlainData.IsNumber(a) && PlainData.IsNumber(b);
+            if (areIntegers)
             {
                 // Each step copies the total, which can be far longer than the product.
                 if (integers.GetBitLength() is >= 1024 and var bits)

@@ -163,12 +163,12 @@ internal static class RandomModule
         MersenneTwister twister = Self(ref call).Twister;
         Value first = call[1];
         Value last = call[2];
-        if (
+        bool isSmallRange =
             first.IsInteger
             && last.IsInteger
             && last.Bits >= first.Bits
-            && (ulong)(last.Bits - first.Bits) < long.MaxValue
-        )
+            && (ulong)(last.Bits - first.Bits) < long.MaxValue;
+        if (isSmallRange)
             return first.Bits + twister.NextBelow(last.Bits - first.Bits + 1);
         BigInteger start = ChargedInteger(ref call, 1);
         BigInteger end = ChargedInteger(ref call, 2) + 1;

@@ -83,12 +83,9 @@ internal sealed class RandomObject() : LibraryObject(Type)
     [Bounded("It checks the length of the state before it reads it.")]
     public void SetState(Value value)
     {
-        if (
-            value.Ref is not TupleObject { Count: 3 } state
-            || state[1].Ref is not TupleObject words
-            || words.Count != MersenneTwister.Words + 1
-            || !((Value[])[.. words.Items]).All(word => word.IsInteger)
-        )
+        if (value.Ref is not TupleObject { Count: 3 } state || state[1].Ref is not TupleObject words)
+            throw ProgramErrors.Value("state vector is the wrong size");
+        if (words.Count != MersenneTwister.Words + 1 || !((Value[])[.. words.Items]).All(word => word.IsInteger))
             throw ProgramErrors.Value("state vector is the wrong size");
         uint[] numbers = Array.ConvertAll((Value[])[.. words.Items[..^1]], word => (uint)word.Bits);
         _twister.Restore(numbers, (int)Math.Clamp(words[MersenneTwister.Words].Bits, 0, MersenneTwister.Words));

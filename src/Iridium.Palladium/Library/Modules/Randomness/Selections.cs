@@ -92,12 +92,8 @@ internal static class Selections
         if (all < 0)
             return call.Defer("random_choices", call[0], population, call[2], call[3], call[4]);
         long count = Math.Max(0, call.Integer(4));
-        if (
-            call[2].IsNone
-            && call[3].Ref is ListObject { Count: > 64 } cumulative
-            && cumulative.Count == all
-            && count < all / 64
-        )
+        bool choosesFew = call[2].IsNone && count < all / 64;
+        if (choosesFew && call[3].Ref is ListObject { Count: > 64 } cumulative && cumulative.Count == all)
             return ChooseFew(ref call, cumulative, count);
         double[]? sums = Accumulate(ref call, (int)Math.Min(all, int.MaxValue));
         if (sums is null && call.Machine.Outcome != NativeOutcome.Nothing)

@@ -61,7 +61,8 @@ internal sealed class FieldSlots
     public static FieldSlots? Of(Meter meter, InstanceObject instance, TupleObject names)
     {
         ClassObject type = instance.Class;
-        if (type.IsBuiltIn || type.WorkToFind("") > 0 || names.Count > MaxFields || instance.Payload.IsBound)
+        bool isShallowUserClass = !type.IsBuiltIn && type.WorkToFind("") <= 0;
+        if (!isShallowUserClass || names.Count > MaxFields || instance.Payload.IsBound)
             return null;
         meter.Work(1 + names.Count);
         var found = type.LibraryCache as FieldSlots;

@@ -40,12 +40,9 @@ internal sealed class RecordInitializer() : CallShortcut(Type)
 
     public override Value TryCall(ValueMachine machine, ReadOnlySpan<Value> arguments, ReadOnlySpan<Value> keywords)
     {
-        if (
-            arguments.Length <= keywords.Length
-            || arguments[0].Ref is not InstanceObject instance
-            || FieldSlots.Of(machine.Meter, instance, _names!) is not { } slots
-            || !slots.CanSet(_isFrozen)
-        )
+        if (arguments.Length <= keywords.Length || arguments[0].Ref is not InstanceObject instance)
+            return default;
+        if (FieldSlots.Of(machine.Meter, instance, _names!) is not { } slots || !slots.CanSet(_isFrozen))
             return default;
         FieldValues buffer = default;
         Span<Value> values = buffer[.._names!.Count];

@@ -223,12 +223,20 @@ internal static partial class RegexMatcher
                     int limit = (int)Math.Min((long)position + code[at + 2], text.Length);
                     int needed = code[at + 1];
                     steps -= Math.Min(needed, text.Length - position) >> 3;
-                    if (
-                        needed > 0
-                        && Count(program, text[position..], needed, code[at + 4], code[at + 5], meter, ref steps)
-                            < needed
-                    )
-                        goto Fail;
+                    if (needed > 0)
+                    {
+                        int matched = Count(
+                            program,
+                            text[position..],
+                            needed,
+                            code[at + 4],
+                            code[at + 5],
+                            meter,
+                            ref steps
+                        );
+                        if (matched < needed)
+                            goto Fail;
+                    }
                     steps--;
                     position += needed;
                     if (!Continue(program, text, ref position, limit, at, meter, ref steps))

@@ -154,14 +154,13 @@ internal sealed partial class RegexParser
         if (char.IsAsciiDigit(name[0]))
             return false;
         foreach (int code in CodePointText.ToCodes(name))
-            if (
-                !Characters.IsWord(code, asciiOnly: !_isString)
-                && UnicodeVersion.CategoryOf(code)
-                    is not (UnicodeCategory.NonSpacingMark or UnicodeCategory.SpacingCombiningMark)
-            )
+            if (!Characters.IsWord(code, asciiOnly: !_isString) && !IsMark(code))
                 return false;
         return true;
     }
+
+    private static bool IsMark(int code) =>
+        UnicodeVersion.CategoryOf(code) is UnicodeCategory.NonSpacingMark or UnicodeCategory.SpacingCombiningMark;
 
     private void SkipComment(int start)
     {

@@ -22,11 +22,9 @@ internal static class CsvModule
 
     private static Value Split(ref NativeCall call)
     {
-        if (
-            call[0].String is not { } line
-            || call.String(1) is not [var delimiter]
-            || call.String(2) is not [var quote]
-        )
+        if (call[0].String is not { } line)
+            return Value.None;
+        if (call.String(1) is not [var delimiter] || call.String(2) is not [var quote])
             return Value.None;
         call.Meter.Loop(line.Length);
         ReadOnlySpan<char> rest = line.AsSpan().TrimEnd("\r\n");

@@ -60,16 +60,12 @@ internal static class CharacterNames
         name = name.ToUpperInvariant();
         if (Aliases.TryGetValue(name, out int code) || UnicodeData.Instance.Codes.TryGetValue(name, out code))
             return code;
-        if (
-            name.StartsWith(Ideograph, StringComparison.Ordinal)
-            && int.TryParse(
-                name.AsSpan(Ideograph.Length),
-                NumberStyles.HexNumber,
-                CultureInfo.InvariantCulture,
-                out code
-            )
-        )
-            return Of(code) == name ? code : -1;
+        if (name.StartsWith(Ideograph, StringComparison.Ordinal))
+        {
+            ReadOnlySpan<char> digits = name.AsSpan(Ideograph.Length);
+            if (int.TryParse(digits, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out code))
+                return Of(code) == name ? code : -1;
+        }
         return name.StartsWith(Syllable, StringComparison.Ordinal) ? Syllables.Value.GetValueOrDefault(name, -1) : -1;
     }
 

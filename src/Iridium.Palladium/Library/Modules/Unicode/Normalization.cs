@@ -52,11 +52,7 @@ internal static class Normalization
             if (syllable % Tails > 0)
                 codes.Add(FirstTail + syllable % Tails);
         }
-        else if (
-            code >= 0xA0
-            && UnicodeData.Instance.Decompositions.TryGetValue(code, out (string Tag, int[] Parts) found)
-            && (isCompatible || found.Tag.Length == 0)
-        )
+        else if (DecompositionOf(code) is { } found && (isCompatible || found.Tag.Length == 0))
         {
             foreach (int part in found.Parts)
                 Decompose(codes, part, isCompatible);
@@ -64,6 +60,11 @@ internal static class Normalization
         else
             codes.Add(code);
     }
+
+    private static (string Tag, int[] Parts)? DecompositionOf(int code) =>
+        code >= 0xA0 && UnicodeData.Instance.Decompositions.TryGetValue(code, out (string Tag, int[] Parts) found)
+            ? found
+            : null;
 
     private static int Combining(int code) => code < 0x300 ? 0 : UnicodeData.Instance.PropertiesOf(code).Combining;
 
@@ -123,11 +124,9 @@ internal static class Normalization
             composed = FirstSyllable + ((first - FirstLead) * Vowels + second - FirstVowel) * Tails;
             return true;
         }
-        if (
-            first is >= FirstSyllable and < FirstSyllable + Syllables
-            && (first - FirstSyllable) % Tails == 0
-            && second is > FirstTail and < FirstTail + Tails
-        )
+        bool isSyllableWithoutTail =
+            first is >= FirstSyllable and < FirstSyllable + Syllables && (first - FirstSyllable) % Tails == 0;
+        if (isSyllableWithoutTail && second is > FirstTail and < FirstTail + Tails)
         {
             composed = first + second - FirstTail;
             return true;

@@ -124,8 +124,11 @@ internal static partial class BytesMembers
             (low, high) = (high, low);
         int count = 0;
         for (int index = 0; index < array.Count; index++)
-            if (range.Count == 0 || index < low || index > high || (index - low) % range.Step != 0)
+        {
+            bool isDeleted = range.Count != 0 && index >= low && index <= high && (index - low) % range.Step == 0;
+            if (!isDeleted)
                 kept[count++] = array.Bytes[index];
+        }
         return Replace(ref call, 0, array.Count, kept);
     }
 

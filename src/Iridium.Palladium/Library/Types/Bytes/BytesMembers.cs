@@ -226,7 +226,8 @@ internal static partial class BytesMembers
             );
         ReadOnlySpan<byte> left = Self(ref call);
         ReadOnlySpan<byte> right = BytesLike.Read(call[1]);
-        if (call[0].Ref is BytesObject && (right.IsEmpty || left.IsEmpty && call[1].Ref is BytesObject))
+        bool equalsAnOperand = right.IsEmpty || left.IsEmpty && call[1].Ref is BytesObject;
+        if (call[0].Ref is BytesObject && equalsAnOperand)
             return call[right.IsEmpty ? 0 : 1];
         byte[] sum = ChargeForBytes(ref call, (long)left.Length + right.Length);
         left.CopyTo(sum);
@@ -363,11 +364,9 @@ internal static partial class BytesMembers
         {
             if (text[index] is ' ' or >= '\t' and <= '\r')
                 continue;
-            if (
-                !char.IsAsciiHexDigit(text[index])
-                || index + 1 == text.Length
-                || !char.IsAsciiHexDigit(text[index + 1])
-            )
+            bool hasTwoDigits =
+                char.IsAsciiHexDigit(text[index]) && index + 1 < text.Length && char.IsAsciiHexDigit(text[index + 1]);
+            if (!hasTwoDigits)
                 return call.Raise(
                     ErrorKind.ValueError,
                     "non-hexadecimal number found in fromhex() arg at position "

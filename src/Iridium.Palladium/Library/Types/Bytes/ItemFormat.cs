@@ -65,10 +65,7 @@ internal static class ItemFormat
                     : throw ProgramErrors.Type("memoryview: invalid type for format 'c'");
                 return 0;
             case 'u' or 'w':
-                if (
-                    value.String is not { } text
-                    || text.Length != 1 && (text.Length != 2 || !CodePoints.IsPair(text, 0))
-                )
+                if (value.String is not { } text || !IsOneCharacter(text))
                     throw ProgramErrors.Type("array item must be unicode character");
                 BinaryPrimitives.WriteInt32LittleEndian(item, Characters.CodeAt(text, 0));
                 return 0;
@@ -87,6 +84,9 @@ internal static class ItemFormat
             item[index] = (byte)(number >> 8 * index);
         return 0;
     }
+
+    private static bool IsOneCharacter(string text) =>
+        text.Length == 1 || text.Length == 2 && CodePoints.IsPair(text, 0);
 
     private static Value Unsigned(Meter meter, ulong number)
     {

@@ -148,7 +148,8 @@ internal sealed class MemoryView() : LibraryObject(Type)
 
     private bool HasItemsOf(Meter meter, MemoryView other)
     {
-        if (_format == other._format && _format is not ('f' or 'd') && IsContiguous && other.IsContiguous)
+        bool comparesAsBytes = _format == other._format && _format is not ('f' or 'd');
+        if (comparesAsBytes && IsContiguous && other.IsContiguous)
         {
             meter.Scan<byte>(ByteCount);
             return Content.SequenceEqual(other.Content);
@@ -158,11 +159,8 @@ internal sealed class MemoryView() : LibraryObject(Type)
         {
             Value own = Read(meter, index);
             Value others = other.Read(meter, index);
-            if (
-                own.IsFloat && double.IsNaN(own.Float)
-                || !PlainData.TryEquals(meter, own, others, out bool equal)
-                || !equal
-            )
+            bool isNan = own.IsFloat && double.IsNaN(own.Float);
+            if (isNan || !PlainData.TryEquals(meter, own, others, out bool equal) || !equal)
                 return false;
         }
         return true;

@@ -31,7 +31,8 @@ internal static class FloatArithmetic
     {
         if (value == 0 && exponent < 0 && double.IsFinite(exponent))
             throw new ProgramError(ErrorKind.ZeroDivisionError, "0.0 cannot be raised to a negative power");
-        if (value < 0 && double.IsFinite(value) && double.IsFinite(exponent) && exponent != Math.Floor(exponent))
+        bool isFractional = double.IsFinite(exponent) && exponent != Math.Floor(exponent);
+        if (value < 0 && double.IsFinite(value) && isFractional)
             return new ComplexObject(ComplexArithmetic.Power(value, exponent));
         double result = Exponentials.Pow(value, exponent);
         if (double.IsInfinity(result) && double.IsFinite(value) && double.IsFinite(exponent))

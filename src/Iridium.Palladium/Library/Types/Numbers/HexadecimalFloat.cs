@@ -41,14 +41,8 @@ internal static class HexadecimalFloat
         int exponent = 0;
         if (rest.IndexOfAny('p', 'P') is >= 0 and var mark)
         {
-            if (
-                !int.TryParse(
-                    rest[(mark + 1)..],
-                    NumberStyles.AllowLeadingSign,
-                    CultureInfo.InvariantCulture,
-                    out exponent
-                )
-            )
+            ReadOnlySpan<char> written = rest[(mark + 1)..];
+            if (!int.TryParse(written, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out exponent))
                 throw Malformed();
             rest = rest[..mark];
         }

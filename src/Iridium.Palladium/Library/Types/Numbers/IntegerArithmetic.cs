@@ -52,7 +52,8 @@ internal static class IntegerArithmetic
         if (right.IsZero)
             throw new ProgramError(ErrorKind.ZeroDivisionError, "division by zero");
         const long exact = 1L << 53;
-        if (left > -exact && left < exact && right > -exact && right < exact)
+        bool areExactFloats = left > -exact && left < exact && right > -exact && right < exact;
+        if (areExactFloats)
             return (double)(long)left / (long)right;
         if (left.IsZero)
             return right.Sign < 0 ? -0.0 : 0;

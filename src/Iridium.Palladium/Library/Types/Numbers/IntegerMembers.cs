@@ -202,12 +202,11 @@ internal static class IntegerMembers
     {
         if (!IsInteger(left) || !IsInteger(right))
             return SingletonObject.NotImplemented;
-        if (
+        bool fitsInWord =
             left is { IsInteger: true, Bits: > long.MinValue }
             && right is { IsInteger: true, Bits: >= 0 and < 64 }
-            && call[2].IsNone
-            && (BitOperations.Log2((ulong)Math.Abs(left.Bits)) + 1) * right.Bits < 64
-        )
+            && (BitOperations.Log2((ulong)Math.Abs(left.Bits)) + 1) * right.Bits < 64;
+        if (fitsInWord && call[2].IsNone)
             return PowerOfWord(left.Bits, right.Bits);
         (BigInteger value, BigInteger exponent) = (Integer(left), Integer(right));
         if (!call[2].IsNone)

@@ -18,12 +18,8 @@ internal static class IntegerText
     {
         string text = value.Ref as string ?? meter.ScratchLatin1(PlainData.Bytes(value));
         // .NET ignores trailing null characters.
-        if (
-            radix == 10
-            && text.Length < 19
-            && !text.EndsWith('\0')
-            && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long small)
-        )
+        bool isShortDecimal = radix == 10 && text.Length < 19 && !text.EndsWith('\0');
+        if (isShortDecimal && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long small))
             return small;
         return TryParse(meter, text, radix, out BigInteger number) ? Value.Of(number) : default;
     }

@@ -111,15 +111,7 @@ internal static class ListMembers
         ListObject list = Self(ref call);
         if (call[1].Ref is not SliceObject slice)
         {
-            if (
-                !SequenceItems.TryResolveIndex(
-                    ref call,
-                    list.Count,
-                    "list",
-                    "list assignment index out of range",
-                    out int place
-                )
-            )
+            if (!TryResolveAssignedIndex(ref call, list, out int place))
                 return default;
             list[place] = call[2];
             return Value.None;
@@ -147,6 +139,9 @@ internal static class ListMembers
         return Value.None;
     }
 
+    private static bool TryResolveAssignedIndex(ref NativeCall call, ListObject list, out int place) =>
+        SequenceItems.TryResolveIndex(ref call, list.Count, "list", "list assignment index out of range", out place);
+
     private static Value DeleteItem(ref NativeCall call)
     {
         if (RetriedCalls.NeedsIndex(call.Machine, call[1]))
@@ -154,15 +149,7 @@ internal static class ListMembers
         ListObject list = Self(ref call);
         if (call[1].Ref is not SliceObject slice)
         {
-            if (
-                !SequenceItems.TryResolveIndex(
-                    ref call,
-                    list.Count,
-                    "list",
-                    "list assignment index out of range",
-                    out int place
-                )
-            )
+            if (!TryResolveAssignedIndex(ref call, list, out int place))
                 return default;
             list.RemoveRange(call.Meter, place, 1);
             return Value.None;
@@ -315,11 +302,11 @@ internal static class ListMembers
         if (call[1].IsNone && StepwiseSort.IsNeeded(call.Meter, list.Items))
             return call.Defer("list_sort_in_steps", list, isReversed);
         ListObject? keys = call[1].IsNone ? list : DirectCalls.TryMap(ref call, call[1], list.Items);
-        if (
+        bool isSorted =
             keys is not null
             && !StepwiseSort.IsNeeded(call.Meter, keys.Items)
-            && Sorting.TrySort(call.Meter, keys.Items, list.Items, isReversed)
-        )
+            && Sorting.TrySort(call.Meter, keys.Items, list.Items, isReversed);
+        if (isSorted)
             return Value.None;
         return call.Machine.Outcome == NativeOutcome.Nothing
             ? call.Defer("list_sort", list, call[1], isReversed)

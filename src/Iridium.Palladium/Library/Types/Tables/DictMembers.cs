@@ -145,22 +145,9 @@ internal static class DictMembers
     private static Value CopyAsSeen(ref NativeCall call, DictObject dict)
     {
         if (dict.Count == 0 || IteratesAsDict(ref call, dict))
-            return Copy(call.Meter, dict);
+            return DictObject.CopyOf(call.Meter, dict);
         var copy = new DictObject(call.Meter);
         return call.Defer("dict_fill", copy, dict, copy);
-    }
-
-    public static DictObject Copy(Meter meter, DictObject dict)
-    {
-        var copy = new DictObject(meter);
-        if (copy.TryCopyFrom(meter, dict))
-            return copy;
-        meter.Work(dict.Count);
-        dict.ChargeForDeletedEntries(meter);
-        for (int index = 0; index < dict.End; index++)
-            if (dict.IsAt(index))
-                copy.AddFrom(meter, dict, index, dict.ItemAt(index));
-        return copy;
     }
 
     private static Value GetItem(ref NativeCall call)
@@ -275,7 +262,7 @@ internal static class DictMembers
             call.Defer("dict_fill", copy, first, copy);
             return call.Machine.TryDeferred("dict_fill_named", copy, right);
         }
-        DictObject merged = Copy(call.Meter, first);
+        DictObject merged = DictObject.CopyOf(call.Meter, first);
         return Update(ref call, merged, right, merged);
     }
 

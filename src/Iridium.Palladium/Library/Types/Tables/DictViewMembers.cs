@@ -88,25 +88,24 @@ internal static class DictViewMembers
         if (call[1].Ref is not SetObject and not DictViewObject)
             return SingletonObject.NotImplemented;
         (Value small, Value large) = name is "__ge__" or "__gt__" ? (call[1], call[0]) : (call[0], call[1]);
-        if (
+        bool isDecidedBySize =
             CountOf(small) is { } fewer
             && CountOf(large) is { } more
-            && (name is "__eq__" or "__ne__" ? fewer != more : fewer > more)
-        )
+            && (name is "__eq__" or "__ne__" ? fewer != more : fewer > more);
+        if (isDecidedBySize)
             return name == "__ne__";
-        if (
-            TableOf(small) is { } part
-            && TableOf(large) is { } whole
-            && SetMembers.HasEach(call.Meter, whole, part, isIn: true) is { } isPart
-        )
+        if (TableOf(small) is { } part && TableOf(large) is { } whole)
         {
-            return name switch
+            if (SetMembers.HasEach(call.Meter, whole, part, isIn: true) is { } isPart)
             {
-                "__eq__" => isPart && part.Count == whole.Count,
-                "__ne__" => !isPart || part.Count != whole.Count,
-                "__lt__" or "__gt__" => isPart && part.Count < whole.Count,
-                _ => isPart,
-            };
+                return name switch
+                {
+                    "__eq__" => isPart && part.Count == whole.Count,
+                    "__ne__" => !isPart || part.Count != whole.Count,
+                    "__lt__" or "__gt__" => isPart && part.Count < whole.Count,
+                    _ => isPart,
+                };
+            }
         }
         if (IsMuchSmaller(small, large))
             return call.Defer("has_all_of", large, small);
@@ -117,12 +116,11 @@ internal static class DictViewMembers
 
     private static Value IsDisjoint(ref NativeCall call)
     {
-        if (
-            TableOf(call[0]) is { } own
-            && TableOf(call[1]) is { } other
-            && SetMembers.AreDisjoint(call.Meter, own, other) is { } holds
-        )
-            return holds;
+        if (TableOf(call[0]) is { } own && TableOf(call[1]) is { } other)
+        {
+            if (SetMembers.AreDisjoint(call.Meter, own, other) is { } holds)
+                return holds;
+        }
         if (Lopsided(ref call) is var (large, small))
             return call.Defer("has_none_of", large, small);
         return TryMakeSet(ref call, call[0], out SetObject set)
@@ -174,7 +172,7 @@ internal static class DictViewMembers
         }
         if (TableKeys.TableOf(source) is { } table)
         {
-            set = TableKeys.Copy(call.Meter, table);
+            set = SetObject.CopyOf(call.Meter, table);
             return true;
         }
         set = new SetObject(call.Meter);

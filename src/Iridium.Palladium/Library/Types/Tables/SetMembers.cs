@@ -38,7 +38,7 @@ internal static class SetMembers
                 static (ref call) =>
                     Self(ref call).Class == Classes.FrozenSet
                         ? call[0]
-                        : TableKeys.Copy(call.Meter, Self(ref call), Self(ref call).IsFrozen)
+                        : SetObject.CopyOf(call.Meter, Self(ref call), Self(ref call).IsFrozen)
             },
             { "isdisjoint", "self, other, /", static (ref call) => Compare(ref call, "set_is_disjoint") },
             { "issubset", "self, other, /", static (ref call) => Compare(ref call, "set_is_subset") },
@@ -228,7 +228,7 @@ internal static class SetMembers
     /// <summary>A set used as a lookup key is treated as a frozenset.</summary>
     private static Value AsKey(Meter meter, Value key) =>
         key.Ref is SetObject { IsFrozen: false, Class.IsBuiltIn: true } set
-            ? TableKeys.Copy(meter, set, isFrozen: true)
+            ? SetObject.CopyOf(meter, set, isFrozen: true)
             : key;
 
     private static Value Contains(ref NativeCall call)
@@ -275,7 +275,7 @@ internal static class SetMembers
         if (set.CachedHash(call.Meter.Heap.Seed) is not 0 and var known)
             return known;
         // Use a plain set, or a subclass that builds on this method would recurse.
-        Value plain = set.Class.IsBuiltIn ? set : TableKeys.Copy(call.Meter, set, isFrozen: true);
+        Value plain = set.Class.IsBuiltIn ? set : SetObject.CopyOf(call.Meter, set, isFrozen: true);
         if (!PlainData.TryHash(call.Meter, plain, call.Meter.Heap.Seed, out long hash))
             return call.Defer("hash_items", plain);
         set.CacheHash(call.Meter.Heap.Seed, hash);
@@ -357,7 +357,7 @@ internal static class SetMembers
         Value result =
             combination == Combination.Intersection && others.Count > 0
                 ? call[0]
-                : TableKeys.Copy(call.Meter, Self(ref call), Self(ref call).IsFrozen);
+                : SetObject.CopyOf(call.Meter, Self(ref call), Self(ref call).IsFrozen);
         // A copy for each argument would make `set().union(*sets)` quadratic.
         if (combination != Combination.Intersection)
             return Change(

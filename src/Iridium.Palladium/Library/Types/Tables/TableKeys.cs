@@ -43,19 +43,4 @@ internal static class TableKeys
         }
         return true;
     }
-
-    /// <summary>Copies to a plain set or frozenset.</summary>
-    public static SetObject Copy(Meter meter, HashTable table, bool isFrozen = false)
-    {
-        var copy = new SetObject(meter, isFrozen);
-        if (copy.TryCopyFrom(meter, table))
-            return copy;
-        meter.Work(table.Count);
-        table.ChargeForDeletedEntries(meter);
-        copy.Reserve(meter, table.Count);
-        for (int index = 0; index < table.End; index++)
-            if (table.IsAt(index))
-                copy.AddFrom(meter, table, index);
-        return copy;
-    }
 }
