@@ -15,7 +15,7 @@ internal static class PlanView
         : plan is { FromVersion: 0, HasFailures: true } ? H($"{Verdict(plan)}{Failures(visit, plan)}")
         : plan.FromVersion == 0
             ? H(
-                $"""<div class="notice">This creates the deployment <code>{plan.Deployment}</code>. The first call to a key creates its instance.</div><ul class="plan">{Each(plan.Items, Item)}</ul>"""
+                $"""<div class="notice">This creates the deployment <code>{plan.Deployment}</code>. The first call to a key creates its instance.</div><ul class="plan">{Each(plan.Items, item => Item(visit, item))}</ul>"""
             )
         : plan.FromVersion == plan.ToVersion
             ? H($"""<div class="notice">Version {plan.FromVersion} has this source already.</div>""")
@@ -23,7 +23,7 @@ internal static class PlanView
             $"""
             {Verdict(plan)}
             {Failures(visit, plan)}
-            <ul class="plan">{Each(plan.Items, Item)}{Each(plan.Rejections.GroupBy(rejection => rejection.Reason).Take(MaxShown), same => Row(Badge("Rejected", "bad"), H($"""
+            <ul class="plan">{Each(plan.Items, item => Item(visit, item))}{Each(plan.Rejections.GroupBy(rejection => rejection.Reason).Take(MaxShown), same => Row(Badge("Rejected", "bad"), H($"""
               {LinkTo(visit, same.First().Program)}{When(same.Count() > 1, $" and {same.Count() - 1} more")}<pre class="error">{visit.Wording.Of(same.Key)}</pre>
               """)))}</ul>
             {When(!plan.Differences.IsEmpty, $"""
@@ -83,7 +83,7 @@ internal static class PlanView
         );
     }
 
-    private static Html Item(PlanItem item) =>
+    private static Html Item(Visit visit, PlanItem item) =>
         Row(
             item.Kind switch
             {
@@ -93,7 +93,7 @@ internal static class PlanView
                 PlanItemKind.OldCode => Badge("Old code", ""),
                 _ => Badge($"{item.Kind}", ""),
             },
-            H($"<pre>{item.Text}</pre>")
+            H($"<pre>{visit.Wording.Of(item.Text)}</pre>")
         );
 
     private static Html Difference(Visit visit, ReplayDifference difference, int count) =>

@@ -64,11 +64,11 @@ internal sealed partial class Wording(bool isForOperator)
     private string OfFailure(string type, string message) =>
         type is "Fault" or "Undelivered" ? OfCluster(message) : Of(message);
 
-    [GeneratedRegex(@"(?=, or |[;:.] |\.?\n|\.$| \()|(?<=\))")]
+    [GeneratedRegex(@"(?=, or |[;:.] |\.?\n|\.$| \(iridium)|(?<=\(iridium[^()]*\))")]
     private static partial Regex ClauseBoundary();
 
     [GeneratedRegex(
-        @"`iridium |\biridium\.(vm|limits|store|modules|node|isolation|secrets)\.|the node's configuration"
+        @"`iridium |--all\b|\biridium\.(vm|limits|store|modules|node|isolation|secrets)\.|the node's configuration"
     )]
     private static partial Regex Advice();
 }
