@@ -38,7 +38,7 @@ public sealed class SchemaTests : StoreTest
         var failure = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
             Store.FindDeploymentAsync("default", "cart")
         );
-        Assert.Contains("another pre-release build", failure.Message);
+        Assert.Contains("a pre-release build", failure.Message);
     }
 
     [Fact]

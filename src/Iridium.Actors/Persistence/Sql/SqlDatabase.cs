@@ -173,12 +173,9 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     /// <summary>Says what an operator can do about an error; null if its own message is all that is known.</summary>
     protected abstract string? Advise(Exception error);
 
-    /// <summary>
-    /// The advice for a missing table or column. Until the first release, the schema changes without a new version
-    /// number.
-    /// </summary>
+    /// <summary>The advice for a missing table or column, which the schema's version does not explain.</summary>
     protected static string SchemaAdvice =>
-        "Its tables were created by another pre-release build of Iridium, or were altered. "
+        "Its tables were created by a pre-release build of Iridium, or were altered. "
         + "Choose another location, or delete the store if you no longer need its programs.";
 
     private async Task<string> OpenOnceAsync()
