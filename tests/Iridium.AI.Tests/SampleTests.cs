@@ -3,6 +3,9 @@ using System.Diagnostics;
 namespace Iridium.AI.Tests;
 
 /// <summary>The sample SupportAgent as real processes, with workers.</summary>
+/// <remarks>They run alone, because workers have a low priority, and other tests could starve them.</remarks>
+[CollectionDefinition(nameof(SampleTests), DisableParallelization = true)]
+[Collection(nameof(SampleTests))]
 public sealed class SampleTests : IDisposable
 {
     private const string Question = "The lamp of order A-1001 is broken.";
