@@ -128,13 +128,9 @@ internal sealed class MemberTable(UniqueAddress self, string alias, string role)
             if (IsSelf(member))
                 return own;
             (NodeProfile profile, IActorRef guardian) = _profiles[member.UniqueAddress];
-            return new Peer(
-                profile,
-                member.Address,
-                guardian,
-                IsReachable(member),
-                KnownMember.IsLeaving(member.Status)
-            );
+            // A downed member is dead or about to stop, even if the failure detector has not noticed.
+            bool isReachable = IsReachable(member) && member.Status != MemberStatus.Down;
+            return new Peer(profile, member.Address, guardian, isReachable, KnownMember.IsLeaving(member.Status));
         }
     }
 
