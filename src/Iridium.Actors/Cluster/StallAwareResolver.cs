@@ -74,28 +74,51 @@ internal sealed class StallAwareResolver : ReceiveActor, IWithTimers
     /// <summary>
     /// Delivers nothing after a long stall. The resolver's own timer could otherwise fire before it is stopped.
     /// </summary>
+    /// <remarks>
+    /// It also delays the events that tell which members reach which, by half of <c>stable-after</c>. A partition or a
+    /// pause never ends for all members at once. The resolver does not wait for that to settle, so it would take the
+    /// last member that still misses the returning one for indirectly connected, and down both.
+    /// </remarks>
     public sealed class Mailbox(Settings settings, Config config)
         : MailboxType(settings, config),
             IProducesMessageQueue<UnboundedDequeMessageQueue>
     {
-        public override IMessageQueue Create(IActorRef owner, ActorSystem system) =>
-            new Deque(new UntilStall(StallAwareFailureDetector.ClockOf(system.EventStream)));
+        public override IMessageQueue Create(IActorRef owner, ActorSystem system)
+        {
+            TimeSpan stableAfter = Settings.Config.GetTimeSpan("akka.cluster.split-brain-resolver.stable-after");
+            return new Deque(new ResolverQueue(StallAwareFailureDetector.ClockOf(system.EventStream), stableAfter / 2));
+        }
     }
 
     private sealed class Deque(IMessageQueue queue)
         : DequeWrapperMessageQueue(queue),
             IUnboundedDequeBasedMessageQueueSemantics;
 
-    private sealed class UntilStall(StallClock clock) : IMessageQueue
+    private sealed class ResolverQueue(StallClock clock, TimeSpan delay) : IMessageQueue
     {
         private readonly UnboundedMessageQueue _queue = new();
+        private readonly Queue<(long At, Envelope Envelope)> _delayed = [];
         private readonly long _stalls = clock.CountLongStalls(Environment.TickCount64);
 
         public bool HasMessages => _queue.HasMessages;
 
         public int Count => _queue.Count;
 
-        public void Enqueue(IActorRef receiver, Envelope envelope) => _queue.Enqueue(receiver, envelope);
+        /// <remarks>The resolver decides only on its ticks, so a delayed event can wait for the next message.</remarks>
+        public void Enqueue(IActorRef receiver, Envelope envelope)
+        {
+            lock (_delayed)
+            {
+                long now = Environment.TickCount64;
+                while (_delayed.Count > 0 && now - _delayed.Peek().At >= delay.TotalMilliseconds)
+                    _queue.Enqueue(receiver, _delayed.Dequeue().Envelope);
+                // The types of these events are internal to Akka.Cluster.
+                if (envelope.Message.GetType().Name is "ReachabilityChanged" or "SeenChanged")
+                    _delayed.Enqueue((now, envelope));
+                else
+                    _queue.Enqueue(receiver, envelope);
+            }
+        }
 
         public bool TryDequeue(out Envelope envelope) =>
             _queue.TryDequeue(out envelope) && clock.CountLongStalls(Environment.TickCount64) == _stalls;

@@ -28,6 +28,7 @@ public static class StoreMembershipExtensions
             $$"""
             {{LeasePath}}.lease-class = "{{typeof(StoreLease).FullName}}, {{typeof(StoreLease).Assembly.GetName().Name}}"
             akka.cluster.split-brain-resolver {
+              lease-majority.acquire-lease-delay-for-minority = 0s
               active-strategy = lease-majority
               lease-majority.lease-implementation = {{LeasePath}}
             }
