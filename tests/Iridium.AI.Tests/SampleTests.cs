@@ -46,6 +46,7 @@ public sealed class SampleTests : IDisposable
         );
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task The_other_tenant_has_other_tools() =>
         Assert.Contains("V-A-1001", await ReadUntilAsync(Start("globex", Question), "A voucher is on its way."));

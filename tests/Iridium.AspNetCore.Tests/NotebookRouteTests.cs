@@ -55,6 +55,7 @@ public sealed class NotebookRouteTests
             Assert.Equal("{'n': 1}", (await app.SendAsync($"GET /calls/{paused["callId"]}")).Is(200)["value"]);
         });
 
+    [Trait("Category", "Long")]
     [Fact]
     public Task Cancelling_a_cell_withdraws_its_approvals() =>
         _application.RunAsync(async app =>

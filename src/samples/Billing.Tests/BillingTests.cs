@@ -60,6 +60,7 @@ public sealed class BillingTests(BillingApplication application) : IClassFixture
         );
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task A_call_that_takes_too_long_is_reported_as_accepted()
     {
@@ -78,6 +79,7 @@ public sealed class BillingTests(BillingApplication application) : IClassFixture
         Assert.Equal(HttpStatusCode.Accepted, (await reply).StatusCode);
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task A_merchant_whose_script_loops_is_not_given_an_operators_command()
     {

@@ -68,6 +68,7 @@ public sealed class DamageTests : IDisposable
         Assert.Contains("is missing", error.Message);
     }
 
+    [Trait("Category", "Long")]
     [Theory]
     [InlineData("UPDATE iridium_journal SET data = @bytes WHERE sequence = 2", StoreFindingKind.History)]
     [InlineData("DELETE FROM iridium_journal WHERE sequence = 1", StoreFindingKind.History)]

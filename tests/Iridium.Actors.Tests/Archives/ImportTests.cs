@@ -124,6 +124,7 @@ public sealed class ImportTests : IAsyncLifetime
         await _node.AssertIntactAsync();
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task No_truncation_or_mutation_is_accepted()
     {
@@ -279,6 +280,7 @@ public sealed class ImportTests : IAsyncLifetime
         await _node.AssertIntactAsync();
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task An_import_is_invisible_until_its_end_and_is_removed_if_its_node_dies()
     {

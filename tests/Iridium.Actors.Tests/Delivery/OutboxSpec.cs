@@ -59,6 +59,7 @@ public sealed class OutboxSpec : TestKit
         Assert.InRange(sent.Max(request => request.Attempt), 1, 10);
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task A_request_without_a_reply_is_repeated_less_and_less_often()
     {
@@ -70,6 +71,7 @@ public sealed class OutboxSpec : TestKit
         Assert.InRange(Environment.TickCount64 - began, 1000 + 2000, long.MaxValue);
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task A_request_that_the_shard_region_keeps_losing_goes_to_an_entity_on_this_node()
     {

@@ -123,6 +123,7 @@ public sealed class HistoryTests : StoreTest
         Assert.Empty(await Store.ReadOutputAsync(program.Instance, 100, 10));
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task Stored_bytes_equal_the_data_after_every_checkpoint()
     {

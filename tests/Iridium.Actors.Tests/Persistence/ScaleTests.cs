@@ -8,6 +8,7 @@ public sealed class ScaleTests : StoreTest
 {
     private const int Page = 10;
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task No_operation_does_more_work_in_a_larger_store()
     {

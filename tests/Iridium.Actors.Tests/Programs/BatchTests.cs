@@ -279,6 +279,7 @@ public sealed class BatchTests : IAsyncLifetime
         Assert.Equal(0, _store.Count("iridium_outcome"));
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task The_outcomes_of_a_batch_are_swept_when_later_jobs_have_displaced_it()
     {

@@ -72,6 +72,7 @@ public sealed class CallTests : IDisposable
         Assert.InRange(raised.Attributes.Count, 1, 9);
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task A_cancellation_reaches_a_child_after_a_crash()
     {

@@ -77,6 +77,7 @@ public sealed class CutOffNodeSpec : IAsyncLifetime
         Assert.Equal(3, await idle.Call<int>("add", 1));
     }
 
+    [Trait("Category", "Long")]
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -103,6 +104,7 @@ public sealed class CutOffNodeSpec : IAsyncLifetime
         Assert.True(Assert.Single(await tokens.ListAsync().ToListAsync(patience.Token)).IsRevoked);
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task Nothing_moves_after_a_general_outage_even_if_one_node_returns_later()
     {

@@ -39,6 +39,7 @@ public sealed class FailedCommitTests : IAsyncLifetime
         Assert.Equal(2, await counter.Call<int>("add", 1));
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task A_creation_that_reaches_the_store_after_its_activation_has_ended_still_runs()
     {

@@ -37,6 +37,7 @@ public sealed class FrozenStoreTests : IDisposable
         await UpgradeAndFinishAsync(node);
     }
 
+    [Trait("Category", "Long")]
     [Theory, MemberData(nameof(FrozenFiles), "*.archive")]
     public async Task Archived_workflows_are_imported_and_upgraded(string release)
     {

@@ -59,6 +59,7 @@ public sealed class JobTests : IAsyncLifetime
     }
 
     /// <summary>Row 31 of the reliability table.</summary>
+    [Trait("Category", "Long")]
     [Fact]
     public async Task Another_node_finishes_the_jobs_of_a_crashed_one_and_acts_on_each_program_once()
     {
@@ -144,6 +145,7 @@ public sealed class JobTests : IAsyncLifetime
         Assert.Equal(3, _store.Scalar("SELECT step FROM iridium_job"));
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task Timers_of_passivated_programs_fire_while_the_sweep_hangs()
     {
@@ -203,6 +205,7 @@ public sealed class JobTests : IAsyncLifetime
         );
     }
 
+    [Trait("Category", "Long")]
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

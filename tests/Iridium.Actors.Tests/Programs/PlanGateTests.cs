@@ -163,6 +163,7 @@ public sealed class PlanGateTests : IDisposable
         Assert.True((await RejectedAsync(node.Client.GetDeploymentHandle("shop").RollbackAsync())).HasFailures);
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task A_long_workflow_is_replayed_in_part_and_does_not_hide_the_calls_after_it()
     {

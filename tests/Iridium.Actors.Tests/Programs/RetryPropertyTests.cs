@@ -11,6 +11,7 @@ public sealed class RetryPropertyTests
 {
     private const string Reference = "reference";
 
+    [Trait("Category", "Long")]
     [Theory, InlineData(1), InlineData(2)]
     public Task A_retried_workflow_ends_like_one_that_never_failed(int seed) => CheckAsync(seed, statements: 9);
 
@@ -20,6 +21,7 @@ public sealed class RetryPropertyTests
     public static TheoryData<int> Seeds() => [.. Enumerable.Range(3, 12)];
 
     /// <summary>One order meets every bug and outage in turn, and is retried after each fix.</summary>
+    [Trait("Category", "Long")]
     [Theory, InlineData(1), InlineData(2)]
     public async Task A_workflow_that_fails_again_after_each_retry_ends_like_one_that_never_failed(int seed)
     {

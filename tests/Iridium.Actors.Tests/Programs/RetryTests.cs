@@ -209,6 +209,7 @@ public sealed class RetryTests : IAsyncLifetime
         Assert.Equal((1, 0), (deployed.Plan.FixedCalls, deployed.Plan.ChangedCalls));
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task A_step_that_has_timed_out_gets_its_time_again()
     {
@@ -242,6 +243,7 @@ public sealed class RetryTests : IAsyncLifetime
         Assert.Equal(["charge", "ship"], _shop.Effects());
     }
 
+    [Trait("Category", "Long")]
     [Theory]
     [InlineData(true, "pass")]
     [InlineData(false, "await until(lambda: log)")]
@@ -415,6 +417,7 @@ public sealed class RetryTests : IAsyncLifetime
         Assert.Equal("migrated", await Order.Call<string>("state"));
     }
 
+    [Trait("Category", "Long")]
     [Theory]
     [InlineData("order", "await call(instance('parcel').send_parcel)")]
     [InlineData("order", "instance('parcel').send_parcel()")]
@@ -452,6 +455,7 @@ public sealed class RetryTests : IAsyncLifetime
         Assert.Equal(["charge", "pack"], _shop.Effects());
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task A_callee_that_has_completed_after_a_timeout_is_not_called_again()
     {
@@ -541,6 +545,7 @@ public sealed class RetryTests : IAsyncLifetime
         await RejectedAsync(RetryRejection.EffectAfterFailure, "host.step('refund')");
     }
 
+    [Trait("Category", "Long")]
     [Theory]
     [InlineData("once")]
     [InlineData("post")]
@@ -568,6 +573,7 @@ public sealed class RetryTests : IAsyncLifetime
         Assert.Equal("HostOutcomeUnknown", await _shop.ResultAsync<string>(call));
     }
 
+    [Trait("Category", "Long")]
     [Theory]
     [InlineData("send(tick, after=1)")]
     [InlineData("asyncio.get_running_loop().call_later(1, tick)")]
@@ -717,6 +723,7 @@ public sealed class RetryTests : IAsyncLifetime
         Assert.Equal("did post", await _shop.ResultAsync<string>(call));
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task A_timer_that_the_failed_attempt_has_cancelled_does_not_fire()
     {
@@ -795,6 +802,7 @@ public sealed class RetryTests : IAsyncLifetime
         );
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task A_batch_skips_a_failure_that_is_dismissed_after_its_selection()
     {

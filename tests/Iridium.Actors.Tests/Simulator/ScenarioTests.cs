@@ -3,6 +3,7 @@ namespace Iridium.Actors.Tests.Simulator;
 /// <summary>Runs the simulator's scenarios. A failure prints the command that repeats it.</summary>
 public sealed class ScenarioTests
 {
+    [Trait("Category", "Long")]
     [Fact]
     public Task No_outcome_depends_on_passivation_or_a_crash() => PassAsync("--scenarios");
 

@@ -10,6 +10,7 @@ public sealed class SimulatorTests
         Assert.True(exitCode == 0, output);
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task A_seed_repeats_exactly_in_another_process_whatever_has_run_before_it()
     {

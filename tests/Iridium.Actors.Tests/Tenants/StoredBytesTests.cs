@@ -45,6 +45,7 @@ public sealed class StoredBytesTests : IDisposable
 
     public void Dispose() => _store.Dispose();
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task The_usage_grows_with_every_table_and_returns_to_nothing()
     {

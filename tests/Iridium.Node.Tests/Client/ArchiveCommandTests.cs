@@ -71,6 +71,7 @@ public sealed class ArchiveCommandTests(Daemon node) : IClassFixture<Daemon>
         Assert.Contains("not an archive", (await node.RunAsync("import", node.Folder.File("text", Counter))).Failed());
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task Damage_fails_an_export_midway_until_verify_has_repaired_it()
     {

@@ -37,6 +37,7 @@ public sealed class JobCommandTests(Daemon node) : IClassFixture<Daemon>
         Assert.Matches("(?s)has no job 'nope'.*`iridium jobs`", (await node.RunAsync("jobs", "wait", "nope")).Failed());
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task An_interrupted_upgrade_continues_until_it_is_cancelled()
     {

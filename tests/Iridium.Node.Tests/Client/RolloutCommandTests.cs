@@ -81,6 +81,7 @@ public sealed class RolloutCommandTests(Daemon node) : IClassFixture<Daemon>
         Assert.Equal(ExitCode.Stopped, (await node.RunAsync("rollback", "gated")).Code);
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task Watching_follows_imports_survives_errors_and_asks_about_migrations()
     {

@@ -26,6 +26,7 @@ public sealed class FirstHourTests : IAsyncLifetime
             Regex.IsMatch(block.Text, @"!spawn .* --on node2\nSpawned till on node2 .*\n(.*\n)*.*kill -9")
         );
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task The_shell_says_when_a_process_id_is_its_own()
     {
@@ -55,6 +56,7 @@ public sealed class FirstHourTests : IAsyncLifetime
         Assert.Contains($"process {node.Id}", output);
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task A_client_whose_node_has_died_names_the_nodes_that_still_run()
     {
@@ -73,6 +75,7 @@ public sealed class FirstHourTests : IAsyncLifetime
         Assert.Contains("is the node running?", withoutSurvivor);
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task Starting_a_cluster_on_the_store_of_another_joins_that_one()
     {
@@ -89,6 +92,7 @@ public sealed class FirstHourTests : IAsyncLifetime
         await restarted.Cluster.WaitUntilReadyAsync().WaitAsync(Daemon.Patience);
     }
 
+    [Trait("Category", "Long")]
     [Theory]
     [InlineData("--log-level=INFO", false)]
     [InlineData("--log-file=-", true)]

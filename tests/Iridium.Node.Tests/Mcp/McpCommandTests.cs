@@ -68,6 +68,7 @@ public sealed class McpCommandTests : IAsyncLifetime
         }
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public async Task A_killed_node_keeps_a_decision_and_does_not_repeat_a_tool_that_had_started()
     {

@@ -104,6 +104,7 @@ public sealed class CompiledCodeTests
     }
 
     /// <summary>A durable program is replayed up to a fuel count, on either engine and from any snapshot.</summary>
+    [Trait("Category", "Long")]
     [Theory]
     [MemberData(nameof(Language))]
     [MemberData(nameof(Library))]

@@ -7,6 +7,9 @@ namespace Iridium.Palladium.Tests.Snapshots;
 
 public sealed class MigrationTests(OtherProcess other) : IClassFixture<OtherProcess>
 {
+    /// <summary>It compiles code, so its snapshots are large, and it takes far longer than all others.</summary>
+    private const string SlowProgram = "run_time_code.py";
+
     /// <summary>The test programs, and the samples that need no host. IRIDIUM_PROGRAMS names another folder.</summary>
     private static readonly string Folder = Environment.GetEnvironmentVariable("IRIDIUM_PROGRAMS")
         ?? Path.Combine(AppContext.BaseDirectory, "Snapshots");
@@ -14,7 +17,7 @@ public sealed class MigrationTests(OtherProcess other) : IClassFixture<OtherProc
     public static TheoryData<string> Programs =>
         [
             .. from file in Directory.GetFiles(Folder, "*.py", SearchOption.AllDirectories).Order()
-            where OutputOf(file) is not null
+            where OutputOf(file) is not null && Path.GetFileName(file) != SlowProgram
             select Path.GetRelativePath(Folder, file),
         ];
 
@@ -43,6 +46,10 @@ public sealed class MigrationTests(OtherProcess other) : IClassFixture<OtherProc
         }
         Assert.Equal(OutputOf(file), output.ToString());
     }
+
+    [Fact, Trait("Category", "Long")]
+    public void So_does_a_program_that_makes_code_at_run_time() =>
+        A_program_resumes_in_another_process_after_every_instruction(Path.Combine("Programs", SlowProgram));
 
     /// <summary>Strings are compared by identity, because memory is counted that way.</summary>
     private static string StateOf(PythonMachine machine)

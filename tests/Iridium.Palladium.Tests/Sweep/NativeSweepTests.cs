@@ -19,6 +19,7 @@ public sealed class NativeSweepTests(ITestOutputHelper output)
     /// </summary>
     internal const int NoiseMargin = 3;
 
+    [Trait("Category", "Long")]
     [Fact]
     public void Every_native_function_is_covered_and_charged_for_its_memory()
     {

@@ -70,6 +70,7 @@ public sealed class PreprocessorTests
         Assert.Equal((kind, message), (diagnostic.Kind, diagnostic.Message));
     }
 
+    [Trait("Category", "Long")]
     [Fact]
     public void A_long_source_may_be_longer_than_what_macros_make()
     {

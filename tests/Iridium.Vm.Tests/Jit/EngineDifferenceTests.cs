@@ -21,7 +21,14 @@ public sealed class EngineDifferenceTests
     public void Generated_programs_run_the_same_on_both_engines()
     {
         int first = Asked("IRIDIUM_SEED", 0);
-        int count = Asked("IRIDIUM_DIFFERENCES", first == 0 ? 2_000 : 1);
+        Compare(first, Asked("IRIDIUM_DIFFERENCES", first == 0 ? 200 : 1));
+    }
+
+    [Fact, Trait("Category", "Long")]
+    public void Many_more_generated_programs_do() => Compare(first: 200, count: 1_800);
+
+    private static void Compare(int first, int count)
+    {
         for (int seed = first; seed < first + count; seed++)
         {
             var random = new Random(seed);
