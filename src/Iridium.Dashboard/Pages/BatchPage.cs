@@ -16,7 +16,8 @@ internal static class BatchPage
     [
         (
             JobAction.Retry,
-            "Each program continues its latest failed call on the current version, at the step that failed. No step that has succeeded runs again."
+            "Each program continues its latest failed call on the current version, at the step that failed. "
+                + "No step that has succeeded runs again."
         ),
         (JobAction.Dismiss, "The failures of each program are marked as dealt with."),
         (JobAction.Cancel, "The calls in flight are cancelled. CancelledError is raised where they wait."),
@@ -30,17 +31,18 @@ internal static class BatchPage
     public static Html RenderActions(Visit visit, ProgramFilter filter, string deployment)
     {
         Html buttons = Each(Actions, one =>
-            H(
-                $"""<button class="small {(IsDestructive(one.Action) ? "danger" : "")}" name="do" value="{one.Action}">{one.Action}…</button>"""
-            )
-        );
+        {
+            string style = IsDestructive(one.Action) ? "danger" : "";
+            return H($"""<button class="small {style}" name="do" value="{one.Action}">{one.Action}…</button>""");
+        });
         return When(
             visit.Can(IridiumRoles.Admin),
             $"""
-            <form class="row batch" id="batch" action="batch"><span class="grow muted"><span class="if-none">For all that match, on every page</span><span class="if-some">For the selected programs</span></span>
-              {buttons}<input type="hidden" name="deployment" value="{deployment}">{filter.HiddenFields(
-                "deployment"
-            )}</form>
+            <form class="row batch" id="batch" action="batch">
+              <span class="grow muted"><span class="if-none">For all that match, on every page</span><span
+                class="if-some">For the selected programs</span></span>
+              {buttons}<input type="hidden" name="deployment" value="{deployment}">
+              {filter.HiddenFields("deployment")}</form>
             """
         );
     }
@@ -131,20 +133,20 @@ internal static class BatchPage
             .Client.GetDeploymentHandle(batch.Query.Deployment!)
             .GetInterfaceAsync(null, visit.Cancellation);
         Html functions = Each(code.Functions, function =>
-            H(
-                $"""<option value="{function.Name}" {When(function.Name == batch.Function, $"selected")}>{function.Signature}</option>"""
-            )
-        );
+        {
+            Html choice = When(function.Name == batch.Function, $"selected");
+            return H($"""<option value="{function.Name}" {choice}>{function.Signature}</option>""");
+        });
         Html selected = Each(batch.Programs ?? [], name =>
             H($"""<input type="hidden" name="program" value="{name}">""")
         );
         return H(
             $"""
-            <form class="card call" action="batch" data-batch-call>{filter.HiddenFields()}{selected}<input type="hidden" name="do" value="{batch.Action}">
+            <form class="card call" action="batch" data-batch-call>{filter.HiddenFields()}{selected}
+              <input type="hidden" name="do" value="{batch.Action}">
               <label class="grow">Function <select name="function">{functions}</select></label>
-              <label class="grow">Arguments, as a JSON array <input class="code" name="arguments" value="{visit.Text(
-                "arguments"
-            )}" placeholder="[]" autocomplete="off"></label>
+              <label class="grow">Arguments, as a JSON array <input class="code" name="arguments"
+                value="{visit.Text("arguments")}" placeholder="[]" autocomplete="off"></label>
               <button>Preview</button></form>
             """
         );
@@ -175,7 +177,9 @@ internal static class BatchPage
         string address = visit.Context.Request.QueryString.ToUriComponent();
         Html trial = When(
             batch.Action is JobAction.Call or JobAction.Retry,
-            $"""<form method="post" action="try-batch{address}" data-target="result"><button>Try on copies</button></form>"""
+            $"""
+            <form method="post" action="try-batch{address}" data-target="result"><button>Try on copies</button></form>
+            """
         );
         Html question = When(
             IsDestructive(batch.Action),
@@ -185,15 +189,16 @@ internal static class BatchPage
             preview.Count > preview.Sample.Length ? $"The first {preview.Sample.Length} of {count}" : count,
             Table(rows, H($"The search has found none yet."), "Name", "Status", "~Detail")
         );
+        string style = IsDestructive(batch.Action) ? "danger solid" : "primary";
         return H(
             $"""
-            <div id="preview"><div class="row pager"><form method="post" action="start-batch{address}" data-target="result" {question}>
-              <input type="hidden" name="key" value="{Guid.NewGuid()}">
-              <button class="{(
-                IsDestructive(batch.Action) ? "danger solid" : "primary"
-            )}">{batch.Action} {count}</button></form>{trial}{back}</div>
+            <div id="preview"><div class="row pager">
+              <form method="post" action="start-batch{address}" data-target="result" {question}>
+                <input type="hidden" name="key" value="{Guid.NewGuid()}">
+                <button class="{style}">{batch.Action} {count}</button></form>{trial}{back}</div>
             {await UnchangedNoticeAsync(visit, batch, preview)}<div id="result" aria-live="polite"></div>{sample}
-            <p class="muted">The filter is checked again for each program, together with the action. One that no longer matches is skipped.</p></div>
+            <p class="muted">The filter is checked again for each program, together with the action.
+              One that no longer matches is skipped.</p></div>
             """
         );
     }
@@ -204,7 +209,10 @@ internal static class BatchPage
             return None;
         return When(
             await FindLaterVersionAsync(visit, first.Id, failure) is null,
-            $"""<div class="notice warn">No version has been deployed since {first.Id.Name} failed. If the cause is in the code, deploy a fix first.</div>"""
+            $"""
+            <div class="notice warn">No version has been deployed since {first.Id.Name} failed.
+              If the cause is in the code, deploy a fix first.</div>
+            """
         );
     }
 }

@@ -13,7 +13,10 @@ internal sealed record Chart(string Title, string Headline, Html Note, double[] 
 
     public static Html Sparkline(double[] values) =>
         H(
-            $"""<svg class="spark" viewBox="0 0 {values.Length} 100" preserveAspectRatio="none" aria-hidden="true">{Bars(values, Parts.Compact)}</svg>"""
+            $"""
+            <svg class="spark" viewBox="0 0 {values.Length} 100" preserveAspectRatio="none"
+              aria-hidden="true">{Bars(values, Parts.Compact)}</svg>
+            """
         );
 
     public static Chart Of(string title, Period period, double[] values) =>
@@ -27,11 +30,10 @@ internal sealed record Chart(string Title, string Headline, Html Note, double[] 
         Html peak = When(Values.Max() > 0, $"""<span>peak {Format(Values.Max())} {Unit}</span>""");
         return H(
             $"""
-            <section class="card chart {Style}"><h2>{Title}</h2><p><strong>{Headline}</strong> <span class="muted grow">{Note}</span></p>
-              <svg viewBox="0 0 {Values.Length} 100" preserveAspectRatio="none" role="img" aria-label="{Title} over time">{Bars(
-                Values,
-                Format
-            )}</svg>
+            <section class="card chart {Style}"><h2>{Title}</h2>
+              <p><strong>{Headline}</strong> <span class="muted grow">{Note}</span></p>
+              <svg viewBox="0 0 {Values.Length} 100" preserveAspectRatio="none" role="img"
+                aria-label="{Title} over time">{Bars(Values, Format)}</svg>
               <div class="axis"><span>{Start}</span>{peak}<span>now</span></div></section>
             """
         );
@@ -41,9 +43,11 @@ internal sealed record Chart(string Title, string Headline, Html Note, double[] 
     {
         double top = values.Max();
         return Each(values.Index().Where(bar => bar.Item > 0), bar =>
-            H(
-                $"""<rect x="{bar.Index + 0.15:0.##}" y="{100 - Math.Max(3, 100 * bar.Item / top):0.#}" width="0.7" height="100"><title>{format(bar.Item)}</title></rect>"""
-            )
-        );
+        {
+            double x = bar.Index + 0.15;
+            double y = 100 - Math.Max(3, 100 * bar.Item / top);
+            string title = format(bar.Item);
+            return H($"""<rect x="{x:0.##}" y="{y:0.#}" width="0.7" height="100"><title>{title}</title></rect>""");
+        });
     }
 }

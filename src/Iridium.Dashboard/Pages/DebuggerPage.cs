@@ -31,7 +31,8 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
     /// <summary>Stands where a notice would, so that the source does not jump from one step to the next.</summary>
     private static readonly Html Hint = H(
         $"""
-        <div class="notice muted">Step with the arrow keys. Choose a line's number for a breakpoint, or a variable's clock to find its last change.</div>
+        <div class="notice muted">Step with the arrow keys.
+          Choose a line's number for a breakpoint, or a variable's clock to find its last change.</div>
         """
     );
 
@@ -75,31 +76,89 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
         string place = Link(_breakpoints, ("frame", selected == 0 ? null : selected));
         visit.SetLocation(place);
         var variables = new VariablesView(visit, program, history.Position);
+        Html source = frame is null ? Card("Source", NoLine()) : Card($"{frame.File}:{frame.Line}", Source(frame));
+        Html locals = frame is { IsTopLevel: false } ? Locals(variables, selected) : None;
+        Html globals = variables.Render(history.GetVariables(), "No variable has a value yet.");
         return H(
             $"""
-            <div class="title"><h1><a class="muted" href="{visit.Link("program", program.Id)}">{program.Id.Name}</a> <span class="muted">/</span> Debugger</h1>
-              <span class="muted">A copy on version {history.Version}.<span class="wide"> The program itself is not affected.</span></span>
-              <div class="row end grow">{When(visit.Can(IridiumRoles.Deploy) && program.Deployment.Length > 0,
-                $"""<a class="button" href="{visit.Link("editor", ("name", program.Deployment), ("file", frame?.File), ("line", frame?.Line))}">Edit the code</a>""")}</div></div>
-            <div class="card toolbar"><div class="row" role="group" aria-label="Steps">{Each(Commands, command => H($"""
-                <a class="button" data-soft data-command="{command.Command}" data-key="{command.Key}" aria-keyshortcuts="{command.Key}" href="{Link(_breakpoints, ("do", command.Command))}"
-                  title="{command.Title} ({command.Key.Replace("Arrow", "")})" aria-label="{command.Title}">{Icon(command.Icon)}<span>{command.Title}</span></a>
-                """))}</div>
-              <input class="grow" type="range" min="{history.Start}" max="{history.End}" value="{history.Position}" aria-label="Position in the history"
-                data-seek="{visit.Link("debug", program.Id, [("do", "seek"), .. BreakpointsOf(visit)])}"></div>
+            {Heading(frame)}
+            {Toolbar()}
             <div id="notice" aria-live="polite">{(notice.IsEmpty ? Hint : notice)}</div>
             <div class="columns debugger" data-place="{place}">
-              <div>{(frame is null ? Card("Source", NoLine()) : Card($"{frame.File}:{frame.Line}", Source(frame)))}
-                <div class="late">{(history.Output.Length == 0 ? None
-                  : Card("Output so far", H($"""<div class="output" tabindex="0"><pre>{visit.Wording.Of(history.Output[^Math.Min(history.Output.Length, 4000)..])}</pre></div>""")))}</div></div>
-              <div><div id="locals">{(frame is not { IsTopLevel: false } ? None
-                  : Card("Local variables", (variables with { Frame = selected }).Render(history.GetVariables(frame: selected), "No local variable has a value yet.")))}</div>
-                <div id="globals">{Card("Program variables", variables.Render(history.GetVariables(), "No variable has a value yet."))}</div>
-                {(frames.IsEmpty ? None : Card("Call stack", H($"""<ol class="list">{Each(frames.Take(MaxFrames).Index(), one => FrameRow(one.Index, one.Item, selected))}</ol>""")))}
+              <div>{source}
+                <div class="late">{Output()}</div></div>
+              <div><div id="locals">{locals}</div>
+                <div id="globals">{Card("Program variables", globals)}</div>
+                {CallStack(frames, selected)}
                 {Card("Calls", Calls())}</div>
             </div>
             """
         );
+    }
+
+    private Html Heading(ProgramFrame? frame)
+    {
+        string parent = visit.Link("program", program.Id);
+        string editor = visit.Link(
+            "editor",
+            ("name", program.Deployment),
+            ("file", frame?.File),
+            ("line", frame?.Line)
+        );
+        Html edit = When(
+            visit.Can(IridiumRoles.Deploy) && program.Deployment.Length > 0,
+            $"""<a class="button" href="{editor}">Edit the code</a>"""
+        );
+        return H(
+            $"""
+            <div class="title">
+              <h1><a class="muted" href="{parent}">{program.Id.Name}</a> <span class="muted">/</span> Debugger</h1>
+              <span class="muted">A copy on version {history.Version}.<span
+                class="wide"> The program itself is not affected.</span></span>
+              <div class="row end grow">{edit}</div></div>
+            """
+        );
+    }
+
+    private Html Toolbar()
+    {
+        Html buttons = Each(Commands, command => H(
+                $"""
+                <a class="button" data-soft data-command="{command.Command}" data-key="{command.Key}"
+                  aria-keyshortcuts="{command.Key}" href="{Link(_breakpoints, ("do", command.Command))}"
+                  title="{command.Title} ({command.Key.Replace("Arrow", "")})"
+                  aria-label="{command.Title}">{Icon(command.Icon)}<span>{command.Title}</span></a>
+                """
+            ));
+        string seek = visit.Link("debug", program.Id, [("do", "seek"), .. BreakpointsOf(visit)]);
+        return H(
+            $"""
+            <div class="card toolbar"><div class="row" role="group" aria-label="Steps">{buttons}</div>
+              <input class="grow" type="range" min="{history.Start}" max="{history.End}" value="{history.Position}"
+                aria-label="Position in the history" data-seek="{seek}"></div>
+            """
+        );
+    }
+
+    private Html Output()
+    {
+        if (history.Output.Length == 0)
+            return None;
+        string tail = visit.Wording.Of(history.Output[^Math.Min(history.Output.Length, 4000)..]);
+        return Card("Output so far", H($"""<div class="output" tabindex="0"><pre>{tail}</pre></div>"""));
+    }
+
+    private Html Locals(VariablesView variables, int frame)
+    {
+        VariablesView view = variables with { Frame = frame };
+        Html tree = view.Render(history.GetVariables(frame: frame), "No local variable has a value yet.");
+        return Card("Local variables", tree);
+    }
+
+    private Html CallStack(ImmutableArray<ProgramFrame> frames, int selected)
+    {
+        Html rows = Each(frames.Take(MaxFrames).Index(), one => FrameRow(one.Index, one.Item, selected));
+        return frames.IsEmpty ? None : Card("Call stack", H($"""<ol class="list">{rows}</ol>"""));
     }
 
     /// <summary>Goes to the address's position, and performs its command.</summary>
@@ -153,9 +212,8 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
         return When(
             entry.Failure is not null,
             $"""
-            <div class="notice bad"><strong>{visit.Wording.Of(entry.Failure!)}</strong> <span class="muted">was raised by this line, in {Waterfall.TextOf(
-                entry
-            )}, {Time(entry.Failure!.Time)}.
+            <div class="notice bad"><strong>{visit.Wording.Of(entry.Failure!)}</strong>
+              <span class="muted">was raised by this line, in {Waterfall.TextOf(entry)}, {Time(entry.Failure!.Time)}.
               To find where a value came from, use the clock next to its variable.</span></div>
             """
         );
@@ -164,7 +222,9 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
     private Html LastChange(string path) =>
         history.RunBackToChange(path, visit.Count("frame"), visit.Cancellation) is not { } change
             ? H(
-                $"""<div class="notice">No earlier change of <code>{path}</code> was found in the retained history.</div>"""
+                $"""
+                <div class="notice">No earlier change of <code>{path}</code> was found in the retained history.</div>
+                """
             )
             : H(
                 $"""
@@ -178,26 +238,41 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
 
     private Html NoLine() =>
         Empty(
-            H(
-                $"{(history.Assembly is not null ? "This program is assembly. Step through it with !debug in the shell." : "No line is running at this position.")}"
-            )
+            history.Assembly is not null
+                ? H($"This program is assembly. Step through it with !debug in the shell.")
+                : H($"No line is running at this position.")
         );
 
-    private Html Source(ProgramFrame frame) =>
-        H(
-            $"""
-        <div class="source" data-python>{Each(LinesOf(frame.Source).Index().Skip(frame.Line - MaxLines / 2).SkipWhile(line => line.Item.Length == 0).Take(MaxLines), line =>
-        {
-            var here = new Breakpoint(frame.File, line.Index + 1);
-            bool isSet = _breakpoints.Contains(here);
-            return H($"""
-                <div class="line {(here.Line == frame.Line ? "current" : "")}" data-line="{here.Line}"><a class="number {(isSet ? "set" : "")}" data-soft
-                  href="{Link(isSet ? _breakpoints.Except([here]) : [.. _breakpoints, here], ("frame", visit.Text("do") is null ? visit.Count("frame") : null))}"
-                  aria-label="{(isSet ? "Remove the" : "Set a")} breakpoint at line {here.Line}" tabindex="{(here.Line == frame.Line || isSet ? 0 : -1)}">{here.Line}</a><code>{line.Item}</code></div>
-                """);
-        })}</div>
-        """
+    private Html Source(ProgramFrame frame)
+    {
+        IEnumerable<(int Index, string Text)> shown = LinesOf(frame.Source)
+            .Index()
+            .Skip(frame.Line - MaxLines / 2)
+            .SkipWhile(line => line.Item.Length == 0)
+            .Take(MaxLines);
+        Html lines = Each(shown, line => SourceLine(frame, line.Index + 1, line.Text));
+        return H($"""<div class="source" data-python>{lines}</div>""");
+    }
+
+    private Html SourceLine(ProgramFrame frame, int number, string text)
+    {
+        var here = new Breakpoint(frame.File, number);
+        bool isSet = _breakpoints.Contains(here);
+        bool isCurrent = number == frame.Line;
+        string toggle = Link(
+            isSet ? _breakpoints.Except([here]) : [.. _breakpoints, here],
+            ("frame", visit.Text("do") is null ? visit.Count("frame") : null)
         );
+        Html gutter = H(
+            $"""
+            <a class="number {(isSet ? "set" : "")}" data-soft href="{toggle}"
+              aria-label="{(isSet ? "Remove the" : "Set a")} breakpoint at line {number}"
+              tabindex="{(isCurrent || isSet ? 0 : -1)}">{number}</a>
+            """
+        );
+        string style = isCurrent ? "current" : "";
+        return H($"""<div class="line {style}" data-line="{number}">{gutter}<code>{text}</code></div>""");
+    }
 
     private Html FrameRow(int index, ProgramFrame frame, int selected) =>
         H(
@@ -230,12 +305,22 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
                 break;
         }
         TimelineEntry? current = earlier.Where(entry => !(entry.End < history.Position)).MaxBy(entry => entry.Start);
+        Html rows = Each(later.Concat(earlier), entry => CallRow(entry, ReferenceEquals(entry, current)));
+        return H($"""<ol class="list" id="calls">{rows}</ol>""");
+    }
+
+    private Html CallRow(TimelineEntry entry, bool isCurrent)
+    {
+        string link = visit.Link(
+            "debug",
+            program.Id,
+            [("do", "entry"), ("at", entry.Start), ("end", entry.End), .. BreakpointsOf(visit)]
+        );
+        string style = entry.Failure is null ? "" : "error";
         return H(
             $"""
-            <ol class="list" id="calls">{Each(later.Concat(earlier), entry => H($"""
-              <li aria-current="{ReferenceEquals(entry, current)}"><a data-soft href="{visit.Link("debug", program.Id, [("do", "entry"), ("at", entry.Start), ("end", entry.End), .. BreakpointsOf(visit)])}">
-                <code class="grow clip {(entry.Failure is null ? "" : "error")}">{Waterfall.TextOf(entry)}</code>{Time(entry)}</a></li>
-              """))}</ol>
+            <li aria-current="{isCurrent}"><a data-soft href="{link}">
+              <code class="grow clip {style}">{Waterfall.TextOf(entry)}</code>{Time(entry)}</a></li>
             """
         );
     }

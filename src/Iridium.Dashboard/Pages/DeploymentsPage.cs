@@ -34,6 +34,7 @@ internal static class DeploymentsPage
                 """
             )
         );
+        string nextPage = visit.Link("deployments", ("skip", (visit.Count("skip") ?? 0) + PageSize));
         return Layout.Render(
             visit,
             "Deployments",
@@ -57,7 +58,7 @@ internal static class DeploymentsPage
                 )}</section>
                 {When(
                     deployments.Count > PageSize,
-                    $"""<div class="row end"><a class="button" href="{visit.Link("deployments", ("skip", (visit.Count("skip") ?? 0) + PageSize))}">Next page</a></div>"""
+                    $"""<div class="row end"><a class="button" href="{nextPage}">Next page</a></div>"""
                 )}
                 """
             ),
@@ -80,11 +81,13 @@ internal static class DeploymentsPage
         SummaryView summary = await counting;
         SourceMap map = await SourceMap.ReadAsync(visit, shown, status, summary.Summary);
         var sources = new VersionSources(visit, shown, code, earlier, map);
-        Html rejections = Each(status.Rejections, one =>
-            H(
-                $"""<li><span class="grow"><a href="{visit.Link("program", ("name", one.Program))}">{one.Program}</a><pre class="error">{visit.Wording.Of(one.Reason)}</pre></span></li>"""
-            )
-        );
+        Html rejections = Each(status.Rejections, one => H(
+                $"""
+                <li><span class="grow"><a href="{visit.Link("program", ("name", one.Program))}">{one.Program}</a>
+                  <pre class="error">{visit.Wording.Of(one.Reason)}</pre></span></li>
+                """
+            ));
+        Html history = Each(versions.Reverse().Take(ShownVersions), one => VersionRow(visit, one, status, shown));
         return Layout.Render(
             visit,
             current.Name,
@@ -105,12 +108,7 @@ internal static class DeploymentsPage
                 <div class="totals">{summary.RenderStatuses()}</div>
                 <div class="columns">
                   <div>{sources.Render()}</div>
-                  <div>{Card(
-                    "Versions",
-                    H(
-                        $"""<ol class="list">{Each(versions.Reverse().Take(ShownVersions), version => VersionRow(visit, version, status, shown))}</ol>{LagNote(status)}"""
-                    )
-                )}
+                  <div>{Card("Versions", H($"""<ol class="list">{history}</ol>{LagNote(status)}"""))}
                     <div>{(
                     rejections.IsEmpty
                         ? None
@@ -129,13 +127,11 @@ internal static class DeploymentsPage
         );
     }
 
-    public static async Task<Html> PromoteAsync(Visit visit) =>
-        Done(
-            H(
-                $"All keys now get version "
-                    + $"{(await visit.Client.GetDeploymentHandle(visit.Name).PromoteAsync(visit.Cancellation)).Version}."
-            )
-        );
+    public static async Task<Html> PromoteAsync(Visit visit)
+    {
+        Deployment promoted = await visit.Client.GetDeploymentHandle(visit.Name).PromoteAsync(visit.Cancellation);
+        return Done(H($"All keys now get version {promoted.Version}."));
+    }
 
     private static Html EmptyHint(Visit visit)
     {

@@ -23,7 +23,10 @@ internal static class DraftActions
         Html elsewhere = Each(warnings[false], warning => Notice(warning, "warn"));
         Html folded = When(
             !elsewhere.IsEmpty,
-            $"""<details><summary class="muted">Warnings in packages: {warnings[false].Count()}</summary>{elsewhere}</details>"""
+            $"""
+            <details><summary class="muted">Warnings in packages: {warnings[false].Count()}</summary>
+              {elsewhere}</details>
+            """
         );
         Html errors = Each(result.Errors, error => Notice(error, "bad"));
         return H($"{errors}{Each(warnings[true], warning => Notice(warning, "warn"))}{folded}");
@@ -72,13 +75,14 @@ internal static class DraftActions
         );
         return H($"""{outcome}<ul class="plan">{requests}{changes}{output}</ul>""");
 
-        static Html Change(DraftVariable variable) =>
-            PlanView.Row(
+        static Html Change(DraftVariable variable)
+        {
+            Html before = When(variable.Before is not null, $"{variable.Before} → ");
+            return PlanView.Row(
                 variable.Before is null ? Badge("New", "good") : Badge("Changed", "info"),
-                H(
-                    $"<pre>{variable.Name} = {When(variable.Before is not null, $"{variable.Before} → ")}<strong>{variable.After}</strong></pre>"
-                )
+                H($"<pre>{variable.Name} = {before}<strong>{variable.After}</strong></pre>")
             );
+        }
     }
 
     public static async Task<Html> TestAsync(Visit visit)
@@ -117,7 +121,10 @@ internal static class DraftActions
                 : Badge("Skipped", "");
             Html failure = When(
                 outcome.HasFailed,
-                $"""<pre class="error">{visit.Wording.Of(outcome.Traceback ?? outcome.Message)}</pre><pre>{visit.Wording.Of(outcome.Output)}</pre>"""
+                $"""
+                <pre class="error">{visit.Wording.Of(outcome.Traceback ?? outcome.Message)}</pre>
+                <pre>{visit.Wording.Of(outcome.Output)}</pre>
+                """
             );
             return PlanView.Row(
                 badge,
@@ -144,7 +151,10 @@ internal static class DraftActions
             : H($"""<button class="primary" formaction="{deploy}">Deploy version {plan.ToVersion}</button>""");
         Html canary = When(
             plan.FromVersion > 0,
-            $"""<label class="check">Canary <input type="number" name="canary" min="1" max="99" placeholder="All"> % of keys</label>"""
+            $"""
+            <label class="check">Canary <input type="number" name="canary" min="1" max="99"
+              placeholder="All"> % of keys</label>
+            """
         );
         bool canDeploy = plan.ToVersion != plan.FromVersion && !plan.HasRejections;
         return H(

@@ -50,9 +50,11 @@ internal static class EditorPage
               <button id="discard">Discard the draft</button></div>
             <div class="columns"><div>{Workspace(visit, source, target)}</div><div>{actions}</div></div>
             <dialog id="naming" aria-label="New file"><form method="dialog" class="call">
-              <label class="grow">Path of the new file <input name="path" required autocomplete="off" placeholder="test_prices.py"
-                pattern="([A-Za-z_]\w*/)*[A-Za-z_]\w*\.py" title="A name that can be imported, such as prices.py"></label>
-              <button class="primary">Create</button><button type="button" id="cancel-naming">Cancel</button></form></dialog>
+              <label class="grow">Path of the new file <input name="path" required autocomplete="off"
+                placeholder="test_prices.py" pattern="([A-Za-z_]\w*/)*[A-Za-z_]\w*\.py"
+                title="A name that can be imported, such as prices.py"></label>
+              <button class="primary">Create</button>
+              <button type="button" id="cancel-naming">Cancel</button></form></dialog>
             {stubs}
             <script defer src="{Assets.Link("monaco/loader.js")}"></script>
             <script defer src="{Assets.Link("completion.js")}"></script>
@@ -71,12 +73,15 @@ internal static class EditorPage
         Html rest = Each(others.Except(tabs), path => H($"<option>{path}</option>"));
         Html picker = When(
             !rest.IsEmpty,
-            $"""<select id="other-files" aria-label="Open another file"><option value="">More files</option>{rest}</select>"""
+            $"""
+            <select id="other-files" aria-label="Open another file"><option value="">More files</option>{rest}</select>
+            """
         );
         Html changes = When(
             visit.Can(IridiumRoles.Deploy),
             $"""
-            <button class="small" id="new-file">New file</button><button class="small" id="remove-file" hidden>Remove</button>
+            <button class="small" id="new-file">New file</button>
+            <button class="small" id="remove-file" hidden>Remove</button>
             <button class="small" id="show-changes" aria-pressed="false">Changes</button>
             """
         );
@@ -91,7 +96,8 @@ internal static class EditorPage
               data-api="{Assets.MonacoModule("editor.api")}" data-grammar="{Assets.MonacoModule("python")}">
               <header><div id="tabs" role="group" aria-label="Open files"></div>{picker}{changes}</header>
               <div class="monaco" id="code"></div><div class="monaco" id="changes" hidden></div>
-              <footer class="muted wide">Ctrl+Space completes. Ctrl+M lets the Tab key leave the editor. F1 lists all commands.</footer>
+              <footer class="muted wide">Ctrl+Space completes. Ctrl+M lets the Tab key leave the editor.
+                F1 lists all commands.</footer>
               {Text("data-main", source.File, source.Text)}{texts}
             </section>
             """
@@ -106,7 +112,9 @@ internal static class EditorPage
     {
         Html name = When(
             visit.Text("name") is null,
-            $"""<label class="grow">Name <input name="deployment" required placeholder="counter" autocomplete="off"></label>"""
+            $"""
+            <label class="grow">Name <input name="deployment" required placeholder="counter" autocomplete="off"></label>
+            """
         );
         return Card(
             "Deploy",
@@ -114,7 +122,8 @@ internal static class EditorPage
                 $"""
                 <form class="call" method="post" action="{visit.Link("plan", target)}" data-target="plan" data-draft>
                   <div class="reply" id="problems" aria-live="polite"></div>{name}
-                  <label class="grow">Note <input name="note" maxlength="{DeployOptions.MaxNoteLength}" placeholder="What changes, and why" autocomplete="off"></label>
+                  <label class="grow">Note <input name="note" maxlength="{DeployOptions.MaxNoteLength}"
+                    placeholder="What changes, and why" autocomplete="off"></label>
                   <button id="show-plan">Show the plan</button>
                   <div class="reply" id="plan" aria-live="polite"></div></form>
                 """
@@ -139,9 +148,12 @@ internal static class EditorPage
             H(
                 $"""
                 <form class="call" method="post" action="{visit.Link("try", target)}" data-target="trial" data-draft>
-                  <label class="grow">Instance key <input name="key" list="keys" placeholder="Any, or a new one" autocomplete="off"></label>
-                  <label class="grow">Function <select name="function" required></select></label><datalist id="keys">{keys}</datalist>
-                  <label class="grow whole">Arguments as JSON, separated by commas <input name="arguments" autocomplete="off" spellcheck="false"></label>
+                  <label class="grow">Instance key <input name="key" list="keys" placeholder="Any, or a new one"
+                    autocomplete="off"></label>
+                  <label class="grow">Function <select name="function" required></select></label>
+                  <datalist id="keys">{keys}</datalist>
+                  <label class="grow whole">Arguments as JSON, separated by commas <input name="arguments"
+                    autocomplete="off" spellcheck="false"></label>
                   <button>Run</button><div class="reply" id="trial" aria-live="polite"></div></form>
                 """
             ),

@@ -66,6 +66,9 @@ internal static class ErrorPage
         options.ProductName is { } product
             ? H($"Paste your access token for {product}.")
             : H(
-                $"Paste a token with the role <code>read</code>. An administrator creates one with <code>iridium token create</code>."
+                $"""
+                Paste a token with the role <code>read</code>.
+                An administrator creates one with <code>iridium token create</code>.
+                """
             );
 }

@@ -26,17 +26,25 @@ internal static class FailuresPage
             rows.Length == 0
                 ? Empty(H($"Nothing has failed {period.Phrase}."))
                 : H($"""<ul class="list groups">{Each(rows, row => row)}</ul>""");
+        string failures = Count(groups.Sum(group => group.Count), "failure");
         Html total = When(
             groups.Count > 0,
-            $"""<p class="muted">{Count(groups.Sum(group => group.Count), "failure")} {period.Phrase}, in {Count(groups.Count, "group")}.</p>"""
+            $"""<p class="muted">{failures} {period.Phrase}, in {Count(groups.Count, "group")}.</p>"""
         );
+        string unfiltered = visit.Link("failures", ("since", period.Text));
         Html deployment = When(
             query.Deployment is not null,
-            $"""<a class="chip" href="{visit.Link("failures", ("since", period.Text))}" title="Remove this filter">{query.Deployment} ×</a>"""
+            $"""<a class="chip" href="{unfiltered}" title="Remove this filter">{query.Deployment} ×</a>"""
+        );
+        string nextPage = visit.Link(
+            "failures",
+            ("since", period.Text),
+            ("deployment", query.Deployment),
+            ("skip", skip + PageSize)
         );
         Html next = When(
             groups.Count > skip + PageSize,
-            $"""<div class="row end"><a class="button" rel="next" href="{visit.Link("failures", ("since", period.Text), ("deployment", query.Deployment), ("skip", skip + PageSize))}">Next page</a></div>"""
+            $"""<div class="row end"><a class="button" rel="next" href="{nextPage}">Next page</a></div>"""
         );
         Html content = H(
             $"""
@@ -111,7 +119,9 @@ internal static class FailuresPage
         long open = await visit.Client.CountProgramsAsync(query, visit.Cancellation);
         if (open == 0)
             return H(
-                $"""<span class="badge" title="Every failure was seen by its caller, retried or dismissed">None open</span>"""
+                $"""
+                <span class="badge" title="Every failure was seen by its caller, retried or dismissed">None open</span>
+                """
             );
         string batch = visit.Link(
             "batch",
@@ -125,9 +135,8 @@ internal static class FailuresPage
                 && await DeploymentOfAsync(visit, group) is { IsDurable: true, Kind: ProgramKind.Service },
             $"""<a class="button small" href="{batch}">Retry all</a>"""
         );
-        return H(
-            $"""<a class="badge bad" href="{ProgramsLink(visit, group, ProgramStatus.Failed)}">{open:N0} open</a>{retry}"""
-        );
+        string programs = ProgramsLink(visit, group, ProgramStatus.Failed);
+        return H($"""<a class="badge bad" href="{programs}">{open:N0} open</a>{retry}""");
     }
 
     /// <summary>Renders a group without its counts over time.</summary>
@@ -212,22 +221,27 @@ internal static class FailuresPage
         return current.DeployedAt > group.LastAt ? Badge($"Before v{current.Version}", "") : None;
     }
 
-    private static Html OpenPart(Visit visit, FailureGroup group) =>
-        H(
-            $"""<span class="row" data-keep data-path="{group.Id}" data-part="{visit.Link("open-failures", ("id", group.Id))}"></span>"""
-        );
+    private static Html OpenPart(Visit visit, FailureGroup group)
+    {
+        string part = visit.Link("open-failures", ("id", group.Id));
+        return H($"""<span class="row" data-keep data-path="{group.Id}" data-part="{part}"></span>""");
+    }
 
-    private static Html DebugButton(Visit visit, FailureGroup group, Deployment? current, string style) =>
-        When(
+    private static Html DebugButton(Visit visit, FailureGroup group, Deployment? current, string style)
+    {
+        string debug = visit.Link("debug", ("name", group.LastProgram), ("do", "failure"));
+        return When(
             current is not { IsDurable: false } && group.LastProgram.Length > 0,
-            $"""<a class="button {style}" href="{visit.Link("debug", ("name", group.LastProgram), ("do", "failure"))}">Debug</a>"""
+            $"""<a class="button {style}" href="{debug}">Debug</a>"""
         );
+    }
 
     private static Html Buttons(Visit visit, FailureGroup group, Deployment? current, string style)
     {
+        string editor = visit.Link("editor", ("name", group.Deployment), ("file", group.File), ("line", group.Line));
         Html edit = When(
             current is not null && group.Line > 0 && visit.Can(IridiumRoles.Deploy),
-            $"""<a class="button {style}" href="{visit.Link("editor", ("name", group.Deployment), ("file", group.File), ("line", group.Line))}">Edit</a>"""
+            $"""<a class="button {style}" href="{editor}">Edit</a>"""
         );
         return H($"{DebugButton(visit, group, current, style)}{edit}");
     }
@@ -247,9 +261,13 @@ internal static class FailuresPage
         Html lines = Each(
             LinesOf(text).Index().Where(line => Math.Abs(line.Index + 1 - group.Line) <= ContextLines),
             line =>
-                H(
-                    $"""<div class="line {(line.Index + 1 == group.Line ? "wrong" : "")}"><span class="number">{line.Index + 1}</span><code>{line.Item}</code></div>"""
-                )
+            {
+                int number = line.Index + 1;
+                string style = number == group.Line ? "wrong" : "";
+                return H(
+                    $"""<div class="line {style}"><span class="number">{number}</span><code>{line.Item}</code></div>"""
+                );
+            }
         );
         return Card(
             group.File,

@@ -78,7 +78,8 @@ internal static class JobsPage
                 "Duration",
                 Duration((job.EndedAt ?? DateTimeOffset.UtcNow) - job.CreatedAt)
             )}
-              {Fact("Rate", job.Rate is { } rate ? Format($"{rate:N0} per second") : "No limit")}{(job.Filter is null ? None : Fact("Filter", job.Filter))}</dl>
+              {Fact("Rate", job.Rate is { } rate ? Format($"{rate:N0} per second") : "No limit")}
+              {(job.Filter is null ? None : Fact("Filter", job.Filter))}</dl>
             {(IsBatch(job) ? await OutcomesAsync(visit, job) : None)}
             """
         );
@@ -141,13 +142,19 @@ internal static class JobsPage
             .Take(PageSize + 1)
             .ToListAsync(visit.Cancellation);
         Html chips = Each(choices.Where(one => one.Count > 0), one =>
-            H(
-                $"""<a class="chip" href="{visit.Link("job", ("id", job.Id), ("status", one.Status))}" aria-current="{one.Status == chosen}">{one.Status?.ToString() ?? "All"} <strong>{one.Count:N0}</strong></a>"""
-            )
-        );
+        {
+            string label = one.Status?.ToString() ?? "All";
+            return H(
+                $"""
+                <a class="chip" href="{visit.Link("job", ("id", job.Id), ("status", one.Status))}"
+                  aria-current="{one.Status == chosen}">{label} <strong>{one.Count:N0}</strong></a>
+                """
+            );
+        });
+        string After(JobOutcome last) => visit.Link("job", ("id", job.Id), ("status", chosen), ("after", last.Program));
         Html next = When(
             outcomes.Count > PageSize,
-            $"""<a class="button" rel="next" href="{visit.Link("job", ("id", job.Id), ("status", chosen), ("after", outcomes[PageSize - 1].Program))}">Next page</a>"""
+            $"""<a class="button" rel="next" href="{After(outcomes[PageSize - 1])}">Next page</a>"""
         );
         return H(
             $"""

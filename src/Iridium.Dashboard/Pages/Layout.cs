@@ -42,16 +42,18 @@ internal static class Layout
             <body>
               <a class="skip" href="#main">Skip to content</a>
               <header class="top">
-                <a class="brand" href="{visit?.Link("") ?? "./"}"><img src="{LogoOf(options)}" alt="" height="24">{NameOf(options)}</a>
+                <a class="brand" href="{visit?.Link("") ?? "./"}"><img src="{LogoOf(options)}" alt=""
+                  height="24">{NameOf(options)}</a>
                 {(visit is null ? None : Navigation(visit, section))}
-                <button class="icon" data-theme-toggle aria-label="Switch between the light and dark themes" title="Switch theme">{Parts.Icon(
-                "M12 3a9 9 0 1 0 9 9 7 7 0 0 1-9-9z"
-            )}</button>
+                <button class="icon" data-theme-toggle aria-label="Switch between the light and dark themes"
+                  title="Switch theme">{Parts.Icon("M12 3a9 9 0 1 0 9 9 7 7 0 0 1-9-9z")}</button>
               </header>
-              <div id="offline" role="status" hidden>The server does not reply. This page shows what it last knew, and keeps trying.</div>
+              <div id="offline" role="status" hidden>The server does not reply.
+                This page shows what it last knew, and keeps trying.</div>
               <main id="main" data-live="{isLive}">{content}</main>
               <dialog id="confirm" aria-labelledby="question"><form method="dialog"><p id="question"></p>
-                <div class="row end"><button value="">Cancel</button><button class="danger solid" value="yes">Confirm</button></div></form></dialog>
+                <div class="row end"><button value="">Cancel</button>
+                  <button class="danger solid" value="yes">Confirm</button></div></form></dialog>
             </body>
             </html>
             """
@@ -73,24 +75,32 @@ internal static class Layout
             ? H($"""<strong class="tenant">{own}</strong>""")
             : H(
                 $"""
-                <form class="tenant" action="./"><label><span>Tenant</span> <input name="tenant" value="{visit.Caller.Tenant}" list="tenants"></label></form>
+                <form class="tenant" action="./"><label><span>Tenant</span>
+                  <input name="tenant" value="{visit.Caller.Tenant}" list="tenants"></label></form>
                 <datalist id="tenants">{tenants}</datalist>
                 """
             );
     }
 
-    private static Html Navigation(Visit visit, string? section) =>
-        H(
+    private static Html Navigation(Visit visit, string? section)
+    {
+        Html links = Each(Sections, one =>
+            H($"""<a href="{visit.Link(one.Page)}" aria-current="{one.Page == section}">{one.Title}</a>""")
+        );
+        Html signOut = When(
+            TokenSignIn.IsSignedIn(visit.Context),
             $"""
-            <nav aria-label="Sections">{Each(Sections, one =>
-                H($"""<a href="{visit.Link(one.Page)}" aria-current="{one.Page == section}">{one.Title}</a>""")
-            )}</nav>
-            {When(visit.IsReadOnly, $"""<span class="badge">Read-only</span>""")}
-            {TenantChoice(visit)}
-            {When(
-                TokenSignIn.IsSignedIn(visit.Context),
-                $"""<form method="post" action="sign-in" data-reload><button title="{visit.Caller.Name}">Sign out</button></form>"""
-            )}
+            <form method="post" action="sign-in" data-reload><button title="{visit.Caller.Name}">Sign out</button>
+            </form>
             """
         );
+        return H(
+            $"""
+            <nav aria-label="Sections">{links}</nav>
+            {When(visit.IsReadOnly, $"""<span class="badge">Read-only</span>""")}
+            {TenantChoice(visit)}
+            {signOut}
+            """
+        );
+    }
 }

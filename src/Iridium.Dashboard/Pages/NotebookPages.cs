@@ -15,12 +15,13 @@ internal static class NotebookPages
             .ToListAsync(visit.Cancellation);
         Html rows = Each(notebooks.Take(PageSize), notebook => Row(visit, notebook));
         Html empty = H($"There are no notebooks. An agent with code mode creates one for each conversation.");
-        Html next =
-            notebooks.Count > PageSize
-                ? H(
-                    $"""<footer class="row end"><a class="button small" href="{visit.Link("notebooks", ("after", notebooks[PageSize - 1].Id.Key))}">Next</a></footer>"""
-                )
-                : None;
+        string After(ProgramDescription last) => visit.Link("notebooks", ("after", last.Id.Key));
+        Html next = When(
+            notebooks.Count > PageSize,
+            $"""
+            <footer class="row end"><a class="button small" href="{After(notebooks[PageSize - 1])}">Next</a></footer>
+            """
+        );
         Html table = Table(rows, empty, "Name", "Status", "#Calls", "~Created");
         Html content = H($"""<h1>Notebooks</h1><section class="card">{table}{next}</section>""");
         return Layout.Render(visit, "Notebooks", "notebooks", content, isLive: true);
@@ -31,6 +32,7 @@ internal static class NotebookPages
     {
         INotebook notebook = visit.Client.Notebooks.Get(visit.Text("name") ?? "");
         IReadOnlyList<Cell> cells = await notebook.GetCellsAsync(visit.Cancellation);
+        Html cards = Each(cells, cell => CellCard(visit, notebook.Id, cell));
         Html content = H(
             $"""
             <div class="title"><h1><span class="muted wide"><a class="muted" href="{visit.Link(
@@ -40,7 +42,7 @@ internal static class NotebookPages
                 "program",
                 notebook.Id
             )}">Variables and timeline</a></div></div>
-            {(cells.Count == 0 ? Empty(H($"The notebook has run no cell yet.")) : Each(cells, cell => CellCard(visit, notebook.Id, cell)))}
+            {(cells.Count == 0 ? Empty(H($"The notebook has run no cell yet.")) : cards)}
             """
         );
         return Layout.Render(visit, notebook.Name, "notebooks", content);
@@ -77,7 +79,8 @@ internal static class NotebookPages
         Html calls = H($"{Each(result.ToolCalls, CallRow)}{Each(result.Pending, PendingRow)}");
         Html content = H(
             $"""
-            <pre class="cell code" tabindex="0" data-python>{code}</pre>{When(!calls.IsEmpty, $"""<ul class="list">{calls}</ul>""")}
+            <pre class="cell code" tabindex="0" data-python>{code}</pre>
+            {When(!calls.IsEmpty, $"""<ul class="list">{calls}</ul>""")}
             {Block(visit.Wording.Of(result.Output), "")}{Block(result.Value, "returned")}
             {(
                 result.Error is { } error
@@ -91,7 +94,9 @@ internal static class NotebookPages
             1 + Math.Max(0, Array.FindIndex(LinesOf(cell.Code), one => one.TrimStart() is [not ('#' or '`'), ..]));
         string debug = visit.Link("debug", program, ("do", "reverse"), ("break", $"<cell {cell.Number}>:{line}"));
         Html aside = H(
-            $"""<span class="row">{Time(cell.StartedAt)}{status}<a class="button small" href="{debug}">Debug</a></span>"""
+            $"""
+            <span class="row">{Time(cell.StartedAt)}{status}<a class="button small" href="{debug}">Debug</a></span>
+            """
         );
         return Card($"Cell {cell.Number}", content, aside);
     }
@@ -101,11 +106,17 @@ internal static class NotebookPages
 
     private static Html CallRow(ToolCall call) =>
         H(
-            $"""<li>{Badge($"{call.Status}", "")}<code class="grow clip">{call.Tool} {call.Arguments}</code><code class="muted clip">{call.Result}</code></li>"""
+            $"""
+            <li>{Badge($"{call.Status}", "")}<code class="grow clip">{call.Tool} {call.Arguments}</code>
+              <code class="muted clip">{call.Result}</code></li>
+            """
         );
 
     private static Html PendingRow(PendingCall call) =>
         H(
-            $"""<li>{Badge("Needs approval", "warn")}<code class="grow">{call.Function} {call.Arguments}</code><code class="muted clip">{call.Id}</code></li>"""
+            $"""
+            <li>{Badge("Needs approval", "warn")}<code class="grow">{call.Function} {call.Arguments}</code>
+              <code class="muted clip">{call.Id}</code></li>
+            """
         );
 }

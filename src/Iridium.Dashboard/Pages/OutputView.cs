@@ -17,14 +17,18 @@ internal static partial class OutputView
             program.IsDurable || program.Node is not null
                 ? await ReadAsync(visit, until ?? long.MaxValue)
                 : ([], false);
-        Html entries = Each(ToEntries(page), entry =>
-            H(
-                $"""<pre class="log" data-at="{entry.Time.UtcDateTime:O}" data-level="{entry.Level}"><span>{visit.Wording.Of(entry.Text.ToString())}</span></pre>"""
-            )
-        );
+        Html entries = Each(ToEntries(page), entry => H(
+                $"""
+                <pre class="log" data-at="{entry.Time.UtcDateTime:O}"
+                  data-level="{entry.Level}"><span>{visit.Wording.Of(entry.Text.ToString())}</span></pre>
+                """
+            ));
         Html earlier = When(
             hasEarlier,
-            $"""<a class="button small" data-soft href="{visit.Link("program", program.Id, ("output", page[0].Offset))}">Earlier</a>"""
+            $"""
+            <a class="button small" data-soft
+              href="{visit.Link("program", program.Id, ("output", page[0].Offset))}">Earlier</a>
+            """
         );
         Html latest = When(
             until is not null,

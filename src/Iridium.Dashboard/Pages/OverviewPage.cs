@@ -88,9 +88,8 @@ internal static class OverviewPage
             one => FailureRow(visit, one)
         );
         Html groups = await GroupRowsAsync([visit], period, showsTenant: false);
-        Html all = H(
-            $"""<a class="button small" href="{visit.Link("failures", ("since", groups.IsEmpty ? "30d" : period.Text))}">Show all</a>"""
-        );
+        string failures = visit.Link("failures", ("since", groups.IsEmpty ? "30d" : period.Text));
+        Html all = H($"""<a class="button small" href="{failures}">Show all</a>""");
         SummaryView summary = await counting;
         Html programs = H(
             $"""{summary.RenderStatuses()}<ul class="list lines">{await summary.RenderLinesAsync()}</ul>"""
@@ -164,7 +163,10 @@ internal static class OverviewPage
             rows.IsEmpty
                 ? Empty(
                     H(
-                        $"Nothing has failed {period.Phrase}. When a call raises an exception, it appears here and opens in the debugger."
+                        $"""
+                        Nothing has failed {period.Phrase}.
+                        When a call raises an exception, it appears here and opens in the debugger.
+                        """
                     )
                 )
                 : H($"""<ul class="list groups" id="failures">{rows}</ul>"""),
@@ -186,7 +188,11 @@ internal static class OverviewPage
             : "A part of the service does not reply.";
         return When(
             silent.Length > 0,
-            $"""<div class="notice warn" id="missing"><strong>{who}</strong> Its latest calls and latencies are missing here, and the statuses of its programs may be out of date.</div>"""
+            $"""
+            <div class="notice warn" id="missing"><strong>{who}</strong>
+              Its latest calls and latencies are missing here, and the statuses of its programs may be out of date.
+            </div>
+            """
         );
     }
 
@@ -219,15 +225,10 @@ internal static class OverviewPage
                 """
             )
         );
+        Html hint = When(visit.SeesCluster, $" Start with <code>iridium deploy cart.py</code>.");
         return Card(
             "Deployments",
-            rows.IsEmpty
-                ? Empty(
-                    H(
-                        $"Nothing is deployed yet.{When(visit.SeesCluster, $" Start with <code>iridium deploy cart.py</code>.")}"
-                    )
-                )
-                : H($"""<ul class="list">{rows}</ul>"""),
+            rows.IsEmpty ? Empty(H($"Nothing is deployed yet.{hint}")) : H($"""<ul class="list">{rows}</ul>"""),
             first.Count > ShownDeployments
                 ? H($"""<a class="button small" href="{visit.Link("deployments")}">Show all</a>""")
                 : When(
@@ -263,21 +264,36 @@ internal static class OverviewPage
                 IsLeader: false
             )
         );
-        return Table(Each(members.OrderBy(member => member.Alias, StringComparer.Ordinal), member =>
-            {
-                NodeActivity? load = activity.FirstOrDefault(node => node.Node == member.Alias);
-                return H(
-                    $"""
-                <tr data-node="{member.Alias}"><td><strong>{member.Alias ?? "unknown"}</strong>{When(member.IsLeader, $""" <span class="muted wide">leader</span>""")}</td>
-                  <td>{(member.IsReachable ? Badge(member.Status, member.Status == "Up" ? "good" : "warn") : Badge("Unreachable", "bad"))}</td>
-                  <td class="wide grow"><code class="muted">{member.Address}</code></td><td class="num">{load?.ActivePrograms:N0}</td>
-                  <td class="num">{(load is null ? None : H($"""
-                    <meter class="wide" value="{load.ReservedBytes}" max="{load.BudgetBytes}" aria-label="Memory in use"></meter>
-                    {Bytes(load.ReservedBytes)} <span class="muted wide">of {Bytes(load.BudgetBytes)}</span>
-                    """))}</td></tr>
+        Html rows = Each(members.OrderBy(member => member.Alias, StringComparer.Ordinal), member =>
+            NodeRow(member, activity.FirstOrDefault(node => node.Node == member.Alias))
+        );
+        return Table(rows, None, "Node", "Status", "~Address", "#Active", "#Memory");
+    }
+
+    private static Html NodeRow(ClusterMember member, NodeActivity? load)
+    {
+        Html leader = When(member.IsLeader, $""" <span class="muted wide">leader</span>""");
+        Html status = member.IsReachable
+            ? Badge(member.Status, member.Status == "Up" ? "good" : "warn")
+            : Badge("Unreachable", "bad");
+        Html memory = load is null
+            ? None
+            : H(
+                $"""
+                <meter class="wide" value="{load.ReservedBytes}" max="{load.BudgetBytes}"
+                  aria-label="Memory in use"></meter>
+                {Bytes(load.ReservedBytes)} <span class="muted wide">of {Bytes(load.BudgetBytes)}</span>
                 """
-                );
-            }), None, "Node", "Status", "~Address", "#Active", "#Memory");
+            );
+        return H(
+            $"""
+            <tr data-node="{member.Alias}"><td><strong>{member.Alias ?? "unknown"}</strong>{leader}</td>
+              <td>{status}</td>
+              <td class="wide grow"><code class="muted">{member.Address}</code></td>
+              <td class="num">{load?.ActivePrograms:N0}</td>
+              <td class="num">{memory}</td></tr>
+            """
+        );
     }
 
     private static Html Charts(Chart[] charts) =>

@@ -18,20 +18,29 @@ internal static class Parts
             ? Empty(empty)
             : H(
                 $"""
-        <div class="scroll"><table><thead><tr>{Each(columns, column => H(
-            $"""<th scope="col" class="{(column.Contains('#') ? "num" : "")} {(column.Contains('~') ? "wide" : "")}">{(column.Length == 0 ? H($"<span class=\"unseen\">Actions</span>") : H($"{column.TrimStart('#', '~')}"))}</th>"""))}</tr></thead>
-        <tbody>{rows}</tbody></table></div>
-        """
+                <div class="scroll"><table><thead><tr>{Each(columns, ColumnHeading)}</tr></thead>
+                <tbody>{rows}</tbody></table></div>
+                """
             );
+
+    private static Html ColumnHeading(string column)
+    {
+        string alignment = column.Contains('#') ? "num" : "";
+        string visibility = column.Contains('~') ? "wide" : "";
+        Html text =
+            column.Length == 0 ? H($"""<span class="unseen">Actions</span>""") : H($"{column.TrimStart('#', '~')}");
+        return H($"""<th scope="col" class="{alignment} {visibility}">{text}</th>""");
+    }
 
     public static Html Empty(Html text) => H($"""<p class="empty">{text}</p>""");
 
     public static Html Fact(string name, object? value) => H($"<div><dt>{name}</dt><dd>{value ?? "–"}</dd></div>");
 
-    public static Html Problem(string message, string? details = null) =>
-        H(
-            $"""<div class="notice bad" role="alert"><strong>{message}</strong>{When(!string.IsNullOrEmpty(details), $"<pre>{details}</pre>")}</div>"""
-        );
+    public static Html Problem(string message, string? details = null)
+    {
+        Html more = When(!string.IsNullOrEmpty(details), $"<pre>{details}</pre>");
+        return H($"""<div class="notice bad" role="alert"><strong>{message}</strong>{more}</div>""");
+    }
 
     public static Html Done(Html text) => H($"""<div class="notice good">{text}</div>""");
 
@@ -72,7 +81,10 @@ internal static class Parts
     /// <param name="question">What the user must confirm first.</param>
     public static Html Button(string link, string text, string question, string style = "") =>
         H(
-            $"""<form method="post" action="{link}" data-confirm="{question}" data-target="result"><button class="{style}">{text}</button></form>"""
+            $"""
+            <form method="post" action="{link}" data-confirm="{question}"
+              data-target="result"><button class="{style}">{text}</button></form>
+            """
         );
 
     /// <summary>The script rewrites the text as a distance from now.</summary>

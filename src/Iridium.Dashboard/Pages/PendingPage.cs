@@ -24,20 +24,27 @@ internal static class PendingPage
             query.After is not null,
             $"""<a class="button" href="{visit.Link("pending", ("program", query.Program))}">First page</a>"""
         );
+        string After(PendingCall last) => visit.Link("pending", ("program", query.Program), ("after", last.Id));
         Html next = When(
             calls.Count > PageSize,
-            $"""<a class="button" rel="next" href="{visit.Link("pending", ("program", query.Program), ("after", calls[PageSize - 1].Id))}">Next page</a>"""
+            $"""<a class="button" rel="next" href="{After(calls[PageSize - 1])}">Next page</a>"""
         );
         Html filter = When(
             query.Program is not null,
-            $"""<a class="chip" aria-current="true" href="{visit.Link("pending")}" title="Remove this filter">Of {query.Program} ×</a>"""
+            $"""
+            <a class="chip" aria-current="true" href="{visit.Link("pending")}"
+              title="Remove this filter">Of {query.Program} ×</a>
+            """
         );
         return Layout.Render(
             visit,
             "Pending",
             "pending",
             H(
-                $"""<div class="single"><div class="title"><h1>Pending calls</h1>{filter}</div>{list}<div class="row end">{first}{next}</div></div>"""
+                $"""
+                <div class="single"><div class="title"><h1>Pending calls</h1>{filter}</div>
+                  {list}<div class="row end">{first}{next}</div></div>
+                """
             )
         );
     }
@@ -92,7 +99,9 @@ internal static class PendingPage
         bool isApproval = call.Kind == PendingCallKind.Approval;
         Html result = When(
             !isApproval,
-            $"""<label class="grow">Result <input name="result" placeholder="JSON or text" autocomplete="off"></label>"""
+            $"""
+            <label class="grow">Result <input name="result" placeholder="JSON or text" autocomplete="off"></label>
+            """
         );
         return H(
             $"""

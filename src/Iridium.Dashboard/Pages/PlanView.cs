@@ -15,7 +15,11 @@ internal static class PlanView
         : plan is { FromVersion: 0, HasFailures: true } ? H($"{Verdict(plan)}{Failures(visit, plan)}")
         : plan.FromVersion == 0
             ? H(
-                $"""<div class="notice">This creates the deployment <code>{plan.Deployment}</code>. The first call to a key creates its instance.</div><ul class="plan">{Each(plan.Items, item => Item(visit, item))}</ul>"""
+                $"""
+                <div class="notice">This creates the deployment <code>{plan.Deployment}</code>.
+                  The first call to a key creates its instance.</div>
+                <ul class="plan">{Each(plan.Items, item => Item(visit, item))}</ul>
+                """
             )
         : plan.FromVersion == plan.ToVersion
             ? H($"""<div class="notice">Version {plan.FromVersion} has this source already.</div>""")
@@ -23,15 +27,35 @@ internal static class PlanView
             $"""
             {Verdict(plan)}
             {Failures(visit, plan)}
-            <ul class="plan">{Each(plan.Items, item => Item(visit, item))}{Each(plan.Rejections.GroupBy(rejection => rejection.Reason).Take(MaxShown), same => Row(Badge("Rejected", "bad"), H($"""
-              {LinkTo(visit, same.First().Program)}{When(same.Count() > 1, $" and {same.Count() - 1} more")}<pre class="error">{visit.Wording.Of(same.Key)}</pre>
-              """)))}</ul>
-            {When(!plan.Differences.IsEmpty, $"""
-              <h3>{plan.FixedCalls + plan.ChangedCalls:N0} of {plan.ReplayedCalls:N0} recent calls would have gone differently</h3>
-              <ul class="plan">{Each(plan.Differences.CountBy(difference => difference).Take(MaxShown), same => Difference(visit, same.Key, same.Value))}</ul>
-              """)}
+            <ul class="plan">{Each(plan.Items, item => Item(visit, item))}{Rejections(visit, plan)}</ul>
+            {Differences(visit, plan)}
             """
         );
+
+    private static Html Rejections(Visit visit, DeploymentPlan plan) =>
+        Each(plan.Rejections.GroupBy(rejection => rejection.Reason).Take(MaxShown), same =>
+        {
+            Html first = LinkTo(visit, same.First().Program);
+            Html others = When(same.Count() > 1, $" and {same.Count() - 1} more");
+            string reason = visit.Wording.Of(same.Key);
+            return Row(Badge("Rejected", "bad"), H($"""{first}{others}<pre class="error">{reason}</pre>"""));
+        });
+
+    private static Html Differences(Visit visit, DeploymentPlan plan)
+    {
+        if (plan.Differences.IsEmpty)
+            return None;
+        long different = plan.FixedCalls + plan.ChangedCalls;
+        Html rows = Each(plan.Differences.CountBy(difference => difference).Take(MaxShown), same =>
+            Difference(visit, same.Key, same.Value)
+        );
+        return H(
+            $"""
+            <h3>{different:N0} of {plan.ReplayedCalls:N0} recent calls would have gone differently</h3>
+            <ul class="plan">{rows}</ul>
+            """
+        );
+    }
 
     private static Html Verdict(DeploymentPlan plan)
     {
@@ -61,7 +85,8 @@ internal static class PlanView
         plan.ReplayedCalls == 0
             ? When(plan.Tried > 0, $"No calls were replayed.")
             : H(
-                $"Recent calls: {plan.FixedCalls:N0} fixed, {plan.NewlyFailingCalls:N0} newly failing, {plan.ChangedCalls:N0} changed."
+                $"Recent calls: {plan.FixedCalls:N0} fixed, {plan.NewlyFailingCalls:N0} newly failing, "
+                    + $"{plan.ChangedCalls:N0} changed."
             );
 
     private static Html Failures(Visit visit, DeploymentPlan plan)
@@ -96,15 +121,16 @@ internal static class PlanView
             H($"<pre>{visit.Wording.Of(item.Text)}</pre>")
         );
 
-    private static Html Difference(Visit visit, ReplayDifference difference, int count) =>
-        Row(
+    private static Html Difference(Visit visit, ReplayDifference difference, int count)
+    {
+        Html outcomes = Each(visit.Wording.Of(difference.Description).Split(" -> ", 2).Index(), Outcome);
+        return Row(
             difference.IsFixed
                 ? Badge(count == 1 ? "Fixed" : $"{count} fixed", "good")
                 : Badge(count == 1 ? "Differs" : $"{count} differ", "warn"),
-            H(
-                $"{LinkTo(visit, difference.Program)} <code>{difference.Call}</code><pre>{Each(visit.Wording.Of(difference.Description).Split(" -> ", 2).Index(), Outcome)}</pre>"
-            )
+            H($"{LinkTo(visit, difference.Program)} <code>{difference.Call}</code><pre>{outcomes}</pre>")
         );
+    }
 
     /// <summary>The new outcome gets a line of its own, because the old one can be a long error message.</summary>
     private static Html Outcome((int Index, string Text) part) =>

@@ -34,23 +34,56 @@ internal static class ProgramActions
                     .Where(alias => alias != program.Node)
                     .Order(StringComparer.Ordinal),
             ];
+        Html move = When(
+            nodes.Length > 0,
+            $"""
+            <form class="joined" method="post" action="{visit.Link("move", id)}"
+              data-confirm="Move {id.Name}? Its calls wait while it moves." data-target="result">
+              <select name="to" aria-label="Node to move to">{Each(nodes, node => H($"<option>{node}</option>"))}
+              </select><button>Move</button></form>
+            """
+        );
+        Html dismiss = Button(visit.Link("dismiss", id), "Dismiss", $"Mark the failures of {id.Name} as dealt with?");
+        Html terminate = Button(
+            visit.Link("terminate", id),
+            "Terminate",
+            $"Terminate {id.Name}? It stops for good, and its data is kept.",
+            "danger"
+        );
+        Html delete = Button(
+            visit.Link("delete", id),
+            "Delete",
+            $"Delete {id.Name} with its state and history? This cannot be undone.",
+            "danger"
+        );
         return H(
             $"""
             {When(program.IsDurable, $"""<a class="button primary" href="{visit.Link("debug", id)}">Debug</a>""")}
-            {When(nodes.Length > 0, $"""
-              <form class="joined" method="post" action="{visit.Link("move", id)}" data-confirm="Move {id.Name}? Its calls wait while it moves." data-target="result">
-                <select name="to" aria-label="Node to move to">{Each(nodes, node => H($"<option>{node}</option>"))}</select><button>Move</button></form>
-              """)}
-            {(isAdmin && program.Status == ProgramStatus.Suspended ? Button(visit.Link("resume", id), "Resume", $"Let {id.Name} run? Make sure that no other copy of it runs.") : None)}
-            {(isAdmin && program.Status == ProgramStatus.Faulted ? Button(visit.Link("resume", id), "Resume", $"Let {id.Name} run again? It may crash its node again.") : None)}
-            {(isAdmin && program.Status == ProgramStatus.Faulted
-                ? Button(visit.Link("resume", id, ("skip", 1)), "Skip the call", $"Fail the call that caused the fault, and let {id.Name} run again?") : None)}
+            {move}
+            {(isAdmin ? ResumeButtons(visit, program) : None)}
             {RetryActions.RenderButton(visit, program)}
-            {(isAdmin && program.OpenFailures > 0 ? Button(visit.Link("dismiss", id), "Dismiss", $"Mark the failures of {id.Name} as dealt with?") : None)}
-            {(isAdmin && !program.HasEnded ? Button(visit.Link("terminate", id), "Terminate", $"Terminate {id.Name}? It stops for good, and its data is kept.", "danger") : None)}
-            {(isAdmin && id.Node is null ? Button(visit.Link("delete", id), "Delete", $"Delete {id.Name} with its state and history? This cannot be undone.", "danger") : None)}
+            {(isAdmin && program.OpenFailures > 0 ? dismiss : None)}
+            {(isAdmin && !program.HasEnded ? terminate : None)}
+            {(isAdmin && id.Node is null ? delete : None)}
             """
         );
+    }
+
+    private static Html ResumeButtons(Visit visit, ProgramDescription program)
+    {
+        ProgramId id = program.Id;
+        string link = visit.Link("resume", id);
+        if (program.Status == ProgramStatus.Suspended)
+            return Button(link, "Resume", $"Let {id.Name} run? Make sure that no other copy of it runs.");
+        if (program.Status != ProgramStatus.Faulted)
+            return None;
+        Html resume = Button(link, "Resume", $"Let {id.Name} run again? It may crash its node again.");
+        Html skip = Button(
+            visit.Link("resume", id, ("skip", 1)),
+            "Skip the call",
+            $"Fail the call that caused the fault, and let {id.Name} run again?"
+        );
+        return H($"{resume}{skip}");
     }
 
     public static async Task<Html> FormsAsync(Visit visit, ProgramDescription program)
@@ -80,23 +113,48 @@ internal static class ProgramActions
 
     /// <summary>One form per function, made from its signature.</summary>
     public static Html CallForms(Visit visit, PythonInterface code, string name, bool asksForKey) =>
-        code.Functions.IsEmpty ? None : Card("Call a function", Each(code.Functions.Take(MaxForms), function =>
-                {
-                    JsonObject schema = function.GetArgumentsSchema();
-                    return H(
-                        $"""
-            <details class="function" data-function="{function.Name}"><summary><code>{function.Signature}</code></summary>
-              <form class="call" method="post" action="{visit.Link("call", ("name", name), ("function", function.Name))}">
-                {When(function.Documentation is not null, $"""<p class="muted">{function.Documentation}</p>""")}
-                {When(asksForKey, $"""<label class="grow">Instance key <input name="key" placeholder="Empty for the singleton" autocomplete="off"></label>""")}
-                {Each(schema["properties"]?.AsObject() ?? [], parameter => H($"""
-                  <label class="grow">{parameter.Key} <input name="argument:{parameter.Key}" placeholder="{TypeOf(parameter.Value) ?? "JSON or text"}" autocomplete="off"
-                    {When(schema["required"]?.AsArray().Any(one => (string?)one == parameter.Key) == true, $"required")}></label>
-                  """))}
-                <button class="primary">Call</button><div class="reply" data-keep aria-live="polite"></div></form></details>
+        code.Functions.IsEmpty
+            ? None
+            : Card(
+                "Call a function",
+                Each(code.Functions.Take(MaxForms), function => CallForm(visit, function, name, asksForKey))
+            );
+
+    private static Html CallForm(Visit visit, PythonFunction function, string name, bool asksForKey)
+    {
+        JsonObject schema = function.GetArgumentsSchema();
+        string call = visit.Link("call", ("name", name), ("function", function.Name));
+        Html key = When(
+            asksForKey,
+            $"""
+            <label class="grow">Instance key <input name="key" placeholder="Empty for the singleton"
+              autocomplete="off"></label>
             """
-                    );
-                }));
+        );
+        Html arguments = Each(schema["properties"]?.AsObject() ?? [], parameter =>
+        {
+            bool isRequired = schema["required"]?.AsArray().Any(one => (string?)one == parameter.Key) == true;
+            return H(
+                $"""
+                <label class="grow">{parameter.Key} <input name="argument:{parameter.Key}"
+                  placeholder="{TypeOf(parameter.Value) ?? "JSON or text"}" autocomplete="off"
+                  {When(isRequired, $"required")}></label>
+                """
+            );
+        });
+        return H(
+            $"""
+            <details class="function" data-function="{function.Name}">
+              <summary><code>{function.Signature}</code></summary>
+              <form class="call" method="post" action="{call}">
+                {When(function.Documentation is not null, $"""<p class="muted">{function.Documentation}</p>""")}
+                {key}
+                {arguments}
+                <button class="primary">Call</button>
+                <div class="reply" data-keep aria-live="polite"></div></form></details>
+            """
+        );
+    }
 
     public static async Task<Html> CallAsync(Visit visit)
     {
@@ -125,14 +183,21 @@ internal static class ProgramActions
         );
         try
         {
-            return H(
-                $"{Result(await program.CallAsync<JsonElement>(function, [code.Bind(function, JsonSerializer.SerializeToElement(arguments))], options, visit.Cancellation))}{link}"
+            JsonElement result = await program.CallAsync<JsonElement>(
+                function,
+                [code.Bind(function, JsonSerializer.SerializeToElement(arguments))],
+                options,
+                visit.Cancellation
             );
+            return H($"{Result(result)}{link}");
         }
         catch (CallTimeoutException)
         {
             return H(
-                $"""<div class="notice">The call has not returned yet, and continues. The timeline will show its result.</div>{link}"""
+                $"""
+                <div class="notice">The call has not returned yet, and continues.
+                  The timeline will show its result.</div>{link}
+                """
             );
         }
         catch (PythonException raised)
@@ -153,7 +218,8 @@ internal static class ProgramActions
                 H(
                     $"""
                     <form class="call" method="post" action="{visit.Link("query", program.Id)}">
-                      <label class="grow">A Python expression. It changes nothing. <input name="expression" required autocomplete="off" spellcheck="false" placeholder="len(items)"></label>
+                      <label class="grow">A Python expression. It changes nothing. <input name="expression" required
+                        autocomplete="off" spellcheck="false" placeholder="len(items)"></label>
                       <button>Evaluate</button><div class="reply" data-keep aria-live="polite"></div></form>
                     """
                 )
@@ -203,10 +269,16 @@ internal static class ProgramActions
                 .Where(entry => entry is { SequenceNr: not null, IsStep: false, Kind: not TimelineEntryKind.Upgrade })
                 .DistinctBy(entry => entry.SequenceNr),
             entry =>
-                H(
-                    $"""<option value="{entry.SequenceNr}">{entry.Name}, {entry.Time.UtcDateTime:HH:mm:ss} UTC, event {entry.SequenceNr}</option>"""
-                )
+            {
+                string time = Format($"{entry.Time.UtcDateTime:HH:mm:ss} UTC");
+                return H(
+                    $"""<option value="{entry.SequenceNr}">{entry.Name}, {time}, event {entry.SequenceNr}</option>"""
+                );
+            }
         );
+        string question =
+            $"Return {program.Id.Name} to that point, code and state? "
+            + "Pending calls fail, and what it has done outside is not undone.";
         return !visit.Can(IridiumRoles.Admin) || points.IsEmpty
             ? None
             : Card(
@@ -214,9 +286,11 @@ internal static class ProgramActions
                 H(
                     $"""
                     <form class="call" method="post" action="{visit.Link("restore", program.Id)}"
-                      data-confirm="Return {program.Id.Name} to that point, code and state? Pending calls fail, and what it has done outside is not undone.">
-                      <label class="grow">To the state after <select name="to" required><option value="">Choose from the timeline</option>{points}</select></label>
-                      <button class="danger">Restore</button><div class="reply" data-keep aria-live="polite"></div></form>
+                      data-confirm="{question}">
+                      <label class="grow">To the state after <select name="to" required>
+                        <option value="">Choose from the timeline</option>{points}</select></label>
+                      <button class="danger">Restore</button>
+                      <div class="reply" data-keep aria-live="polite"></div></form>
                     """
                 )
             );

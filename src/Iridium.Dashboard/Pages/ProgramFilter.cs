@@ -47,10 +47,13 @@ internal sealed class ProgramFilter(Visit visit)
 
     /// <summary>Renders the parameters as hidden fields of a form.</summary>
     /// <param name="shown">Those for which the form has fields of its own.</param>
-    public Html HiddenFields(params string[] shown) =>
-        H(
-            $"""{TenantField(visit)}{Each(Names.Except(shown).Where(name => visit.Text(name) is not null), name => H($"""<input type="hidden" name="{name}" value="{visit.Text(name)}">"""))}"""
+    public Html HiddenFields(params string[] shown)
+    {
+        Html fields = Each(Names.Except(shown).Where(name => visit.Text(name) is not null), name =>
+            H($"""<input type="hidden" name="{name}" value="{visit.Text(name)}">""")
         );
+        return H($"{TenantField(visit)}{fields}");
+    }
 
     /// <summary>Describes each filter that is set, except the deployment.</summary>
     public async Task<List<(string Name, string Text)>> DescribeAsync()

@@ -51,42 +51,79 @@ internal static class ProgramPage
             ? Loading
             : new VariablesView(visit, program).Render(state.Variables, "There are no variables to show.");
         state ??= State.None;
-        Html waiting = H(
-            $"{await PendingRowsAsync(visit, program)}{Each(state.Frames.Take(program.HasEnded ? 0 : 1), WaitingRow)}{Each(program.Tasks, task => TaskRow(visit, program, task))}{Each(state.Timers.Take(10), timer => TimerRow(program, timer))}"
-        );
-        return Layout.Render(
-            visit,
-            program.Id.Name,
-            "programs",
-            H(
-                $"""
-            <div class="title"><h1><span class="muted wide"><a class="muted" href="{visit.Link("programs")}">Programs</a> / </span>{program.Id.Name}</h1>{Status(program.Status)}
-              <div class="row end grow">{NotebookPages.LinkFrom(visit, program.Id)}{await ProgramActions.ButtonsAsync(visit, program)}</div></div>
+        Html waiting = await WaitingCardAsync(visit, program, state);
+        Html buttons = await ProgramActions.ButtonsAsync(visit, program);
+        Html lastFailure = program.LastFailure is { } failure
+            ? FailureNotice(visit, program, failure, isOld: laterVersion == program.Version)
+            : None;
+        Html content = H(
+            $"""
+            <div class="title"><h1><span class="muted wide"><a class="muted"
+              href="{visit.Link("programs")}">Programs</a> / </span>{program.Id.Name}</h1>{Status(program.Status)}
+              <div class="row end grow">{NotebookPages.LinkFrom(visit, program.Id)}{buttons}</div></div>
             <div id="result" data-keep aria-live="polite"></div>
+            {Facts(visit, program)}
+            <div>{problem}{lastFailure}
+              {RejectionNotice(visit, program)}</div>
+            <div class="columns">
+              <div>{Card("Timeline", timeline is null ? Loading : Timeline(visit, program, timeline, skip))}
+                {await OutputView.RenderAsync(visit, program)}
+                <div class="late">{ProgramActions.RestoreForm(visit, program, timeline ?? [])}</div></div>
+              <div><div class="early">{waiting}</div>
+                <div class="early">{Card("Variables", variables)}</div>
+                <div>{await ProgramActions.FormsAsync(visit, program)}</div>
+                {ProgramActions.QueryForm(visit, program)}</div>
+            </div>
+            """
+        );
+        return Layout.Render(visit, program.Id.Name, "programs", content, isLive: true);
+    }
+
+    private static Html Facts(Visit visit, ProgramDescription program)
+    {
+        Html deployment = H(
+            $"""
+            <a href="{visit.Link("deployment", ("name", program.Deployment))}">{program.Deployment}</a>
+            <span class="muted">v{program.Version}</span>
+            """
+        );
+        Html pending = When(program.Pending > 0, $" completed, {program.Pending:N0} pending");
+        return H(
+            $"""
             <dl class="card facts">
-              {Fact("Deployment", program.Deployment.Length == 0 ? program.File
-                : H($"""<a href="{visit.Link("deployment", ("name", program.Deployment))}">{program.Deployment}</a> <span class="muted">v{program.Version}</span>"""))}
-              {Fact("Kind", $"{program.Kind}, {(program.IsDurable ? "durable" : "in memory")}")}{(visit.SeesCluster ? Fact("Node", program.Node) : None)}
-              {Fact("Calls", H($"{program.Calls:N0}{When(program.Pending > 0, $" completed, {program.Pending:N0} pending")}"))}{Fact("Fuel", H($"{program.Fuel:N0}"))}{Fact("Created", Time(program.CreatedAt))}
+              {Fact("Deployment", program.Deployment.Length == 0 ? program.File : deployment)}
+              {Fact("Kind", $"{program.Kind}, {(program.IsDurable ? "durable" : "in memory")}")}
+              {(visit.SeesCluster ? Fact("Node", program.Node) : None)}
+              {Fact("Calls", H($"{program.Calls:N0}{pending}"))}
+              {Fact("Fuel", H($"{program.Fuel:N0}"))}
+              {Fact("Created", Time(program.CreatedAt))}
               {(program.Labels.Count == 0 ? None : Fact("Labels", LabelLinks(visit, program)))}
               {(program.WaitingAt is null ? None : Fact("Waits at", program.WaitingAt.ToString()))}
               {(program.Detail is null ? None : Fact("Now", DetailOf(visit, program)))}
             </dl>
-            <div>{problem}{(program.LastFailure is { } failure ? FailureNotice(visit, program, failure, isOld: laterVersion == program.Version) : None)}
-              {When(program.Rejection is not null, $"""
-                <div class="notice warn"><strong>It rejected version {program.Rejection!.Version}, and stays on version {program.Version}.</strong><pre>{visit.Wording.Of(program.Rejection.Reason)}</pre></div>
-                """)}</div>
-            <div class="columns">
-              <div>{Card("Timeline", timeline is null ? Loading : Timeline(visit, program, timeline, skip))}{await OutputView.RenderAsync(visit, program)}
-                <div class="late">{ProgramActions.RestoreForm(visit, program, timeline ?? [])}</div></div>
-              <div><div class="early">{(waiting.IsEmpty ? None : Card("Waiting for", H($"""<ul class="list">{waiting}</ul>""")))}</div>
-                <div class="early">{Card("Variables", variables)}</div>
-                <div>{await ProgramActions.FormsAsync(visit, program)}</div>{ProgramActions.QueryForm(visit, program)}</div>
-            </div>
             """
-            ),
-            isLive: true
         );
+    }
+
+    private static Html RejectionNotice(Visit visit, ProgramDescription program) =>
+        program.Rejection is { } rejection
+            ? H(
+                $"""
+                <div class="notice warn">
+                  <strong>It rejected version {rejection.Version}, and stays on version {program.Version}.</strong>
+                  <pre>{visit.Wording.Of(rejection.Reason)}</pre></div>
+                """
+            )
+            : None;
+
+    private static async Task<Html> WaitingCardAsync(Visit visit, ProgramDescription program, State state)
+    {
+        Html calls = await PendingRowsAsync(visit, program);
+        Html line = Each(state.Frames.Take(program.HasEnded ? 0 : 1), WaitingRow);
+        Html tasks = Each(program.Tasks, task => TaskRow(visit, program, task));
+        Html timers = Each(state.Timers.Take(10), timer => TimerRow(program, timer));
+        Html rows = H($"{calls}{line}{tasks}{timers}");
+        return rows.IsEmpty ? None : Card("Waiting for", H($"""<ul class="list">{rows}</ul>"""));
     }
 
     private static async Task<State?> ReadStateAsync(Visit visit, ProgramDescription program)
@@ -129,25 +166,28 @@ internal static class ProgramPage
         );
     }
 
-    private static Html FailureNotice(Visit visit, ProgramDescription program, ProgramFailure failure, bool isOld) =>
-        H(
+    private static Html FailureNotice(Visit visit, ProgramDescription program, ProgramFailure failure, bool isOld)
+    {
+        Html function = When(failure.Function.Length > 0, $"in {failure.Function}(), ");
+        Html version = When(isOld, $", before version {program.Version}");
+        Html debug = When(
+            program.IsDurable,
+            $"""<a class="button" href="{visit.Link("debug", program.Id, ("do", "failure"))}">Debug this failure</a>"""
+        );
+        Html traceback = When(
+            failure.Traceback.Length > 0,
+            $"<details><summary>Traceback</summary><pre>{visit.Wording.Of(failure.Traceback)}</pre></details>"
+        );
+        return H(
             $"""
-            <div class="notice {(
-                isOld ? "" : "bad"
-            )}"><div class="row"><span class="grow"><strong>{visit.Wording.Of(failure)}</strong>
-              <span class="muted">{When(failure.Function.Length > 0, $"in {failure.Function}(), ")}{Time(
-                failure.Time
-            )}{When(isOld, $", before version {program.Version}")}</span></span>
-              {When(
-                program.IsDurable,
-                $"""<a class="button" href="{visit.Link("debug", program.Id, ("do", "failure"))}">Debug this failure</a>"""
-            )}</div>
-              {When(
-                failure.Traceback.Length > 0,
-                $"<details><summary>Traceback</summary><pre>{visit.Wording.Of(failure.Traceback)}</pre></details>"
-            )}</div>
+            <div class="notice {(isOld ? "" : "bad")}"><div class="row">
+              <span class="grow"><strong>{visit.Wording.Of(failure)}</strong>
+                <span class="muted">{function}{Time(failure.Time)}{version}</span></span>
+              {debug}</div>
+              {traceback}</div>
             """
         );
+    }
 
     /// <summary>A running program has its call as its detail. Any other has the reason why it is held back.</summary>
     private static string DetailOf(Visit visit, ProgramDescription program) =>
@@ -157,47 +197,57 @@ internal static class ProgramPage
 
     private static Html WaitingRow(ProgramFrame frame) =>
         H(
-            $"""<li><code class="grow clip">{LinesOf(frame.Source).ElementAtOrDefault(frame.Line - 1)?.Trim()}</code><span class="muted">{frame.File}:{frame.Line}</span></li>"""
-        );
-
-    private static Html TaskRow(Visit visit, ProgramDescription program, ProgramTask task) =>
-        H(
             $"""
-            <li class="task">{Badge("Task", "")}<span class="grow"><code class="clip">{task.Source.Trim()}</code>
-              <span class="muted clip">{task.Function}(){When(
-                task.Line > 0,
-                $", {task.File}:{task.Line}"
-            )} · {task.WaitsFor}</span></span>{(task.Until is null ? None : Time(task.Until))}{CancelButton(visit, task)}
-              {(
-                task.Line > 0
-                    ? new VariablesView(visit, program, TaskId: task.Id).RenderClosed("Local variables")
-                    : None
-            )}</li>
+            <li><code class="grow clip">{LinesOf(frame.Source).ElementAtOrDefault(frame.Line - 1)?.Trim()}</code>
+              <span class="muted">{frame.File}:{frame.Line}</span></li>
             """
         );
 
-    private static Html TimerRow(ProgramDescription program, ProgramTimer timer) =>
-        H(
-            $"""<li>{Badge("Timer", "")}<code class="grow">{When(timer.Program != program.Id.Name, $"{timer.Program}.")}{timer.Function}()</code>{Time(timer.Due)}</li>"""
+    private static Html TaskRow(Visit visit, ProgramDescription program, ProgramTask task)
+    {
+        Html place = When(task.Line > 0, $", {task.File}:{task.Line}");
+        Html locals =
+            task.Line > 0 ? new VariablesView(visit, program, TaskId: task.Id).RenderClosed("Local variables") : None;
+        return H(
+            $"""
+            <li class="task">{Badge("Task", "")}<span class="grow"><code class="clip">{task.Source.Trim()}</code>
+              <span class="muted clip">{task.Function}(){place} · {task.WaitsFor}</span></span>
+              {(task.Until is null ? None : Time(task.Until))}{CancelButton(visit, task)}
+              {locals}</li>
+            """
         );
+    }
+
+    private static Html TimerRow(ProgramDescription program, ProgramTimer timer)
+    {
+        Html target = When(timer.Program != program.Id.Name, $"{timer.Program}.");
+        return H(
+            $"""<li>{Badge("Timer", "")}<code class="grow">{target}{timer.Function}()</code>{Time(timer.Due)}</li>"""
+        );
+    }
 
     private static Html Timeline(Visit visit, ProgramDescription program, List<TimelineEntry> entries, int skip)
     {
         if (entries.Count == 0)
             return Empty(
-                H(
-                    $"{(program.IsDurable ? "There is nothing here." : "This program is in memory only. Deploy it as a durable one to record its history.")}"
-                )
+                program.IsDurable
+                    ? H($"There is nothing here.")
+                    : H($"This program is in memory only. Deploy it as a durable one to record its history.")
             );
+        Html newer = skip > 0 ? PageButton("Newer", Math.Max(0, skip - TimelinePage)) : None;
+        Html older = entries.Count > TimelinePage ? PageButton("Older", skip + TimelinePage) : None;
         return H(
             $"""
             {new Waterfall(visit, program, entries.Take(TimelinePage)).Render()}
-            {When(skip > 0 || entries.Count > TimelinePage, $"""
-              <footer class="row end">{When(skip > 0, $"""<a class="button small" data-soft href="{visit.Link("program", program.Id, ("skip", Math.Max(0, skip - TimelinePage)))}">Newer</a>""")}
-              {When(entries.Count > TimelinePage, $"""<a class="button small" data-soft href="{visit.Link("program", program.Id, ("skip", skip + TimelinePage))}">Older</a>""")}</footer>
-              """)}
+            {When(!newer.IsEmpty || !older.IsEmpty, $"""<footer class="row end">{newer}{older}</footer>""")}
             """
         );
+
+        Html PageButton(string text, int skipped)
+        {
+            string link = visit.Link("program", program.Id, ("skip", skipped));
+            return H($"""<a class="button small" data-soft href="{link}">{text}</a>""");
+        }
     }
 
     /// <summary>Renders the program's host calls that wait for a decision.</summary>
@@ -210,11 +260,12 @@ internal static class ProgramPage
             .Take(ShownPendingCalls)
             .ToListAsync(visit.Cancellation);
         string link = visit.Link("pending", ("program", program.Id.Name));
-        return Each(calls, call =>
-            H(
-                $"""<li>{Badge($"{call.Kind}", "warn")}<code class="grow clip">{call.Function}()</code>{Time(call.CreatedAt)}<a class="button small" href="{link}">Review</a></li>"""
-            )
-        );
+        return Each(calls, call => H(
+                $"""
+                <li>{Badge($"{call.Kind}", "warn")}<code class="grow clip">{call.Function}()</code>
+                  {Time(call.CreatedAt)}<a class="button small" href="{link}">Review</a></li>
+                """
+            ));
     }
 
     private static Html LabelLinks(Visit visit, ProgramDescription program) =>

@@ -92,7 +92,10 @@ internal sealed class ProgramsPage
             (await _filter.DescribeAsync()).Where(one => one.Name != "status" && !Fields.Contains(one.Name)),
             one =>
                 H(
-                    $"""<a class="chip" aria-current="true" href="{Link((one.Name, null))}" title="Remove this filter">{one.Text} ×</a>"""
+                    $"""
+                    <a class="chip" aria-current="true" href="{Link((one.Name, null))}"
+                      title="Remove this filter">{one.Text} ×</a>
+                    """
                 )
         );
         ProgramDescription[] scripts =
@@ -143,13 +146,17 @@ internal sealed class ProgramsPage
             await _search.ReadValuesAsync(query, PageSize);
         Html empty = _filter.IsEmpty
             ? H(
-                $"""There are no programs yet. <a href="{_visit.Link("deployments")}">Deploy a module</a>; its first call creates an instance."""
+                $"""
+                There are no programs yet.
+                <a href="{_visit.Link("deployments")}">Deploy a module</a>; its first call creates an instance.
+                """
             )
             : H($"""No program matches. <a href="{_visit.Link("programs")}">Clear the filters</a>.""");
         Html first = When(query.After is not null, $"""<a class="button" href="{Link()}">First page</a>""");
+        string After(ProgramDescription last) => Link(("after", query.PositionOf(last)));
         Html next = When(
             programs.Count > PageSize,
-            $"""<a class="button" rel="next" href="{Link(("after", query.PositionOf(programs[PageSize - 1])))}">Next page</a>"""
+            $"""<a class="button" rel="next" href="{After(programs[PageSize - 1])}">Next page</a>"""
         );
         return H($"""{Listing([.. programs.Take(PageSize)], empty)}<div class="row end pager">{first}{next}</div>""");
     }
@@ -166,9 +173,8 @@ internal sealed class ProgramsPage
             programs.Count > 0 && deployment is null && _visit.Can(IridiumRoles.Admin),
             $"""<p class="batch muted">Choose a deployment to retry, cancel, call or delete its programs.</p>"""
         );
-        return H(
-            $"""<section class="card" id="programs">{actions}{hint}{Rows(programs, empty, isSelectable: !actions.IsEmpty)}</section>"""
-        );
+        Html rows = Rows(programs, empty, isSelectable: !actions.IsEmpty);
+        return H($"""<section class="card" id="programs">{actions}{hint}{rows}</section>""");
     }
 
     private async Task<Html> FormAsync()
@@ -183,22 +189,21 @@ internal sealed class ProgramsPage
         );
         return H(
             $"""
-            <form class="filters" action="programs" data-filter role="search" data-names="{_visit.Link(
-                "names",
-                _filter.With(("where", null))
-            )}">
+            <form class="filters" action="programs" data-filter role="search"
+              data-names="{_visit.Link("names", _filter.With(("where", null)))}">
               <label>Deployment <select name="deployment"><option value="">All</option>{choices}</select></label>
-              <label>Name <input type="search" name="prefix" value="{Query.NamePrefix}" placeholder="Starts with" autocomplete="off"></label>
-              <label>Label <input name="label" value="{_visit.Text(
-                "label"
-            )}" placeholder="customer=ada" pattern="[\w.\-]+=.*" title="A name and a value, such as customer=ada" autocomplete="off" data-manual></label>
-              <label class="grow">Where, in Python <input class="code" name="where" value="{_filter.Where}" list="names" placeholder="status == &quot;placed&quot; and cents &gt; 10000" autocomplete="off" spellcheck="false" data-manual></label>
-              <label>Variables as columns <input class="code" name="show" value="{_visit.Text(
-                "show"
-            )}" list="names" placeholder="status, cents" autocomplete="off" spellcheck="false" data-manual></label>
-              <input type="hidden" name="order" value="{_visit.Text("order")}"><button class="primary">Search</button><datalist id="names" data-keep></datalist>{_filter.HiddenFields(
-                Fields
-            )}
+              <label>Name <input type="search" name="prefix" value="{Query.NamePrefix}" placeholder="Starts with"
+                autocomplete="off"></label>
+              <label>Label <input name="label" value="{_visit.Text("label")}" placeholder="customer=ada"
+                pattern="[\w.\-]+=.*" title="A name and a value, such as customer=ada" autocomplete="off"
+                data-manual></label>
+              <label class="grow">Where, in Python <input class="code" name="where" value="{_filter.Where}" list="names"
+                placeholder="status == &quot;placed&quot; and cents &gt; 10000" autocomplete="off" spellcheck="false"
+                data-manual></label>
+              <label>Variables as columns <input class="code" name="show" value="{_visit.Text("show")}" list="names"
+                placeholder="status, cents" autocomplete="off" spellcheck="false" data-manual></label>
+              <input type="hidden" name="order" value="{_visit.Text("order")}"><button class="primary">Search</button>
+              <datalist id="names" data-keep></datalist>{_filter.HiddenFields(Fields)}
             </form>
             """
         );
@@ -221,22 +226,24 @@ internal sealed class ProgramsPage
         );
         return H(
             $"""
-            <div class="scroll"><table><thead><tr>{all}<th scope="col">{SortLink("Name", null, Order == ProgramOrder.Name ? "↑" : "")}</th><th scope="col">Status</th>
+            <div class="scroll"><table><thead><tr>{all}
+              <th scope="col">{SortLink("Name", null, Order == ProgramOrder.Name ? "↑" : "")}</th>
+              <th scope="col">Status</th>
               {Each(_variables, name => H($"""<th scope="col"><code>{name}</code></th>"""))}
-              <th scope="col" class="wide">Version</th>{When(
-                _visit.SeesCluster,
-                $"""<th scope="col" class="wide">Node</th>"""
-            )}
-              <th scope="col" class="wide">{created}</th><th scope="col" class="wide">Last failure or labels</th></tr></thead>
+              <th scope="col" class="wide">Version</th>
+              {When(_visit.SeesCluster, $"""<th scope="col" class="wide">Node</th>""")}
+              <th scope="col" class="wide">{created}</th>
+              <th scope="col" class="wide">Last failure or labels</th></tr></thead>
             <tbody>{rows}</tbody></table></div>
             """
         );
     }
 
-    private Html SortLink(string heading, string? order, string arrow) =>
-        H(
-            $"""<a href="{_visit.Link("programs", _filter.With(("show", _visit.Text("show")), ("order", order)))}" title="Sort by this column">{heading} {arrow}</a>"""
-        );
+    private Html SortLink(string heading, string? order, string arrow)
+    {
+        string link = _visit.Link("programs", _filter.With(("show", _visit.Text("show")), ("order", order)));
+        return H($"""<a href="{link}" title="Sort by this column">{heading} {arrow}</a>""");
+    }
 
     private Html Row(ProgramDescription program, bool isSelectable)
     {
@@ -244,15 +251,16 @@ internal sealed class ProgramsPage
         ImmutableArray<string> values = _search.Values.GetValueOrDefault(name, []);
         Html box = When(
             isSelectable,
-            $"""<td class="select"><input type="checkbox" form="batch" name="program" value="{name}" aria-label="Select {name}"></td>"""
+            $"""
+            <td class="select"><input type="checkbox" form="batch" name="program" value="{name}"
+              aria-label="Select {name}"></td>
+            """
         );
+        string tone = program.Status == ProgramStatus.Failed ? "error" : "past";
+        IEnumerable<string> labels = program.Labels.Select(label => $"{label.Key}={label.Value}");
         Html detail = program.LastFailure is { } failure
-            ? H(
-                $"""{Time(failure.Time)} <span class="{(program.Status == ProgramStatus.Failed ? "error" : "past")}">{_visit.Wording.Of(failure)}</span>"""
-            )
-            : H(
-                $"""<span class="muted">{string.Join(", ", program.Labels.Select(label => $"{label.Key}={label.Value}"))}</span>"""
-            );
+            ? H($"""{Time(failure.Time)} <span class="{tone}">{_visit.Wording.Of(failure)}</span>""")
+            : H($"""<span class="muted">{string.Join(", ", labels)}</span>""");
         return H(
             $"""
             <tr data-path="{name}">{box}<td class="name"><a href="{_visit.Link("program", program.Id)}">{name}</a></td>

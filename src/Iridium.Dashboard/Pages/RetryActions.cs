@@ -8,7 +8,10 @@ internal static class RetryActions
     public static Html RenderButton(Visit visit, ProgramDescription program) =>
         When(
             visit.Can(IridiumRoles.Admin) && program is { IsDurable: true, HasEnded: false, OpenFailures: > 0 },
-            $"""<form method="post" action="{visit.Link("try-retry", program.Id)}" data-target="result"><button>Retry…</button></form>"""
+            $"""
+            <form method="post" action="{visit.Link("try-retry", program.Id)}"
+              data-target="result"><button>Retry…</button></form>
+            """
         );
 
     public static async Task<Html> TryAsync(Visit visit)
@@ -28,8 +31,10 @@ internal static class RetryActions
         return H(
             $"""
             <div class="notice {(trial.FailsAgain ? "warn" : "info")}"><div class="row">
-              <span class="grow"><strong>{verdict}</strong><br>{trial.Function}() of {trial.Program} was retried on a copy. Nothing was changed.</span>
-              <form method="post" action="{retry}" data-target="result"><button class="primary">Retry on version {trial.Version}</button></form></div>
+              <span class="grow"><strong>{verdict}</strong><br>{trial.Function}() of {trial.Program}
+                was retried on a copy. Nothing was changed.</span>
+              <form method="post" action="{retry}"
+                data-target="result"><button class="primary">Retry on version {trial.Version}</button></form></div>
               <ul class="plan">{done}{next}{callees}</ul></div>
             """
         );

@@ -51,7 +51,8 @@ internal static class RollbackActions
         Html confirmation = When(
             !plan.HasRejections,
             $"""
-            <label class="grow">Note <input name="note" maxlength="{DeployOptions.MaxNoteLength}" placeholder="Why" autocomplete="off"></label>
+            <label class="grow">Note <input name="note" maxlength="{DeployOptions.MaxNoteLength}" placeholder="Why"
+              autocomplete="off"></label>
             <button class="danger" formaction="{link}">{(
                 plan.HasFailures ? "Roll back despite the failures" : $"Roll back to version {earlier}"
             )}</button>

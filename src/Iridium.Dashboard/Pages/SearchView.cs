@@ -68,7 +68,8 @@ internal sealed class SearchView(Visit visit, string[] variables)
                     total,
                     "program"
                 )}.</span>
-                <button class="small" data-stop hidden>Stop</button><a class="button small" data-continue href="{next}">Continue</a>
+                <button class="small" data-stop hidden>Stop</button>
+                <a class="button small" data-continue href="{next}">Continue</a>
                 """
             ),
             _ => H(
@@ -76,13 +77,17 @@ internal sealed class SearchView(Visit visit, string[] variables)
                 <span class="grow error">The search ran out of {(
                     _progress.Status == SearchStatus.OutOfFuel ? "fuel" : "bytes"
                 )} at {_progress.Last}, with {Count(matched, "match", "matches")}.
-                  Check that the filter does not loop, or add other filters.</span><a class="button small" href="{next}">Continue after it</a>
+                  Check that the filter does not loop, or add other filters.</span>
+                <a class="button small" href="{next}">Continue after it</a>
                 """
             ),
         };
         Html failed = When(
             errors > 0,
-            $"""<p class="muted">The filter raised an exception for {Count(errors, "program")}, which do not match. The first is {error}</p>"""
+            $"""
+            <p class="muted">The filter raised an exception for {Count(errors, "program")}, which do not match.
+              The first is {error}</p>
+            """
         );
         return H($"""<div class="notice" id="progress" role="status"><div class="row">{state}</div>{failed}</div>""");
     }

@@ -44,15 +44,16 @@ internal sealed class SourceMap(
     {
         var place = new SourceLocation(file, line);
         Html waiting = Each(_waits[place], one =>
-            H(
-                $"""<a class="badge info" href="{visit.Link("programs", ("deployment", visit.Name), ("version", version), ("waiting", place))}">{one.Count:N0} waiting</a>"""
-            )
-        );
-        Html failed = Each(_failures[place], group =>
-            H(
-                $"""<a class="badge bad" href="{FailuresPage.ProgramsLink(visit, group)}" title="{group.Exception} in the last 30 days">{group.Count:N0} failed</a>"""
-            )
-        );
+        {
+            string link = visit.Link("programs", ("deployment", visit.Name), ("version", version), ("waiting", place));
+            return H($"""<a class="badge info" href="{link}">{one.Count:N0} waiting</a>""");
+        });
+        Html failed = Each(_failures[place], group => H(
+                $"""
+                <a class="badge bad" href="{FailuresPage.ProgramsLink(visit, group)}"
+                  title="{group.Exception} in the last 30 days">{group.Count:N0} failed</a>
+                """
+            ));
         return H($"""<span class="marks">{waiting}{failed}</span>""");
     }
 }

@@ -29,13 +29,17 @@ internal sealed record SummaryView(
         if (Query.Status is { } chosen && statuses.All(one => one.Status != chosen))
             statuses = statuses.Append(new StatusCount(chosen, 0));
         Html all = H(
-            $"""<a class="chip" href="{Link(null, Query.WaitingAt)}" aria-current="{isFilter && Query.Status is null}">All <strong>{Summary.Total:N0}</strong></a>"""
+            $"""
+            <a class="chip" href="{Link(null, Query.WaitingAt)}"
+              aria-current="{isFilter && Query.Status is null}">All <strong>{Summary.Total:N0}</strong></a>
+            """
         );
-        Html each = Each(statuses, one =>
-            H(
-                $"""<a class="chip {ToneOf(one.Status)}" href="{Link(one.Status, Query.WaitingAt)}" aria-current="{one.Status == Query.Status}">{one.Status} <strong>{one.Count:N0}</strong></a>"""
-            )
-        );
+        Html each = Each(statuses, one => H(
+                $"""
+                <a class="chip {ToneOf(one.Status)}" href="{Link(one.Status, Query.WaitingAt)}"
+                  aria-current="{one.Status == Query.Status}">{one.Status} <strong>{one.Count:N0}</strong></a>
+                """
+            ));
         return H($"""<div class="chips" role="group" aria-label="Programs by status">{all}{each}</div>""");
     }
 

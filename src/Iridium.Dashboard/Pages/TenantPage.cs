@@ -165,11 +165,12 @@ internal static class TenantPage
 
     private static Html SecretTable(IReadOnlyList<SecretDescription> secrets)
     {
-        Html rows = Each(secrets, secret =>
-            H(
-                $"""<tr><td><code>{secret.Name}</code></td><td>{secret.Host}</td><td class="wide">{secret.Header}</td><td class="wide">{Time(secret.UpdatedAt)}</td></tr>"""
-            )
-        );
+        Html rows = Each(secrets, secret => H(
+                $"""
+                <tr><td><code>{secret.Name}</code></td><td>{secret.Host}</td>
+                  <td class="wide">{secret.Header}</td><td class="wide">{Time(secret.UpdatedAt)}</td></tr>
+                """
+            ));
         return Table(rows, H($"There are no secrets."), "Name", "Sent to", "~In the header", "~Changed");
     }
 

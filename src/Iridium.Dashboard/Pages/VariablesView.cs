@@ -50,22 +50,27 @@ internal sealed record VariablesView(
     /// <summary>Renders a closed node, whose variables are loaded when it is opened.</summary>
     public Html RenderClosed(string label) =>
         H(
-            $"""<ul class="tree"><li data-path="{TaskId}"><details data-source="{PartLink("", 0)}"><summary class="muted">{label}</summary><ul data-keep></ul></details></li></ul>"""
+            $"""
+            <ul class="tree"><li data-path="{TaskId}"><details data-source="{PartLink("", 0)}">
+              <summary class="muted">{label}</summary><ul data-keep></ul></details></li></ul>
+            """
         );
 
     private Html Items(VariableQuery query, VariablePage page)
     {
         int next = query.Offset + page.Variables.Length;
+        Html none = When(page.Total == 0 && TaskId is not null, $"""<li><div class="leaf muted">None</div></li>""");
+        Html more = When(
+            next < page.Total,
+            $"""
+            <li><button class="link"
+              data-more="{PartLink(query.Path, next)}">Show more ({page.Total - next:N0} left)</button></li>
+            """
+        );
         return H(
             $"""
-            {Each(page.Variables, Item)}{When(
-                page.Total == 0 && TaskId is not null,
-                $"""<li><div class="leaf muted">None</div></li>"""
-            )}
-            {When(
-                next < page.Total,
-                $"""<li><button class="link" data-more="{PartLink(query.Path, next)}">Show more ({page.Total - next:N0} left)</button></li>"""
-            )}
+            {Each(page.Variables, Item)}{none}
+            {more}
             """
         );
     }
@@ -73,7 +78,9 @@ internal sealed record VariablesView(
     private Html Item(ProgramVariable variable)
     {
         Html row = H(
-            $"""<span class="key">{variable.Name}</span><span class="value" title="{variable.Type}">{variable.Value}</span>"""
+            $"""
+            <span class="key">{variable.Name}</span><span class="value" title="{variable.Type}">{variable.Value}</span>
+            """
         );
         Html size = When(
             variable.Count > 0,
@@ -90,11 +97,26 @@ internal sealed record VariablesView(
                 .. DebuggerPage.BreakpointsOf(Visit),
             ]
         );
+        Html node =
+            variable.Count == 0
+                ? H($"""<div class="leaf">{row}</div>""")
+                : H(
+                    $"""
+                    <details data-source="{PartLink(variable.Path, 0)}">
+                      <summary>{row}{size}</summary><ul data-keep></ul></details>
+                    """
+                );
+        Html clock = When(
+            Program.IsDurable && TaskId is null,
+            $"""
+            <a class="rewind" href="{rewind}" title="Run back to its last change"
+              aria-label="Run back to the last change of {variable.Path}">{Icon(RewindIcon)}</a>
+            """
+        );
         return H(
             $"""
-            <li data-path="{variable.Path}">{(variable.Count == 0 ? H($"""<div class="leaf">{row}</div>""")
-                : H($"""<details data-source="{PartLink(variable.Path, 0)}"><summary>{row}{size}</summary><ul data-keep></ul></details>"""))}
-              {When(Program.IsDurable && TaskId is null, $"""<a class="rewind" href="{rewind}" title="Run back to its last change" aria-label="Run back to the last change of {variable.Path}">{Icon(RewindIcon)}</a>""")}</li>
+            <li data-path="{variable.Path}">{node}
+              {clock}</li>
             """
         );
     }

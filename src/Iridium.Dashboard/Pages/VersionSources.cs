@@ -77,39 +77,51 @@ internal sealed class VersionSources
         public int Lines => Math.Max(Before.AsSpan().Count('\n'), After.AsSpan().Count('\n'));
     }
 
-    public Html Render() =>
-        Each(_shown, file =>
-            Card(
-                file.Name,
-                Source(file),
-                When(
-                    _version > 1,
-                    $"""<span class="muted">{(file.Change is null ? $"Unchanged from version {_version - 1}" : $"Changes from version {_version - 1} to {_version}")}</span>"""
-                )
-            )
-        );
+    public Html Render() => Each(_shown, file =>
+        {
+            string comparison = file.Change is null
+                ? $"Unchanged from version {_version - 1}"
+                : $"Changes from version {_version - 1} to {_version}";
+            return Card(file.Name, Source(file), When(_version > 1, $"""<span class="muted">{comparison}</span>"""));
+        });
 
-    public Html RenderList() =>
-        _files.Length < 2
-            ? None
-            : Card(
-                "Files",
-                H(
-                    $"""
-        <ul class="list files">{Each(_files.OrderBy(file => file.Change is null), file => H($"""
-          <li aria-current="{_shown.Contains(file)}"><a href="{_visit.Link("deployment", ("name", _visit.Name), ("version", _version), ("file", file.Name))}">
-            <code class="grow clip">{file.Name}</code>{(file.Change is { } change ? Badge(change, "info") : None)}</a></li>
-          """))}</ul>
-        """
-                )
-            );
+    public Html RenderList()
+    {
+        if (_files.Length < 2)
+            return None;
+        Html rows = Each(_files.OrderBy(file => file.Change is null), FileRow);
+        return Card("Files", H($"""<ul class="list files">{rows}</ul>"""));
+    }
 
-    private Html Source(SourceFile file) =>
-        H(
+    private Html FileRow(SourceFile file)
+    {
+        string link = _visit.Link("deployment", ("name", _visit.Name), ("version", _version), ("file", file.Name));
+        Html badge = file.Change is { } change ? Badge(change, "info") : None;
+        return H(
             $"""
-        <div class="source {(_map.HasMarks(file.Name) ? "mapped" : "")}" data-python tabindex="0">{Each(LineDiff.Of(file.Before is null ? [] : LinesOf(file.Before), file.After is null ? [] : LinesOf(file.After)), line => H($"""
-          <div class="line {line.Change switch { 1 => "added", -1 => "removed", _ => "" }}">{_map.Render(file.Name, line.Change < 0 ? -1 : line.Number)}<span class="number">{line.Change switch { 1 => $"+{line.Number}", -1 => "−", _ => $"{line.Number}" }}</span><code>{line.Text}</code></div>
-          """))}</div>
-        """
+            <li aria-current="{_shown.Contains(file)}"><a href="{link}">
+              <code class="grow clip">{file.Name}</code>{badge}</a></li>
+            """
         );
+    }
+
+    private Html Source(SourceFile file)
+    {
+        string[] before = file.Before is null ? [] : LinesOf(file.Before);
+        string[] after = file.After is null ? [] : LinesOf(file.After);
+        Html lines = Each(LineDiff.Of(before, after), line =>
+        {
+            (string style, string number) = line.Change switch
+            {
+                1 => ("added", $"+{line.Number}"),
+                -1 => ("removed", "−"),
+                _ => ("", $"{line.Number}"),
+            };
+            Html marks = _map.Render(file.Name, line.Change < 0 ? -1 : line.Number);
+            Html gutter = H($"""{marks}<span class="number">{number}</span>""");
+            return H($"""<div class="line {style}">{gutter}<code>{line.Text}</code></div>""");
+        });
+        string mapped = _map.HasMarks(file.Name) ? "mapped" : "";
+        return H($"""<div class="source {mapped}" data-python tabindex="0">{lines}</div>""");
+    }
 }

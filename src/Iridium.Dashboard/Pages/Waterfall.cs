@@ -73,7 +73,10 @@ internal sealed class Waterfall
         string text = entry.Kind == TimelineEntryKind.Move ? MoveText(entry) : TextOf(entry);
         Html name = entry.Program is { Length: > 0 } callee
             ? H(
-                $"""<a class="callee clip" href="{_visit.Link("program", ("name", callee))}" title="Open {callee}"><code>{text}</code></a>"""
+                $"""
+                <a class="callee clip" href="{_visit.Link("program", ("name", callee))}"
+                  title="Open {callee}"><code>{text}</code></a>
+                """
             )
             : H($"""<code class="clip">{text}</code>""");
         Html outcome =
@@ -92,18 +95,17 @@ internal sealed class Waterfall
             : "";
         TimeSpan? duration = DurationOf(entry);
         double left = _axis.PlaceOf(entry.Time);
+        double width = Math.Max(0.1, _axis.PlaceOf(EndOf(entry)) - left);
         string debug = _visit.Link("debug", _program.Id, ("do", "entry"), ("at", entry.Start), ("end", entry.End));
         return H(
             $"""
             <li class="is-{KindOf(entry).ToLowerInvariant()} {state} {(isNested ? "nested" : "")}">
-              <span class="what"><span class="kind">{KindOf(
-                entry
-            )}</span><span class="grow">{name}{outcome}</span>{CopyButton(entry)}</span>
-              <a class="bar" href="{debug}" title="Began {entry.Time.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC. Open in the debugger" aria-label="Debug {text}">
-                <svg aria-hidden="true"><rect x="{left:0.##}%" width="{Math.Max(
-                0.1,
-                _axis.PlaceOf(EndOf(entry)) - left
-            ):0.##}%" y="3" height="8"/></svg></a>
+              <span class="what"><span class="kind">{KindOf(entry)}</span>
+                <span class="grow">{name}{outcome}</span>{CopyButton(entry)}</span>
+              <a class="bar" href="{debug}"
+                title="Began {entry.Time.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC. Open in the debugger"
+                aria-label="Debug {text}">
+                <svg aria-hidden="true"><rect x="{left:0.##}%" width="{width:0.##}%" y="3" height="8"/></svg></a>
               <span class="muted num">{(duration is { } known ? Duration(known) : "")}</span></li>
             """
         );
@@ -113,9 +115,13 @@ internal sealed class Waterfall
     private static Html CopyButton(TimelineEntry entry)
     {
         string text = entry.Result is null ? TextOf(entry) : $"{TextOf(entry)} → {entry.Result}";
+        Html icon = Icon("M9 9h11v11H9zM5 15H4V4h11v1");
         return When(
             entry.HasArguments,
-            $"""<button class="copy" data-copy="{text}" title="Copy" aria-label="Copy {entry.Name} with its arguments and result">{Icon("M9 9h11v11H9zM5 15H4V4h11v1")}</button>"""
+            $"""
+            <button class="copy" data-copy="{text}" title="Copy"
+              aria-label="Copy {entry.Name} with its arguments and result">{icon}</button>
+            """
         );
     }
 

@@ -67,8 +67,10 @@ internal static class Assets
         $$"""
             :root {
               --solid: oklch(from {{accent}} min(l, .5) c h);
-              --accent: light-dark(oklch(from {{accent}} min(l, .45) c h), oklch(from {{accent}} max(l, .8) min(c, .12) h));
-              --accent-soft: light-dark(oklch(from {{accent}} .96 min(c, .02) h), oklch(from {{accent}} .28 min(c, .05) h));
+              --accent: light-dark(
+                oklch(from {{accent}} min(l, .45) c h), oklch(from {{accent}} max(l, .8) min(c, .12) h));
+              --accent-soft: light-dark(
+                oklch(from {{accent}} .96 min(c, .02) h), oklch(from {{accent}} .28 min(c, .05) h));
             }
             """;
 

@@ -75,10 +75,10 @@ internal sealed record Period(string Text, string? Name, DateTimeOffset Since, D
     public Html RenderPicker(Visit visit, string page, string[] choices, params (string Name, object? Value)[] query)
     {
         Html links = Each(choices, choice =>
-            H(
-                $"""<a class="button" href="{visit.Link(page, [.. query, ("since", choice)])}" aria-current="{choice == Text}">{choice}</a>"""
-            )
-        );
+        {
+            string link = visit.Link(page, [.. query, ("since", choice)]);
+            return H($"""<a class="button" href="{link}" aria-current="{choice == Text}">{choice}</a>""");
+        });
         return H(
             $"""
             <div class="segments" role="group" aria-label="Period">{links}</div>
