@@ -19,7 +19,7 @@ namespace Iridium.Actors.Cluster;
 /// </remarks>
 internal sealed class StallAwareResolver : ReceiveActor, IWithTimers
 {
-    private const string MailboxPath = "iridium-resolver-mailbox";
+    public const string MailboxPath = "iridium-resolver-mailbox";
 
     private readonly StallClock _clock = StallAwareFailureDetector.ClockOf(Context.System.EventStream);
     private readonly Func<Props> _newResolver;
@@ -33,6 +33,7 @@ internal sealed class StallAwareResolver : ReceiveActor, IWithTimers
     {
         _newResolver = newResolver;
         Receive<Tick>(_ => OnTick());
+        Receive<Terminated>(_ => _resolver = null);
     }
 
     private sealed record Tick : IDeadLetterSuppression;
@@ -53,11 +54,12 @@ internal sealed class StallAwareResolver : ReceiveActor, IWithTimers
         if (_resolver is not null && stalls == _stalls)
             return;
         if (_resolver is not null)
-            Context.Stop(_resolver);
+            Context.Stop(Context.Unwatch(_resolver));
         _stalls = stalls;
         _resolver = Context.ActorOf(
             _newResolver().WithDeploy(Deploy.Local).WithMailbox(MailboxPath).WithDispatcher(Context.Props.Dispatcher)
         );
+        Context.Watch(_resolver);
     }
 
     /// <summary>What <c>akka.cluster.downing-provider-class</c> names.</summary>
@@ -75,9 +77,18 @@ internal sealed class StallAwareResolver : ReceiveActor, IWithTimers
     /// Delivers nothing after a long stall. The resolver's own timer could otherwise fire before it is stopped.
     /// </summary>
     /// <remarks>
-    /// It also delays the events that tell which members reach which, by half of <c>stable-after</c>. A partition or a
-    /// pause never ends for all members at once. The resolver does not wait for that to settle, so it would take the
-    /// last member that still misses the returning one for indirectly connected, and down both.
+    /// It also keeps a partition or a pause that ends just as the resolver decides from costing healthy members:
+    /// <list type="bullet">
+    /// <item>
+    /// The events that tell which members reach which are delayed by half of <c>stable-after</c>. An outage never ends
+    /// for all members at once. The resolver would take the last member that still misses the returning one for
+    /// indirectly connected, and down both.
+    /// </item>
+    /// <item>
+    /// The resolver is stopped, and so replaced, if a member returns after more than <c>stable-after</c>. It may be
+    /// waiting for a lease, and would then down that member regardless. A minority would down the whole majority.
+    /// </item>
+    /// </list>
     /// </remarks>
     public sealed class Mailbox(Settings settings, Config config)
         : MailboxType(settings, config),
@@ -86,7 +97,7 @@ internal sealed class StallAwareResolver : ReceiveActor, IWithTimers
         public override IMessageQueue Create(IActorRef owner, ActorSystem system)
         {
             TimeSpan stableAfter = Settings.Config.GetTimeSpan("akka.cluster.split-brain-resolver.stable-after");
-            return new Deque(new ResolverQueue(StallAwareFailureDetector.ClockOf(system.EventStream), stableAfter / 2));
+            return new Deque(new ResolverQueue(StallAwareFailureDetector.ClockOf(system.EventStream), stableAfter));
         }
     }
 
@@ -94,10 +105,11 @@ internal sealed class StallAwareResolver : ReceiveActor, IWithTimers
         : DequeWrapperMessageQueue(queue),
             IUnboundedDequeBasedMessageQueueSemantics;
 
-    private sealed class ResolverQueue(StallClock clock, TimeSpan delay) : IMessageQueue
+    private sealed class ResolverQueue(StallClock clock, TimeSpan stableAfter) : IMessageQueue
     {
         private readonly UnboundedMessageQueue _queue = new();
         private readonly Queue<(long At, Envelope Envelope)> _delayed = [];
+        private readonly Dictionary<UniqueAddress, long> _unreachableSince = [];
         private readonly long _stalls = clock.CountLongStalls(Environment.TickCount64);
 
         public bool HasMessages => _queue.HasMessages;
@@ -110,13 +122,16 @@ internal sealed class StallAwareResolver : ReceiveActor, IWithTimers
             lock (_delayed)
             {
                 long now = Environment.TickCount64;
-                while (_delayed.Count > 0 && now - _delayed.Peek().At >= delay.TotalMilliseconds)
+                while (_delayed.Count > 0 && now - _delayed.Peek().At >= stableAfter.TotalMilliseconds / 2)
                     _queue.Enqueue(receiver, _delayed.Dequeue().Envelope);
+                if (IsLateReturn(envelope.Message, now))
+                    _queue.Enqueue(receiver, new Envelope(PoisonPill.Instance, ActorRefs.NoSender));
                 // The types of these events are internal to Akka.Cluster.
-                if (envelope.Message.GetType().Name is "ReachabilityChanged" or "SeenChanged")
+                else if (envelope.Message.GetType().Name is "ReachabilityChanged" or "SeenChanged")
                     _delayed.Enqueue((now, envelope));
                 else
                     _queue.Enqueue(receiver, envelope);
+                NoteReachability(envelope.Message, now);
             }
         }
 
@@ -124,5 +139,18 @@ internal sealed class StallAwareResolver : ReceiveActor, IWithTimers
             _queue.TryDequeue(out envelope) && clock.CountLongStalls(Environment.TickCount64) == _stalls;
 
         public void CleanUp(IActorRef owner, IMessageQueue deadletters) => _queue.CleanUp(owner, deadletters);
+
+        private bool IsLateReturn(object message, long now) =>
+            message is ClusterEvent.ReachableMember returned
+            && now - _unreachableSince.GetValueOrDefault(returned.Member.UniqueAddress, now)
+                >= stableAfter.TotalMilliseconds;
+
+        private void NoteReachability(object message, long now)
+        {
+            if (message is ClusterEvent.UnreachableMember unreachable)
+                _unreachableSince[unreachable.Member.UniqueAddress] = now;
+            else if (message is ClusterEvent.MemberRemoved removed)
+                _unreachableSince.Remove(removed.Member.UniqueAddress);
+        }
     }
 }

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Hosting;
+using Iridium.Actors.Cluster;
 using Iridium.Actors.Persistence;
 
 namespace Iridium.Actors;
@@ -16,7 +17,7 @@ public static class StoreMembershipExtensions
     /// </summary>
     /// <remarks>
     /// Use it on every node of the cluster, with <c>WithIridium</c> and <c>WithClustering</c> and without seed nodes.
-    /// It sets the split-brain resolver's strategy to <c>lease-majority</c>. Nodes on several machines need a
+    /// It selects the split-brain resolver, with the strategy <c>lease-majority</c>. Nodes on several machines need a
     /// PostgreSQL store.
     /// </remarks>
     /// <param name="builder">The actor system's builder.</param>
@@ -26,9 +27,10 @@ public static class StoreMembershipExtensions
         ArgumentNullException.ThrowIfNull(builder);
         return builder.AddHocon(
             $$"""
-            {{LeasePath}}.lease-class = "{{typeof(StoreLease).FullName}}, {{typeof(StoreLease).Assembly.GetName().Name}}"
+            {{LeasePath}}.lease-class = "{{NameOf<StoreLease>()}}"
+            {{StallAwareResolver.MailboxPath}}.mailbox-type = "{{NameOf<StallAwareResolver.Mailbox>()}}"
+            akka.cluster.downing-provider-class = "{{NameOf<StallAwareResolver.Provider>()}}"
             akka.cluster.split-brain-resolver {
-              lease-majority.acquire-lease-delay-for-minority = 0s
               active-strategy = lease-majority
               lease-majority.lease-implementation = {{LeasePath}}
             }
@@ -38,4 +40,6 @@ public static class StoreMembershipExtensions
     }
 
     internal static bool IsEnabled(ActorSystem system) => system.Settings.Config.HasPath(LeasePath);
+
+    private static string NameOf<T>() => $"{typeof(T).FullName}, {typeof(T).Assembly.GetName().Name}";
 }

@@ -15,12 +15,6 @@ internal sealed class StoreLease(LeaseSettings settings, ExtendedActorSystem sys
     /// <summary>How long a side without a majority tries to reach the store before it stops.</summary>
     private static readonly TimeSpan MinorityTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>
-    /// How long a minority leaves the lease to the other side. It waits here and not in the resolver, which would not
-    /// notice that the partition has healed meanwhile.
-    /// </summary>
-    private TimeSpan MinorityDelay => Settings.LeaseConfig.GetTimeSpan("minority-delay", TimeSpan.FromSeconds(2));
-
     /// <summary>Connects the lease, which Akka.Cluster creates, with the node's store.</summary>
     public sealed record Owner(MembershipTable Table, long Node) : IExtension;
 
@@ -38,25 +32,17 @@ internal sealed class StoreLease(LeaseSettings settings, ExtendedActorSystem sys
         ClusterEvent.CurrentClusterState state = cluster.State;
         if (system.GetExtension<Owner>() is not { } owner)
             return false;
-        HashSet<string> unreachable = [.. state.Unreachable.Select(member => $"{member.Address}")];
         Member[] voters = [.. state.Members.Where(member => member.Status is MemberStatus.Up or MemberStatus.Leaving)];
-        int lead = voters.Length - 2 * voters.Count(state.Unreachable.Contains);
-        // Of two equal sides, the one without the lowest address is the minority.
-        bool isMinority = lead < 0 || (lead == 0 && voters.Take(1).Any(state.Unreachable.Contains));
-        TimeSpan delay = isMinority ? MinorityDelay : TimeSpan.Zero;
         // The failure that took a node may have taken the database's primary too, so a majority waits for its return.
-        TimeSpan timeout = lead > 0 ? TimeSpan.MaxValue : delay + MinorityTimeout;
+        bool isMajority = 2 * voters.Count(member => !state.Unreachable.Contains(member)) > voters.Length;
         long began = Stopwatch.GetTimestamp();
-        while (!cluster.IsTerminated && Stopwatch.GetElapsedTime(began) < timeout)
+        while (!cluster.IsTerminated && (isMajority || Stopwatch.GetElapsedTime(began) < MinorityTimeout))
         {
-            // With the lease, the resolver downs all that were unreachable, including those that have returned.
-            if (isMinority && HasAnyReturned())
-                return false;
-            if (Stopwatch.GetElapsedTime(began) < delay)
-            {
-                await Task.Delay(StoreSession.RetryInterval).ConfigureAwait(false);
-                continue;
-            }
+            // A member that has returned is spared. The resolver is then replaced, and does not act on this result.
+            HashSet<string> unreachable =
+            [
+                .. state.Unreachable.Intersect(cluster.State.Unreachable).Select(member => $"{member.Address}"),
+            ];
             try
             {
                 return await owner
@@ -70,15 +56,10 @@ internal sealed class StoreLease(LeaseSettings settings, ExtendedActorSystem sys
             }
         }
         return false;
-
-        bool HasAnyReturned() => state.Unreachable.Any(member => IsReachable(cluster.State, member));
     }
 
     /// <summary>It is never held between decisions, because each must evict its own unreachable members.</summary>
     public override bool CheckLease() => false;
 
     public override Task<bool> Release() => Task.FromResult(true);
-
-    private static bool IsReachable(ClusterEvent.CurrentClusterState state, Member member) =>
-        state.Members.Contains(member) && !state.Unreachable.Contains(member);
 }

@@ -1,3 +1,5 @@
+using System.Threading.Channels;
+using Akka.Cluster;
 using Akka.Coordination;
 using Akka.Remote.Transport;
 
@@ -28,36 +30,41 @@ public sealed class PartitionSpec
         Assert.False(isReachable);
     }
 
-    /// <summary>With the lease, its resolver would down the majority, which has had no reason to evict it.</summary>
+    /// <summary>The majority would decide only after a minute, so only the minority's resolver takes part.</summary>
     [Fact]
-    public async Task A_minority_is_denied_the_lease_if_the_partition_heals_while_it_waits()
+    public async Task A_minority_downs_nobody_if_the_partition_heals_while_it_waits_for_the_lease()
     {
-        using var store = new TestStore();
-        TestNode[] nodes = await Task.WhenAll(
-            "abc".Select(alias =>
-                TestNode.StartAsync(
-                    store.Location,
-                    $"{alias}",
-                    hocon: $"{Faults}\niridium-store-lease.minority-delay = 1h",
-                    extend: akka => akka.WithStoreMembership()
-                )
-            )
-        );
-        await TestNode.Until(() => nodes.All(node => node.Services.Membership.View.Nodes.Length == 3));
-        await TestNode.Until(() => nodes.All(node => node.Cluster.Status.IsReady));
-        await SetLinksAsync(nodes[0], nodes[1..], Blackhole.Instance);
-        await TestNode.Until(() => ClusterOf(nodes[0]).State.Unreachable.Count == 2);
-        Lease lease = LeaseProvider.Get(nodes[0].System).GetLease("resolver", "iridium-store-lease", "a");
+        string hocon = $$"""
+            {{Faults}}
+            manual-lease.lease-class = "{{typeof(ManualLease).AssemblyQualifiedName}}"
+            akka.cluster.split-brain-resolver {
+              stable-after = 1s
+              down-all-when-unstable = off
+              active-strategy = lease-majority
+              lease-majority { lease-implementation = manual-lease, acquire-lease-delay-for-minority = 0s }
+            }
+            """;
+        await using TestNode minority = await TestNode.StartAsync(null, "minority", hocon: hocon),
+            one = await TestNode.StartAsync(null, "one", hocon: Faults),
+            two = await TestNode.StartAsync(null, "two", hocon: Faults);
+        await TestNode.JoinAsync(minority, one, two);
+        TaskCompletionSource<bool> first = await PartitionAsync();
 
-        Task<bool> acquired = lease.Acquire();
-        await SetLinksAsync(nodes[0], nodes[1..], Unthrottled.Instance);
+        await SetLinksAsync(minority, [one, two], Unthrottled.Instance);
+        await TestNode.Until(() => ClusterOf(minority).State.Unreachable.IsEmpty);
+        first.SetResult(true);
 
-        bool isAcquired = await acquired.WaitAsync(TestNode.Patience);
-        long members = store.Count("iridium_member");
-        await Task.WhenAll(nodes.Select(node => node.CrashAsync()));
-        await Task.WhenAll(nodes.Select(node => node.DisposeAsync().AsTask()));
-        Assert.False(isAcquired);
-        Assert.Equal(3, members);
+        // A resolver asks again only after it has dealt with the first result.
+        await PartitionAsync();
+        MemberStatus[] statuses = [.. ClusterOf(minority).State.Members.Select(member => member.Status)];
+        await Task.WhenAll(minority.CrashAsync(), one.CrashAsync(), two.CrashAsync());
+        Assert.Equal([MemberStatus.Up, MemberStatus.Up, MemberStatus.Up], statuses);
+
+        async Task<TaskCompletionSource<bool>> PartitionAsync()
+        {
+            await SetLinksAsync(minority, [one, two], Blackhole.Instance);
+            return await ManualLease.Requests.Reader.ReadAsync().AsTask().WaitAsync(TestNode.Patience);
+        }
     }
 
     private static Akka.Cluster.Cluster ClusterOf(TestNode node) => Akka.Cluster.Cluster.Get(node.System);
@@ -69,5 +76,25 @@ public sealed class PartitionSpec
             await node.System.ThrottleAsync(other.System, mode);
             await other.System.ThrottleAsync(node.System, mode);
         }
+    }
+
+    /// <summary>A lease that the test grants.</summary>
+    public sealed class ManualLease(LeaseSettings settings) : Lease(settings)
+    {
+        public static Channel<TaskCompletionSource<bool>> Requests { get; } =
+            Channel.CreateUnbounded<TaskCompletionSource<bool>>();
+
+        public override Task<bool> Acquire()
+        {
+            var request = new TaskCompletionSource<bool>();
+            Requests.Writer.TryWrite(request);
+            return request.Task;
+        }
+
+        public override Task<bool> Acquire(Action<Exception>? leaseLostCallback) => Acquire();
+
+        public override bool CheckLease() => false;
+
+        public override Task<bool> Release() => Task.FromResult(true);
     }
 }
