@@ -265,6 +265,10 @@ public sealed class ChaosStories : NodeStories
     /// </summary>
     private async Task Deploy()
     {
+        // The shell runs one command at a time. On a slow machine, deploys would pile up before the relays' lines.
+        string previous = $@"^>>> !start .*account-{_deploys}\.py --name account{Accounts - 1}$";
+        if (_deploys > 0)
+            await Wait.Until("the previous deploy", () => Task.FromResult(Observer.Count(previous)), seen => seen > 0);
         _deploys++;
         IEnumerable<string> migrations = Enumerable
             .Range(0, _deploys)
