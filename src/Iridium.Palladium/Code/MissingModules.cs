@@ -15,6 +15,8 @@ internal static class MissingModules
     private const string OperatingSystem = "a program has its own files, but no processes, users, links or devices";
     private const string Host = "this host provides no host functions";
     private const string Programs = "this host does not allow programs to call each other";
+    private const string Submodule =
+        "iridium has no module but testing; a module of the host is imported by its own name";
     private const string SearchPath =
         "changing sys.path is not supported: modules are resolved relative to the main file, "
         + "and for tests also in its parent folders; lib/util.py is `import lib.util`";
@@ -25,7 +27,7 @@ internal static class MissingModules
     private static readonly FrozenDictionary<string, string> Hints = new (string Hint, string Modules)[]
     {
         (Host, "host"),
-        (Programs, "iridium"),
+        (Programs, "iridium iridium.testing"),
         (Network, "http ssl smtplib imaplib ftplib socketserver xmlrpc poplib select selectors"),
         (Network, "urllib.request urllib.error urllib.response"),
         (Files, "fileinput mmap tarfile shelve dbm argparse.FileType logging.handlers"),
@@ -105,8 +107,13 @@ internal static class MissingModules
         };
 
     /// <param name="usesPath">Whether the program tries to change its module search path.</param>
-    public static string HintFor(string module, bool usesPath = false) =>
-        Hints.GetValueOrDefault(module) ?? Hints.GetValueOrDefault(module.Split('.')[0], usesPath ? SearchPath : Other);
+    public static string HintFor(string module, bool usesPath = false)
+    {
+        if (Hints.TryGetValue(module, out string? hint))
+            return hint;
+        string package = module.Split('.')[0];
+        return package == "iridium" ? Submodule : Hints.GetValueOrDefault(package, usesPath ? SearchPath : Other);
+    }
 
     public static string HintAtPrompt(string module) =>
         HintFor(module) is var hint and not Other
