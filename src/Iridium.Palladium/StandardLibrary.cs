@@ -193,7 +193,10 @@ public sealed class StandardLibrary : ILibrary
     )
     {
         if (!members.TryGetValue(type, out Dictionary<string, Value>? own))
-            members[type] = own = [];
+        {
+            own = [];
+            members[type] = own;
+        }
         foreach ((string name, Value member) in Own(type.Name, table))
             own[name] = member;
     }

@@ -347,7 +347,8 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
             throw new ArgumentOutOfRangeException(nameof(query), "The order is not defined.");
         if (query is { Order: not ProgramOrder.Name, After: not null } && query.ParseTimePosition() is null)
             throw new ArgumentException(
-                "In an order by time, a list continues after a position that an earlier page has given, not after a name.",
+                "In an order by time, a list continues after a position that an earlier page has given, "
+                    + "not after a name.",
                 nameof(query)
             );
         if (query.Labels?.Count > ProgramLabels.MaxCount)

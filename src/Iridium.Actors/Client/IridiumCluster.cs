@@ -59,7 +59,10 @@ internal sealed class IridiumCluster : IIridiumCluster
         if (view.AliasHolder is { } holder)
             return $"The alias {node.Alias} is taken by {holder}.";
         if (!session.IsStandalone && (!view.IsUp || node.Routes.Entities is null))
-            return $"The node has not joined its cluster yet. {node.Membership.JoinProblem ?? (session.IsConfigured ? session.Problem : null)}".TrimEnd();
+        {
+            string? reason = node.Membership.JoinProblem ?? (session.IsConfigured ? session.Problem : null);
+            return $"The node has not joined its cluster yet. {reason}".TrimEnd();
+        }
         if (!session.IsConfigured)
             return null;
         if ((session.Problem ?? session.Status.WriteProblem) is { } problem)

@@ -61,7 +61,8 @@ internal sealed class NotebookCode(NotebookOptions options)
                 import asyncio, collections, copy, csv, dataclasses, datetime, decimal, enum, functools, io, itertools
                 import json, operator, os, pathlib, pprint, random, re, statistics, string, textwrap, typing, uuid
                 return (asyncio, collections, copy, csv, dataclasses, datetime, decimal, enum, functools, io, itertools,
-                        json, operator, os, pathlib, pprint, random, re, statistics, string, textwrap, typing, uuid, exec)
+                        json, operator, os, pathlib, pprint, random, re, statistics, string, textwrap, typing, uuid,
+                        exec)
 
             send(_expire, after=min({options.IdleTimeout.TotalSeconds}, 1e9))
             """

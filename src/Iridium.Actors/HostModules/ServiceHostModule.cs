@@ -110,6 +110,9 @@ internal static class ServiceHostModule
                 : method.Name
         );
 
-    private static string Describe(MethodInfo method) =>
-        $"{method.DeclaringType!.Name}.{method.Name}({string.Join(", ", method.GetParameters().Select(parameter => parameter.ParameterType.Name))})";
+    private static string Describe(MethodInfo method)
+    {
+        string parameters = string.Join(", ", method.GetParameters().Select(parameter => parameter.ParameterType.Name));
+        return $"{method.DeclaringType!.Name}.{method.Name}({parameters})";
+    }
 }

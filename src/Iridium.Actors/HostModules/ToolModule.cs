@@ -24,16 +24,18 @@ internal sealed class ToolModule(
 
     private const int MaxSummaryLength = 100;
 
-    private const string Rules = """
-        Runs Python 3.13 in a sandboxed notebook, and returns what the code prints and the value of its last expression.
-        Variables, functions, imports and files persist between calls, also after an error. Output is cut when it is long, so keep large data in variables and print only what you need.
-        Most of the standard library is available, and json, re, math and asyncio need no import. There is no pandas, numpy, matplotlib, sqlite3 or subprocess, no network, no input(), no pip and no % commands.
-        """;
+    private const string Rules =
+        "Runs Python 3.13 in a sandboxed notebook, and returns what the code prints and the value of its last "
+        + "expression.\n"
+        + "Variables, functions, imports and files persist between calls, also after an error. Output is cut when it "
+        + "is long, so keep large data in variables and print only what you need.\n"
+        + "Most of the standard library is available, and json, re, math and asyncio need no import. There is no "
+        + "pandas, numpy, matplotlib, sqlite3 or subprocess, no network, no input(), no pip and no % commands.";
 
-    private const string ToolRules = """
-        The tools below are functions that need no import. Call them directly, or run several at once with `await asyncio.gather(...)`.
-        They return JSON data. A tool that fails raises HostError. Do not repeat a call that has taken effect.
-        """;
+    private const string ToolRules =
+        "The tools below are functions that need no import. Call them directly, or run several at once with "
+        + "`await asyncio.gather(...)`.\n"
+        + "They return JSON data. A tool that fails raises HostError. Do not repeat a call that has taken effect.";
 
     /// <summary>A repeated key could show the approver one value, and give the tool another.</summary>
     private static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false };

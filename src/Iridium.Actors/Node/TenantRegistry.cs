@@ -107,17 +107,21 @@ internal sealed class TenantRegistry(
     {
         Tenant tenant = _tenants.GetOrAdd(name, key => new Tenant(key, options, environment));
         _recent.Enqueue(tenant);
-        if (_recent.Count <= MaxRecentNames || !_recent.TryDequeue(out Tenant? oldest))
+        if (_recent.Count <= MaxRecentNames)
             return tenant;
+        _recent.TryDequeue(out Tenant? oldest);
         if (oldest is { IsStored: false, HasHosted: false })
             _tenants.TryRemove(KeyValuePair.Create(oldest.Name, oldest));
         return tenant;
     }
 
-    private bool IsStale(Tenant tenant) =>
-        session.ReachableStore is null
-            ? reader.HasPeer && (tenant.Revision != RemoteRevision || IsOld(tenant))
-            : tenant.Revision != session.Revision || (tenant.Limits.MaxStoredBytes is not null && IsOld(tenant));
+    private bool IsStale(Tenant tenant)
+    {
+        if (session.ReachableStore is null)
+            return reader.HasPeer && (tenant.Revision != RemoteRevision || IsOld(tenant));
+        bool needsUsage = tenant.Limits.MaxStoredBytes is not null && IsOld(tenant);
+        return tenant.Revision != session.Revision || needsUsage;
+    }
 
     private bool IsOld(Tenant tenant) => environment.Milliseconds - tenant.LoadedAt > MaxAgeMilliseconds;
 }

@@ -195,7 +195,8 @@ internal static class FailureTable
             .QueryAsync(
                 $"""
                 {DeleteCounts(minutes: 1)}
-                RETURNING COALESCE((SELECT f.id FROM iridium_failure f WHERE f.number = failure), ''), ends_at, version, times
+                RETURNING COALESCE((SELECT f.id FROM iridium_failure f WHERE f.number = failure), ''),
+                    ends_at, version, times
                 """,
                 row => (row.Text(), row.Time(), row.Int(), row.Long()),
                 tenant,

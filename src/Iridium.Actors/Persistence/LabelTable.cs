@@ -29,7 +29,8 @@ internal static class LabelTable
                     ? "UPDATE iridium_label SET value = $3 WHERE instance = $1 AND key = $2"
                     : """
                     INSERT INTO iridium_label (instance, tenant, name, key, value)
-                    SELECT instance, tenant, name, $2, $3 FROM iridium_program WHERE instance = $1 ON CONFLICT DO NOTHING
+                    SELECT instance, tenant, name, $2, $3 FROM iridium_program WHERE instance = $1
+                    ON CONFLICT DO NOTHING
                     """,
                 instance,
                 ColumnCodec.Encode(key),

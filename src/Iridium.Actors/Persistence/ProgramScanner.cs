@@ -184,7 +184,8 @@ internal sealed class ProgramScanner(SqlDatabase database)
             (rows, row) => rows.Watches.Add((WatchTable.Read(row), row.Bool()))
         );
         Collect(
-            $"SELECT instance, number, id FROM iridium_pending WHERE kind = {PendingCallTable.Started} AND instance {{in $1}}",
+            "SELECT instance, number, id FROM iridium_pending "
+                + $"WHERE kind = {PendingCallTable.Started} AND instance {{in $1}}",
             (rows, row) => rows.StartedHostCalls.Add(new HostCallRow(rows.Program.Instance, row.Long(), row.Text()))
         );
         Collect("SELECT DISTINCT instance FROM iridium_pending WHERE instance {in $1} AND is_settled = 0", (rows, _) =>

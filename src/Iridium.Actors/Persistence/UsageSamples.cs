@@ -188,7 +188,8 @@ internal sealed class UsageSamples(SqlDatabase database)
                 $"""
                 INSERT INTO iridium_usage_sample (tenant, minutes, ends_at, calls, fuel, stored_bytes)
                 VALUES ($1, 1, $5, $2, $3, $4), ($1, {Hour}, $6, $2, $3, $4)
-                ON CONFLICT (tenant, minutes, ends_at) DO UPDATE SET calls = iridium_usage_sample.calls + excluded.calls,
+                ON CONFLICT (tenant, minutes, ends_at) DO UPDATE SET
+                    calls = iridium_usage_sample.calls + excluded.calls,
                     fuel = iridium_usage_sample.fuel + excluded.fuel,
                     stored_bytes = iridium_usage_sample.stored_bytes + excluded.stored_bytes
                 """,

@@ -25,8 +25,8 @@ internal static class ProgramShards
         remember-entities = off
         # An entity passivates with its VmActor.
         passivate-idle-entity-after = off
-        # By default all of up to five nodes must reply, so one that is starting would delay a shard's first program. Two entities
-        # for one program are harmless: the catalog names its owner.
+        # By default all of up to five nodes must reply, so one that is starting would delay a shard's first program.
+        # Two entities for one program are harmless: the catalog names its owner.
         distributed-data.majority-min-cap = 1
         updating-state-timeout = 1s
         coordinator-failure-backoff = 500ms

@@ -18,8 +18,11 @@ internal sealed record WorkerKey(IsolationKind Kind, string Owner, WorkerRole Ro
 {
     public bool IsProcess => Kind != IsolationKind.InProcess;
 
-    public override string ToString() =>
-        $"{(Kind == IsolationKind.Shared ? "the tenants of shared:" : "tenant ")}{Owner}{(Role == WorkerRole.Tools ? " (tools)" : "")}";
+    public override string ToString()
+    {
+        string users = Kind == IsolationKind.Shared ? $"the tenants of shared:{Owner}" : $"tenant {Owner}";
+        return Role == WorkerRole.Tools ? $"{users} (tools)" : users;
+    }
 }
 
 /// <summary>The answer to a request whose worker has ended. No worker can send it.</summary>

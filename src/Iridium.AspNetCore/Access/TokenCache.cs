@@ -40,13 +40,13 @@ internal sealed class TokenCache(IServiceProvider services, TimeProvider? time =
     public IIridiumTokens Tokens => field ??= services.GetRequiredService<IIridiumTokens>();
 
     /// <summary>The request's bearer token, if it is one of Iridium's.</summary>
-    public static string? SecretOf(HttpRequest request) =>
-        request.Headers.Authorization.ToString().Split(' ', 2, StringSplitOptions.TrimEntries)
-            is [var scheme, var secret]
-        && scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase)
-        && secret.StartsWith(IssuedToken.SecretPrefix, StringComparison.Ordinal)
-            ? secret
-            : null;
+    public static string? SecretOf(HttpRequest request)
+    {
+        string[] parts = request.Headers.Authorization.ToString().Split(' ', 2, StringSplitOptions.TrimEntries);
+        if (parts is not [var scheme, var secret] || !scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase))
+            return null;
+        return secret.StartsWith(IssuedToken.SecretPrefix, StringComparison.Ordinal) ? secret : null;
+    }
 
     public async ValueTask<AccessToken?> ValidateAsync(string secret)
     {

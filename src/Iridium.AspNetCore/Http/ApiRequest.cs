@@ -168,7 +168,8 @@ internal sealed class ApiRequest : IDisposable
         )
             ? at
             : throw ApiProblem.BadRequest(
-                $"'{parameter.Name}' must be a duration such as 2h, or a time such as 2030-01-31T10:00Z, not '{Shorten(text)}'."
+                $"'{parameter.Name}' must be a duration such as 2h, or a time such as 2030-01-31T10:00Z, "
+                    + $"not '{Shorten(text)}'."
             );
     }
 

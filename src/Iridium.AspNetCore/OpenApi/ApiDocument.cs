@@ -31,9 +31,9 @@ internal static class ApiDocument
                     builder.SchemaOf(typeof(JobDescription))
                 );
             operation["summary"] = route.Summary;
-            operation["description"] =
-                $"Needs the role "
-                + $"{string.Join(" or ", RoleNames.Of(route.Roles))}{(route.IsClusterWide ? ", not bound to a tenant" : "")}.";
+            string roles = string.Join(" or ", RoleNames.Of(route.Roles));
+            string binding = route.IsClusterWide ? ", not bound to a tenant" : "";
+            operation["description"] = $"Needs the role {roles}{binding}.";
         }
         return builder.Build(
             request,

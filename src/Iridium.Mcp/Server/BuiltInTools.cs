@@ -19,7 +19,8 @@ internal static class BuiltInTools
             "code": { "type": "string", "description": "Python. The value of the last expression is returned." },
             "notebook": {
               "type": "string",
-              "description": "The notebook to run in. Each name has its own variables and files. The default is 'default'."
+              "description":
+                "The notebook to run in. Each name has its own variables and files. The default is 'default'."
             }
           },
           "required": ["code"]
@@ -66,7 +67,8 @@ internal static class BuiltInTools
                 Name = Cancel,
                 Title = "Cancel a call",
                 Description =
-                    "Cancels a call that has not ended, and withdraws its requests for approval. What it has done stays done.",
+                    "Cancels a call that has not ended, and withdraws its requests for approval. "
+                    + "What it has done stays done.",
                 InputSchema = CallSchema,
                 Annotations = new ToolAnnotations { IdempotentHint = true },
             },

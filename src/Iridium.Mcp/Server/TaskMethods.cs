@@ -79,10 +79,9 @@ internal sealed class TaskMethods(CallerCalls calls)
                 InputRequests = requests,
             };
         }
+        string approvals = string.Join(", ", call.Approvals.Select(one => one.Id));
         string? message =
-            call.Approvals.Count == 0
-                ? null
-                : $"It waits for someone with the role approve: {string.Join(", ", call.Approvals.Select(one => one.Id))}.";
+            call.Approvals.Count == 0 ? null : $"It waits for someone with the role approve: {approvals}.";
         return new WorkingTaskResult
         {
             TaskId = id,

@@ -103,7 +103,8 @@ internal static class ArchiveCommands
                 if (isMany ? hasOthers : name is null)
                 {
                     const string Next =
-                        "give one program; a deployment with a filter or --all; or only --import, --deployment or --all";
+                        "give one program; a deployment with a filter or --all; "
+                        + "or only --import, --deployment or --all";
                     throw new UserErrorException(new("it is unclear what to resume", "iridium resume", Next));
                 }
                 return isMany ? ResumeAsync(session, options) : ResumeAsync(session, name!, words.GetValue(skip));
@@ -170,18 +171,15 @@ internal static class ArchiveCommands
 
     private static string DescribeExport(ArchiveSummary archive, string path)
     {
-        List<string> lines =
-        [
-            $"Exported {ClientSession.Count(archive.Programs, "program")} and {ClientSession.Count(archive.Deployments, "deployment")} of "
-                + $"the tenant "
-                + $"{archive.Tenant} to {(path == StandardStream ? "standard output" : path)}.",
-        ];
+        string programs = ClientSession.Count(archive.Programs, "program");
+        string deployments = ClientSession.Count(archive.Deployments, "deployment");
+        string target = path == StandardStream ? "standard output" : path;
+        List<string> lines = [$"Exported {programs} and {deployments} of the tenant {archive.Tenant} to {target}."];
         if (archive.InMemoryPrograms > 0)
         {
             string action = archive.IsMove ? "Deleted" : "Left out";
-            lines.Add(
-                $"{action} {ClientSession.Count(archive.InMemoryPrograms, "in-memory program")}, whose state is not stored."
-            );
+            string inMemory = ClientSession.Count(archive.InMemoryPrograms, "in-memory program");
+            lines.Add($"{action} {inMemory}, whose state is not stored.");
         }
         if (archive is { IsMove: true } and not { Deployment: null, Program: null })
             lines.Add("Messages between these programs and those that stay behind will no longer arrive.");
@@ -226,10 +224,10 @@ internal static class ArchiveCommands
         string caution = archive.Flag("isMove")
             ? ""
             : "\nThe export did not suspend the originals. Make sure that they no longer run.";
+        string programs = ClientSession.Count(archive.Number("programs"), "program");
         session.Print(
             import,
-            $"Imported {ClientSession.Count(archive.Number("programs"), "program")} into the tenant {import.Text("tenant")}, "
-                + $"suspended.{caution}\n"
+            $"Imported {programs} into the tenant {import.Text("tenant")}, suspended.{caution}\n"
                 + $"`iridium resume --import {import.Text("id")} --tenant {import.Text("tenant")}` lets them run."
         );
     }

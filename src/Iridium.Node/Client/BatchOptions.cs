@@ -97,8 +97,11 @@ internal sealed class BatchOptions(string action, string done)
 
     private static string Capitalize(string word) => $"{char.ToUpperInvariant(word[0])}{word[1..]}";
 
-    private static string LineOf(JsonElement outcome) =>
-        $"  {outcome.Text("program")}  {outcome.Text("status")}  {outcome.Text("detail").ReplaceLineEndings(" ")}".TrimEnd();
+    private static string LineOf(JsonElement outcome)
+    {
+        string detail = outcome.Text("detail").ReplaceLineEndings(" ");
+        return $"  {outcome.Text("program")}  {outcome.Text("status")}  {detail}".TrimEnd();
+    }
 
     private static async Task<JsonElement> PreviewAsync(ClientSession session, string body, bool dryRun)
     {

@@ -26,8 +26,13 @@ internal static partial class CallArguments
     }
 
     /// <summary>Joins arguments that are JSON already.</summary>
-    public static string ToJson(IEnumerable<string> positional, IEnumerable<(string Name, string Json)> named) =>
-        $"{{{string.Join(',', positional.Select((json, index) => $"\"{index}\":{json}").Concat(named.Select(one => $"{Quote(one.Name)}:{one.Json}")))}}}";
+    public static string ToJson(IEnumerable<string> positional, IEnumerable<(string Name, string Json)> named)
+    {
+        IEnumerable<string> members = positional
+            .Select((json, index) => $"\"{index}\":{json}")
+            .Concat(named.Select(one => $"{Quote(one.Name)}:{one.Json}"));
+        return $"{{{string.Join(',', members)}}}";
+    }
 
     /// <summary>Returns one word as JSON.</summary>
     public static string ValueOf(string word)

@@ -43,7 +43,8 @@ internal static class CallCommands
         };
 
         string PathOf(ParseResult words) =>
-            $"{ApiClient.PathOf(words.GetRequiredValue(program))}/{ApiClient.Segment(words.GetRequiredValue(function))}";
+            $"{ApiClient.PathOf(words.GetRequiredValue(program))}/"
+            + ApiClient.Segment(words.GetRequiredValue(function));
         string BodyOf(ParseResult words) => CallArguments.ToJson(words.GetValue(arguments) ?? []);
         var calls = new BatchOptions("call", "Called");
         var cancellations = new BatchOptions("cancel", "Cancelled the calls of");

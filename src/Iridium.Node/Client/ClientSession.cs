@@ -117,7 +117,8 @@ internal sealed record ClientSession(
         {
             string message = exception.Text("message");
             string summary = message.StartsWith(type, StringComparison.Ordinal) ? message : $"{type}: {message}";
-            return $"{Sanitize(exception.Text("traceback") is { Length: > 0 } traceback ? traceback.TrimEnd() : summary)}\n";
+            string text = exception.Text("traceback") is { Length: > 0 } traceback ? traceback.TrimEnd() : summary;
+            return $"{Sanitize(text)}\n";
         }
         string next = rejected.Status switch
         {

@@ -193,8 +193,8 @@ internal static class NotebookCommands
         foreach (JsonElement cell in (await session.Api.GetAsync($"{path}/cells")).Items())
         {
             JsonElement result = cell.Field("result");
-            string heading =
-                $"# Cell {cell.Number("number")}, {ClientSession.Format(cell.Time("startedAt"))}, {result.Text("status")}";
+            string startedAt = ClientSession.Format(cell.Time("startedAt"));
+            string heading = $"# Cell {cell.Number("number")}, {startedAt}, {result.Text("status")}";
             string reply = string.Concat(result.Text("text").Split('\n').Select(line => $"#> {line}\n"));
             session.Print(cell, $"{heading}\n{cell.Text("code").TrimEnd()}\n{reply}");
         }

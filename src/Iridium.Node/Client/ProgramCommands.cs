@@ -158,7 +158,8 @@ internal static class ProgramCommands
             (
                 "Open",
                 program.Number("openFailures") is > 0 and var open
-                    ? $"{ClientSession.Count(open, "failure")} that no caller has seen; use `iridium retry` or `iridium dismiss`"
+                    ? $"{ClientSession.Count(open, "failure")} that no caller has seen; "
+                        + "use `iridium retry` or `iridium dismiss`"
                     : null
             ),
             (

@@ -182,7 +182,8 @@ internal static partial class TenantCommands
                     {
                         string set = current.TextOrNull(limit.Name) ?? "default";
                         string effective = tenant.Field("effectiveLimits").TextOrNull(limit.Name) ?? "no limit";
-                        return $"{JsonNamingPolicy.KebabCaseLower.ConvertName(limit.Name)}={set}{(effective == set ? "" : $" ({effective})")}";
+                        string name = JsonNamingPolicy.KebabCaseLower.ConvertName(limit.Name);
+                        return effective == set ? $"{name}={set}" : $"{name}={set} ({effective})";
                     })
             )
         );

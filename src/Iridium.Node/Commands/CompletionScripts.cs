@@ -12,7 +12,8 @@ internal static class CompletionScripts
         ["bash"] = """
             _iridium() {
                 local IFS=$'\n'
-                COMPREPLY=($(compgen -W "$(iridium "[suggest:$COMP_POINT]" "$COMP_LINE" 2>/dev/null)" -- "${COMP_WORDS[COMP_CWORD]}"))
+                local words=$(iridium "[suggest:$COMP_POINT]" "$COMP_LINE" 2>/dev/null)
+                COMPREPLY=($(compgen -W "$words" -- "${COMP_WORDS[COMP_CWORD]}"))
             }
             complete -o default -F _iridium iridium
 
@@ -26,7 +27,8 @@ internal static class CompletionScripts
 
             """,
         ["fish"] = """
-            complete -c iridium -a '(set -l line (commandline -cp); iridium "[suggest:"(string length -- "$line")"]" "$line" 2>/dev/null)'
+            complete -c iridium -a '(set -l line (commandline -cp)
+                iridium "[suggest:"(string length -- "$line")"]" "$line" 2>/dev/null)'
 
             """,
     };

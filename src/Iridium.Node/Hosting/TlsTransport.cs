@@ -26,7 +26,11 @@ internal sealed class TlsTransport : Transport
                 ConfigurationFactory.ParseString(
                     """
                     akka { loggers = [], loglevel = OFF, stdout-loglevel = OFF, scheduler.tick-duration = 1s }
-                    akka.coordinated-shutdown { terminate-actor-system = off, run-by-actor-system-terminate = off, run-by-clr-shutdown-hook = off }
+                    akka.coordinated-shutdown {
+                      terminate-actor-system = off
+                      run-by-actor-system-terminate = off
+                      run-by-clr-shutdown-hook = off
+                    }
                     """
                 )
             );

@@ -125,7 +125,8 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
                 options.Node.Alias = "main";
                 // A local command runs its user's own file, with that user's rights.
                 options.Isolation = new IsolationOptions { Default = $"{TenantIsolation.InProcess}" };
-                options.Vm.Output.Rate = options.Vm.Output.Burst = int.MaxValue;
+                options.Vm.Output.Rate = int.MaxValue;
+                options.Vm.Output.Burst = int.MaxValue;
                 configure?.Invoke(options);
             })
             .UseInMemoryStore();

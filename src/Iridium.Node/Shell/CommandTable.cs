@@ -233,8 +233,9 @@ public static class CommandTable
             "!attach",
             "Shows a program's output at this prompt.",
             """
-            Output continues where this shell last showed it, or starts at the oldest retained line. A named program that
-            prints faster than the shell shows is slowed, so no line is lost. Use it also for programs started with start().
+            Output continues where this shell last showed it, or starts at the oldest retained line. A named program
+            that prints faster than the shell shows is slowed, so no line is lost. Use it also for programs started
+            with start().
             """,
             NamedProgram
         ),
@@ -286,8 +287,8 @@ public static class CommandTable
             "!kill",
             "Terminates a script, or deletes a named program.",
             """
-            `!kill 3` terminates script 3 of this node, and `!kill node2/3` script 3 of node2. `!kill cart/ada` deletes that
-            instance with its state. `!kill counter` also deletes the deployment, unless it has other instances.
+            `!kill 3` terminates script 3 of this node, and `!kill node2/3` script 3 of node2. `!kill cart/ada` deletes
+            that instance with its state. `!kill counter` also deletes the deployment, unless it has other instances.
             Without an argument, it stops the code that is running at this prompt.
             --all     delete the deployment with all its instances
             """,

@@ -179,7 +179,9 @@ internal sealed class HistoryDebugger(string name, IProgramHistory history)
                 from line in LinesOf(frame).Index()
                 let number = line.Index + 1
                 where Math.Abs(number - frame.Line) <= ContextLines
-                select $"{(number == frame.Line ? "=>" : "  ")}{(_breakpoints.Contains(new(frame.File, number)) ? '*' : ' ')}{number, 4}  {line.Item}".TrimEnd()
+                let arrow = number == frame.Line ? "=>" : "  "
+                let mark = _breakpoints.Contains(new(frame.File, number)) ? '*' : ' '
+                select $"{arrow}{mark}{number, 4}  {line.Item}".TrimEnd()
             );
 
     private string LastChange(string path, CancellationToken cancellationToken)

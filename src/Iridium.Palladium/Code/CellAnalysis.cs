@@ -157,7 +157,10 @@ internal sealed class CellAnalysis
     {
         (Scope?, string) variable = (scope.Find(name)?.Owner, name);
         if (!_values.TryGetValue(variable, out List<(Expression, Scope)>? values))
-            _values[variable] = values = [];
+        {
+            values = [];
+            _values[variable] = values;
+        }
         values.Add((value, scope));
     }
 

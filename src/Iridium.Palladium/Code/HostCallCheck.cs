@@ -31,7 +31,10 @@ internal sealed class HostCallCheck(SourceModule module, Func<string, SourceModu
         if (callee is not Expression.Name name || found.Scope.Find(name.Id) is not null)
             return null;
         if (!_fullNames.TryGetValue(name.Id, out string? start))
-            _fullNames[name.Id] = start = FullNameOf(module, name.Id, MaxStarImports);
+        {
+            start = FullNameOf(module, name.Id, MaxStarImports);
+            _fullNames[name.Id] = start;
+        }
         return start is null ? null : Find(string.Join('.', path.Prepend(start)));
     }
 
@@ -85,7 +88,10 @@ internal sealed class HostCallCheck(SourceModule module, Func<string, SourceModu
         Parameter[] named = [.. parameters.Where(parameter => parameter.Kind != ParameterKind.Star)];
         int positional = arguments.Count(argument => argument.Kind == ArgumentKind.Positional);
         if (positional > named.Length && named.Length == parameters.Length)
-            return $"{function.Name}() takes {Count(named.Length, "positional argument")} but {positional} {(positional == 1 ? "was" : "were")} given";
+        {
+            string given = positional == 1 ? "1 was given" : $"{positional} were given";
+            return $"{function.Name}() takes {Count(named.Length, "positional argument")} but {given}";
+        }
         foreach (Argument argument in arguments.Where(argument => argument.Kind == ArgumentKind.Keyword))
         {
             int index = Array.FindIndex(named, parameter => parameter.Name == argument.Name);

@@ -99,7 +99,10 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
         if (!_known.TryAdd(variable, null))
             return _known[variable];
         if (!_variables.TryGetValue(name, out ILookup<object, FoundBinding>? places))
-            _variables[name] = places = all.ToLookup(binding => VariableOf(name, binding.Scope));
+        {
+            places = all.ToLookup(binding => VariableOf(name, binding.Scope));
+            _variables[name] = places;
+        }
         string? agreed = null;
         foreach (FoundBinding binding in places[variable])
         {
@@ -146,7 +149,10 @@ internal sealed class Origins(SourceModule module, Func<string, bool> isOfLibrar
         foreach (FoundBinding binding in bindings)
         {
             if (!all.TryGetValue(binding.Name, out List<FoundBinding>? same))
-                all[binding.Name] = same = [];
+            {
+                same = [];
+                all[binding.Name] = same;
+            }
             same.Add(binding);
         }
         return all;

@@ -216,7 +216,10 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     private Reached Of(SourceModule module)
     {
         if (!_reached.TryGetValue(module, out Reached? reached))
-            _reached[module] = reached = new Reached();
+        {
+            reached = new Reached();
+            _reached[module] = reached;
+        }
         return reached;
     }
 

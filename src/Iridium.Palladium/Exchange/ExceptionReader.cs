@@ -189,7 +189,10 @@ internal sealed class ExceptionReader(ValueMachine values, Func<string, ClassObj
         foreach (string name in names)
         {
             if (!_classes.TryGetValue(name, out ClassObject? type))
-                _classes[name] = type = Find(name);
+            {
+                type = Find(name);
+                _classes[name] = type;
+            }
             if (type is not null && IsCompatible(type, names))
                 return type;
         }

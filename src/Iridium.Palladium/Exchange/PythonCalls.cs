@@ -621,9 +621,8 @@ internal sealed class PythonCalls(
             $"The program has no function '{function}'."
                 + (
                     near is not null ? $" Did you mean '{near}'?"
-                    : known.Length > 0
-                        ? $" It has "
-                            + $"{string.Join(", ", known.Take(10))}{(known.Length > 10 ? $", and {known.Length - 10} more" : "")}."
+                    : known.Length > 10 ? $" It has {string.Join(", ", known.Take(10))}, and {known.Length - 10} more."
+                    : known.Length > 0 ? $" It has {string.Join(", ", known)}."
                     : ""
                 )
         );

@@ -48,7 +48,8 @@ internal static class StubWriter
                     let parameters = string.Concat(
                         method.Parameters.Select(parameter => $", {Write(parameter, types)}")
                     )
-                    select $"    def {method.Name}(self{parameters}) -> {types.ForStub(method.Result, isTaken: false)}: ...\n"
+                    let result = types.ForStub(method.Result, isTaken: false)
+                    select $"    def {method.Name}(self{parameters}) -> {result}: ...\n"
                 )
         );
         var classes = new StringBuilder();

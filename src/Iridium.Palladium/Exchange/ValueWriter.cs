@@ -527,10 +527,13 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     private static string Describe(Value value) =>
         value.Ref is HeapObject ? $"A {Classes.Of(value).FullName}" : value.ToString();
 
-    private static string Name(Type type) =>
-        !type.IsGenericType
-            ? type.Name
-            : $"{type.Name[..type.Name.IndexOf('`', StringComparison.Ordinal)]}<{string.Join(", ", type.GenericTypeArguments.Select(Name))}>";
+    private static string Name(Type type)
+    {
+        if (!type.IsGenericType)
+            return type.Name;
+        string name = type.Name[..type.Name.IndexOf('`', StringComparison.Ordinal)];
+        return $"{name}<{string.Join(", ", type.GenericTypeArguments.Select(Name))}>";
+    }
 
     private static InvalidCastException NotPlainData(Value value) =>
         new(

@@ -108,7 +108,8 @@ internal static class Sorting
                 int middle = ends[run];
                 int end = run + 1 < ends.Count ? ends[run + 1] : middle;
                 Merge(from[start..middle], from[middle..end], to[start..], order);
-                ends[kept++] = start = end;
+                start = end;
+                ends[kept++] = start;
             }
             ends.Truncate(kept);
             Span<Entry> merged = to;
@@ -232,6 +233,4 @@ internal static class Sorting
             return false;
         }
     }
-
-    internal sealed class ProgramNeededException : Exception;
 }

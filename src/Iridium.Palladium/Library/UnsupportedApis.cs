@@ -76,7 +76,10 @@ internal static class UnsupportedApis
             foreach (string member in members)
             {
                 if (!all.TryGetValue(member, out List<string>? owners))
-                    all[member] = owners = [];
+                {
+                    owners = [];
+                    all[member] = owners;
+                }
                 owners.Add(owner);
             }
         }

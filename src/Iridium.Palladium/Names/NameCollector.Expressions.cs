@@ -390,7 +390,8 @@ internal sealed partial class NameCollector
             errors.Add(span, ErrorMessages.YieldInComprehension);
         else if (!_scope.HasVariables)
             errors.Add(span, ErrorMessages.YieldOutside);
-        _scope.IsGenerator = table.HasYield = true;
+        _scope.IsGenerator = true;
+        table.HasYield = true;
         CheckAsyncGenerator();
     }
 

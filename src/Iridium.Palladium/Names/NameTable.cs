@@ -168,7 +168,10 @@ internal sealed class NameTable
     internal void UseMember(string name, string member)
     {
         if (!_membersOf.TryGetValue(name, out HashSet<string>? members))
-            _membersOf[name] = members = [];
+        {
+            members = [];
+            _membersOf[name] = members;
+        }
         members.Add(member);
     }
 

@@ -396,8 +396,13 @@ internal sealed partial class HintConverter
             TypeHint.Collection => "an array",
             TypeHint.Tuple tuple => $"an array of {tuple.Items.Length} items",
             TypeHint.Union union => Join(union.Options.Select(Expected), " or "),
-            TypeHint.Literal literal => $"one of "
-                + $"{Join(literal.Values.Select(value => JsonSerializer.Serialize(value is string text ? Shorten(text) : value, Naming.Default)), ", ")}",
+            TypeHint.Literal literal => "one of "
+                + Join(
+                    literal.Values.Select(value =>
+                        JsonSerializer.Serialize(value is string text ? Shorten(text) : value, Naming.Default)
+                    ),
+                    ", "
+                ),
             TypeHint.Class { Definition: { Kind: ClassKind.Enum } type } => Expected(type.Values),
             TypeHint.Class { Definition: var type } => $"an object with the fields of {type.Name}",
             _ => "an object",

@@ -459,7 +459,10 @@ internal sealed partial class SignatureReader
         if (_specializations >= MaxSpecializations)
             arguments = [];
         if (!_classes.TryGetValue(type, out List<Specialization>? known))
-            _classes[type] = known = [];
+        {
+            known = [];
+            _classes[type] = known;
+        }
         if (known.Find(one => AreSame(one.Arguments, arguments)) is { } found)
             return found.Hint;
         HashSet<string?> bases = [];

@@ -62,8 +62,9 @@ internal static class StatePath
             && index < fields.Count
                 ? $".{fields[index].String}"
                 : $"[{index}]",
-            FunctionObject function when Array.IndexOf(function.Cells, child) is >= 0 and var index =>
-                $".<captured {function.Code.Variables.FirstOrDefault(one => one.Register == function.Body.FirstCell + index).Name}>",
+            FunctionObject function when Array.IndexOf(function.Cells, child) is >= 0 and var index => ".<captured "
+                + function.Code.Variables.FirstOrDefault(one => one.Register == function.Body.FirstCell + index).Name
+                + ">",
             BoundMethod => ".__self__",
             CellObject => "",
             _ => "[...]",

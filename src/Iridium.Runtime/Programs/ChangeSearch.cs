@@ -27,7 +27,12 @@ internal sealed class ChangeSearch(HistoryCursor cursor, HistoryStepper stepper,
     {
         long here = cursor.Position;
         (Sample Before, Sample After)? found = null;
-        if (!stepper.SearchBack(isAll => (found = Scan(here, isAll, stride: null)) is not null))
+        bool isFound = stepper.SearchBack(isAll =>
+        {
+            found = Scan(here, isAll, stride: null);
+            return found is not null;
+        });
+        if (!isFound)
         {
             cursor.GoTo(here);
             return null;

@@ -84,13 +84,12 @@ internal sealed class ProgramHistory : IProgramHistory
             // The return that ends a call is free, so it has the position at which the next call starts. Passing the
             // arguments is not.
             GoTo(entry.Kind is TimelineEntryKind.Call or TimelineEntryKind.Timer ? entry.Start + 1 : entry.Start);
+            bool startsCode =
+                entry.Kind is TimelineEntryKind.TopLevel or TimelineEntryKind.Call or TimelineEntryKind.Timer;
             // A wait begins in the middle of its line, and a call can begin in the library.
             if (isWait)
                 stepper.Back(_ => true);
-            else if (
-                entry.Kind is TimelineEntryKind.TopLevel or TimelineEntryKind.Call or TimelineEntryKind.Timer
-                && Frames.IsEmpty
-            )
+            else if (startsCode && Frames.IsEmpty)
                 stepper.Forward(_ => true);
         }
     }
@@ -105,9 +104,13 @@ internal sealed class ProgramHistory : IProgramHistory
             return stepper.StepInstructions(count);
         if (count < 0)
             return stepper.StepBack(kind, -count);
-        while (count > 0 && stepper.StepForward(kind))
-            count--;
-        return count == 0;
+        for (int step = 0; step < count; step++)
+        {
+            bool hasMoved = stepper.StepForward(kind);
+            if (!hasMoved)
+                return false;
+        }
+        return true;
     }
 
     public bool RunToBreakpoint(

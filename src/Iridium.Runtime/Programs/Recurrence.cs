@@ -65,7 +65,8 @@ internal sealed partial class Recurrence
         }
         catch (Exception invalid) when (invalid is FormatException or ArgumentException or MissingSeedException)
         {
-            return $"the cron expression '{Expression}' is invalid: {invalid.Message} The fields are minute, hour, day, month and weekday, as in '0 9 * * 1-5'";
+            return $"the cron expression '{Expression}' is invalid: {invalid.Message} "
+                + "The fields are minute, hour, day, month and weekday, as in '0 9 * * 1-5'";
         }
     }
 

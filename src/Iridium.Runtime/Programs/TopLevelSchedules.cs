@@ -38,7 +38,10 @@ internal sealed class TopLevelSchedules(Schedule schedule)
         if (schedule.FindSchedule(timer.Recurrence) is { } existing)
             return existing.Number;
         if (!_numbers.TryGetValue(timer.Recurrence.Identity, out long number))
-            _numbers[timer.Recurrence.Identity] = number = allocate();
+        {
+            number = allocate();
+            _numbers[timer.Recurrence.Identity] = number;
+        }
         return number;
     }
 

@@ -266,10 +266,8 @@ internal sealed record Failed(FailureKind Kind, string Message, string Type = ""
             ProgramStatus.Lost => "was in memory only, and was lost with its node or its worker",
             _ => "was terminated",
         };
-        return new(
-            FailureKind.Ended,
-            $"The program '{program}' {how}.{(program.Node is null && !isNameFree ? " Delete it to use its name again." : "")}"
-        );
+        string advice = program.Node is null && !isNameFree ? " Delete it to use its name again." : "";
+        return new(FailureKind.Ended, $"The program '{program}' {how}.{advice}");
     }
 
     public static Failed CannotHandle(ProgramId program, IRequest request) =>

@@ -86,7 +86,8 @@ internal sealed class DecodedProgram(int codeStart, byte[] data)
             Words = Enlarge(Words);
             FusedWords = Enlarge(FusedWords);
         }
-        Words[Length] = FusedWords[Length] = new Decoded { Code = Operation.RanOff };
+        FusedWords[Length] = new Decoded { Code = Operation.RanOff };
+        Words[Length] = FusedWords[Length];
         JitState = null;
         ColdFuel = 0;
     }

@@ -322,7 +322,10 @@ internal sealed partial class RegionCompiler
     {
         var exit = new Exit(index, scope, flag, charged, _deferred, _virtualStack);
         if (!_exits.TryGetValue(exit, out Label label))
-            _exits[exit] = label = _il.DefineLabel();
+        {
+            label = _il.DefineLabel();
+            _exits[exit] = label;
+        }
         return label;
     }
 

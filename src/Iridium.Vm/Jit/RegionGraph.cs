@@ -242,7 +242,10 @@ internal sealed class RegionGraph
             foreach (int function in functions)
             {
                 if (!callsOf.TryGetValue(function, out List<int>? sites))
-                    callsOf[function] = sites = [];
+                {
+                    sites = [];
+                    callsOf[function] = sites;
+                }
                 sites.Add(Next(index));
             }
         }
@@ -252,7 +255,10 @@ internal sealed class RegionGraph
             foreach (int exit in ReturnsOf(function))
             {
                 if (!found.TryGetValue(exit, out HashSet<int>? all))
-                    found[exit] = all = [];
+                {
+                    all = [];
+                    found[exit] = all;
+                }
                 all.UnionWith(sites);
             }
         }

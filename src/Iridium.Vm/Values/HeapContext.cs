@@ -29,7 +29,10 @@ internal struct HeapContext
     {
         _shared ??= new Dictionary<HeapObject, int>(ReferenceEqualityComparer.Instance);
         if (!_shared.TryGetValue(item, out int identity))
-            _shared[item] = identity = NewIdentity();
+        {
+            identity = NewIdentity();
+            _shared[item] = identity;
+        }
         return identity;
     }
 

@@ -18,7 +18,7 @@ namespace Iridium.Node.Tests.Documentation;
 internal static partial class References
 {
     [GeneratedRegex(
-        """^(?<indent> *)(?<header>(?:async def|def|class) (?<name>\w+).*):(?: \.\.\.\n|\n *"{3}(?<text>(?s:.*?))"{3}\n(?<fields>(?: +\w+: \w+\n)*))""",
+        """^(?<indent> *)(?<header>(?:async def|def|class) (?<name>\w+)(?:.*,\n)*.*):(?: \.\.\.\n|\n *"{3}(?<text>(?s:.*?))"{3}\n(?<fields>(?: +\w+: \w+\n)*))""",
         RegexOptions.Multiline
     )]
     private static partial Regex Declaration { get; }

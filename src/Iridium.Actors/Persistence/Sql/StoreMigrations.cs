@@ -149,8 +149,8 @@ internal static class StoreMigrations
         CREATE INDEX iridium_job_running ON iridium_job (id) WHERE status = 0;
         CREATE INDEX iridium_job_ended ON iridium_job (ended_at) WHERE ended_at IS NOT NULL;
 
-        -- The programs that a batch has selected. The status is -1 until the outcome is known. The instance is null once
-        -- the batch has deleted the program.
+        -- The programs that a batch has selected. The status is -1 until the outcome is known. The instance is null
+        -- once the batch has deleted the program.
         CREATE TABLE iridium_outcome (
             job BIGINT NOT NULL, name {name} NOT NULL, tenant BIGINT NOT NULL, instance BIGINT, status BIGINT NOT NULL,
             attempts BIGINT NOT NULL DEFAULT 0, selected_at BIGINT NOT NULL, detail {bytes}, PRIMARY KEY (job, name));
@@ -236,6 +236,7 @@ internal static class StoreMigrations
         -- The ciphertext is encrypted with the key of a node's configuration that has the id key_id.
         CREATE TABLE iridium_secret (
             tenant BIGINT NOT NULL, name {name} NOT NULL, host TEXT NOT NULL, header TEXT NOT NULL,
-            updated_at BIGINT NOT NULL, key_id BIGINT NOT NULL, ciphertext {bytes} NOT NULL, PRIMARY KEY (tenant, name));
+            updated_at BIGINT NOT NULL, key_id BIGINT NOT NULL, ciphertext {bytes} NOT NULL,
+            PRIMARY KEY (tenant, name));
         """;
 }

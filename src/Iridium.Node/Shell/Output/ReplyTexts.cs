@@ -164,7 +164,8 @@ internal static partial class ReplyTexts
                 : Plain(Invariant($"{name} version {deployment.Version} is already deployed.")),
             .. Plain(
                 started.IsNew
-                    ? $"Started {name}{(deployment.IsDurable ? "" : " in memory")}. Call its functions with: iridium call {name} <function> <argument>..."
+                    ? $"Started {name}{(deployment.IsDurable ? "" : " in memory")}. "
+                        + $"Call its functions with: iridium call {name} <function> <argument>..."
                     : $"{name} is already running."
             ),
         ];
@@ -207,8 +208,9 @@ internal static partial class ReplyTexts
     }
 
     private static string TextOf(ProgramTask task) =>
-        $"{task.Name} waits in {task.Function}() for "
-        + $"{task.WaitsFor}{(task.Until is { } until ? $" until {Time(until)}" : "")}{(task.Call is null ? "" : $" (call {task.Call})")}"
+        $"{task.Name} waits in {task.Function}() for {task.WaitsFor}"
+        + (task.Until is { } until ? $" until {Time(until)}" : "")
+        + (task.Call is null ? "" : $" (call {task.Call})")
         + (task.Line == 0 ? "" : Invariant($"\n  {task.File}:{task.Line}  {task.Source}"));
 
     private static IEnumerable<ScreenLine> Problems(ProgramDescription program, bool withTraceback)

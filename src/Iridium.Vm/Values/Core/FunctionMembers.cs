@@ -77,7 +77,8 @@ internal static class FunctionMembers
                 "self, /",
                 static (ref call) =>
                     call.Meter.Interpolate(
-                        $"<function {Self(ref call).QualifiedName} at 0x{call.Machine.Introspection.IdentityOf(call[0]):x}>"
+                        $"<function {Self(ref call).QualifiedName} "
+                            + $"at 0x{call.Machine.Introspection.IdentityOf(call[0]):x}>"
                     )
             },
         };

@@ -62,7 +62,10 @@ internal sealed class ImageBuilder
         // random seed.
         (object, int, int) key = (value.Ref!, (int)value.Bits, (int)(value.Bits >> 32));
         if (!_known.TryGetValue(key, out int number))
-            _known[key] = number = Add(value);
+        {
+            number = Add(value);
+            _known[key] = number;
+        }
         return number;
     }
 

@@ -24,7 +24,8 @@ internal sealed class PreludeFunctions(ValueMachine machine)
             return function;
         if ((Program.FindPrelude(name) ?? Program.FindPrelude(ValueMachine.ResumablePrefix + name)) is not { } body)
             throw new ProgramError(ErrorKind.SystemError, $"the image has no prelude function '{name}'");
-        _functions[name] = function = new FunctionObject(body, []);
+        function = new FunctionObject(body, []);
+        _functions[name] = function;
         (_used ??= new NameMap(2)).TryAdd(name, function);
         return function;
     }

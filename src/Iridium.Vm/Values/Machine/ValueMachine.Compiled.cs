@@ -365,7 +365,8 @@ public sealed unsafe partial class ValueMachine
             return 0;
         int depth = PushDirect(locals, entry, registers, call);
         ref Frame frame = ref Frames[depth];
-        frame.IsSpecial = generator.IsRunning = true;
+        frame.IsSpecial = true;
+        generator.IsRunning = true;
         frame.Generator = generator;
         return depth;
     }
@@ -391,7 +392,8 @@ public sealed unsafe partial class ValueMachine
     {
         ref Frame frame = ref Frames[depth];
         generator.Instruction = instruction;
-        frame.IsSpecial = generator.IsRunning = false;
+        frame.IsSpecial = false;
+        generator.IsRunning = false;
         frame.Generator = null;
         PopDirect(ref frame, op);
     }

@@ -158,7 +158,8 @@ public sealed unsafe partial class ValueMachine
     private void Attach(ref Frame frame, GeneratorObject generator)
     {
         frame.Generator = generator;
-        frame.IsSpecial = generator.IsRunning = true;
+        frame.IsSpecial = true;
+        generator.IsRunning = true;
         // The registers of the last yield are the state that an exception rewinds to.
         if (generator.Body.MayRewind)
             CopyKept(generator, Stack.AsSpan(Base), generator.Registers);

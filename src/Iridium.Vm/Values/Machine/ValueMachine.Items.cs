@@ -101,14 +101,12 @@ public sealed unsafe partial class ValueMachine
     private bool DeleteItem(Op* op)
     {
         (Value from, Value key) = (Register(op->A), Register(op->B));
-        return Members.FindMember(from, "__delitem__") is { IsBound: true } method
-            ? Invoke(ReturnKind.Discard, method, [from, key])
-            : Throw(
-                ErrorKind.TypeError,
-                $"'{Classes.Of(from).FullName}' object "
-                    + $"{(key.IsIntegral && (Members.FindMember(from, "__len__").IsBound || !Classes.Of(from).IsBuiltIn) ? "doesn't" : "does not")} "
-                    + $"support item deletion"
-            );
+        if (Members.FindMember(from, "__delitem__") is { IsBound: true } method)
+            return Invoke(ReturnKind.Discard, method, [from, key]);
+        // CPython words this differently for an index of what may be a sequence.
+        bool isIndex = key.IsIntegral && (Members.FindMember(from, "__len__").IsBound || !Classes.Of(from).IsBuiltIn);
+        string verb = isIndex ? "doesn't" : "does not";
+        return Throw(ErrorKind.TypeError, $"'{Classes.Of(from).FullName}' object {verb} support item deletion");
     }
 
     /// <summary>IN and NOTIN.</summary>

@@ -239,7 +239,8 @@ public sealed unsafe partial class ValueMachine
         string owner = receiver.Name;
         string name = native.Name;
         if (native.IsMethod)
-            return $"descriptor '{name}' for '{owner}' objects doesn't apply to a '{Classes.Of(first).FullName}' object";
+            return $"descriptor '{name}' for '{owner}' objects "
+                + $"doesn't apply to a '{Classes.Of(first).FullName}' object";
         if (first.Ref is not ClassObject type)
             return $"{owner}.{name}(X): X is not a type object ({Classes.Of(first).FullName})";
         if (!type.IsSubclassOf(receiver))

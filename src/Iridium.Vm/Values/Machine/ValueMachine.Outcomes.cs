@@ -167,7 +167,8 @@ public sealed unsafe partial class ValueMachine
     /// <summary>Runs the native call that an instruction is waiting for.</summary>
     internal void RunPending()
     {
-        HasPending = IsInFastPath = false;
+        HasPending = false;
+        IsInFastPath = false;
         Meter.BeginStep();
         // Ensures that an endless chain of calls runs out of fuel.
         Meter.Work(1);

@@ -64,7 +64,8 @@ internal sealed class ClassObject : HeapObject
     )
         : base(new Shape(Classes.Type))
     {
-        Name = QualifiedName = LibraryStrings.Share(name);
+        QualifiedName = LibraryStrings.Share(name);
+        Name = QualifiedName;
         Module = LibraryStrings.Share(module);
         Bases = @base is null ? [] : [@base];
         Mro = @base is null ? [this] : [this, .. @base.Mro];

@@ -208,7 +208,10 @@ internal abstract partial class HashTable : HeapObject
         SetItemIfAny(index, default);
         Count--;
         if (Count == 0)
-            Start = _used = 0;
+        {
+            Start = 0;
+            _used = 0;
+        }
         int span = _used - Start;
         while (_used > 0 && !_entries[_used - 1].Key.IsBound)
             _used--;
@@ -301,7 +304,9 @@ internal abstract partial class HashTable : HeapObject
         _entries = [];
         _items = [];
         _buckets = null;
-        Start = _used = Count = 0;
+        Start = 0;
+        _used = 0;
+        Count = 0;
     }
 
     /// <summary>Takes over the contents of another table, which must not be used afterwards.</summary>

@@ -48,7 +48,7 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
         if (_total.IsInteger && item.IsIntegral)
         {
             long sum = unchecked(_total.Bits + item.Bits);
-            if (((_total.Bits ^ sum) & (item.Bits ^ sum)) < 0)
+            if (HasOverflowed(_total.Bits, item.Bits, sum))
                 return false;
             _total = sum;
         }
@@ -79,7 +79,7 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
         for (; _total.IsInteger && index < items.Length && items[index].IsIntegral; index++)
         {
             long sum = unchecked(whole + items[index].Bits);
-            if (((whole ^ sum) & (items[index].Bits ^ sum)) < 0)
+            if (HasOverflowed(whole, items[index].Bits, sum))
                 return false;
             whole = sum;
         }
@@ -90,7 +90,9 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
         }
         if (_total.IsInteger && !items[index].IsFloat)
             return false;
-        double total = _total.IsFloat ? _total.Float : whole + items[index++].Float;
+        double total = _total.IsFloat ? _total.Float : whole + items[index].Float;
+        if (_total.IsInteger)
+            index++;
         double compensation = 0;
         foreach (Value item in items[index..])
         {
@@ -105,6 +107,9 @@ internal sealed class RunningTotal(Value start) : LibraryObject(Type)
         _compensation = compensation;
         return true;
     }
+
+    /// <summary>A sum has wrapped around if its sign differs from that of both operands.</summary>
+    private static bool HasOverflowed(long left, long right, long sum) => ((left ^ sum) & (right ^ sum)) < 0;
 
     private static Value Add(ref NativeCall call)
     {

@@ -21,11 +21,10 @@ internal sealed class LibraryNames
         // Two types can share a name, such as the two kinds of range and of function. They differ in their base or in
         // their instances.
         foreach (ClassObject type in library.Members.Keys)
-            Add(
-                $"type "
-                    + $"{type.Module}.{string.Join(':', type.Mro.Select(one => one.Name))}{(type.Create is null ? "" : "+")}",
-                type
-            );
+        {
+            string ancestry = string.Join(':', type.Mro.Select(one => one.Name));
+            Add($"type {type.Module}.{ancestry}{(type.Create is null ? "" : "+")}", type);
+        }
         AddAll("", library.BuiltIns);
         foreach ((ClassObject type, IReadOnlyDictionary<string, Value> members) in library.Members)
         {

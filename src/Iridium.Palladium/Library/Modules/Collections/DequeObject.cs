@@ -206,7 +206,8 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
     public void Clear()
     {
         _ring = [];
-        _first = Count = 0;
+        _first = 0;
+        Count = 0;
         Changes++;
     }
 

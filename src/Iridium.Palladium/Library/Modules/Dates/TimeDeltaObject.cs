@@ -116,7 +116,8 @@ internal sealed class TimeDeltaObject : LibraryObject
             parts.Add($"seconds={Seconds}");
         if (Microseconds != 0)
             parts.Add($"microseconds={Microseconds}");
-        return $"{(Class.IsBuiltIn ? Class.FullName : Class.Name)}({(parts.Count == 0 ? "0" : string.Join(", ", parts))})";
+        string name = Class.IsBuiltIn ? Class.FullName : Class.Name;
+        return $"{name}({(parts.Count == 0 ? "0" : string.Join(", ", parts))})";
     }
 
     /// <summary>Formats as <c>1 day, 0:00:05</c>.</summary>

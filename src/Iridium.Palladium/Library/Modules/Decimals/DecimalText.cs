@@ -251,10 +251,11 @@ internal static class DecimalText
 
     private static long Remainder(long number) => (number % 3 + 3) % 3;
 
-    private static string Name(Meter meter, DecimalObject number) =>
-        number.Kind == DecimalKind.Infinite
-            ? "Infinity"
-            : meter.Interpolate(
-                $"{(number.Kind == DecimalKind.Nan ? "NaN" : "sNaN")}{(number.Digits.IsZero ? "" : ChargedDigits(meter, number))}"
-            );
+    private static string Name(Meter meter, DecimalObject number)
+    {
+        if (number.Kind == DecimalKind.Infinite)
+            return "Infinity";
+        string kind = number.Kind == DecimalKind.Nan ? "NaN" : "sNaN";
+        return meter.Interpolate($"{kind}{(number.Digits.IsZero ? "" : ChargedDigits(meter, number))}");
+    }
 }

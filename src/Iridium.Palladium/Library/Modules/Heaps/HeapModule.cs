@@ -104,7 +104,8 @@ internal static class HeapModule
                 if (!TryLessFast(items[child], items[child + 1], out bool less))
                 {
                     // A comparison can fail, and must then find every item in the heap.
-                    items[place = hole] = item;
+                    place = hole;
+                    items[place] = item;
                     if (!PlainData.TryLess(call.Meter, items[child], items[child + 1], out less))
                         return false;
                 }

@@ -54,19 +54,21 @@ internal static class ProgramsModule
         def find(name: str, /) -> Any:
             """Returns a reference to a program such as `"cart/ada"`, or `None` if it does not exist or has ended."""
         def start(module: _Module, name: str = "", on: str = "", durable: bool = True) -> _Module:
-            """Starts an imported module as a separate program, waits for its top-level code, and returns a reference to it.
+            """Starts an imported module as a separate program, waits for its top-level code, and returns a reference.
 
-            Without a `name`, one is generated. `on` is the alias of its preferred node. The program is upgraded with its
-            parent's deployment.
+            Without a `name`, one is generated. `on` is the alias of its preferred node. The program is upgraded with
+            its parent's deployment.
             """
         def me() -> Any:
-            """Returns a reference to this program, which can be passed to other programs. An unnamed script has none."""
+            """Returns a reference to this program, which other programs can be given. An unnamed script has none."""
         def info() -> Info:
             """Returns this program's tenant, deployment, key and version."""
         @overload
-        async def call(function: Callable[_Parameters, Awaitable[_Result]], /, *arguments: _Parameters.args, **named: _Parameters.kwargs) -> _Result: ...
+        async def call(function: Callable[_Parameters, Awaitable[_Result]], /,
+                       *arguments: _Parameters.args, **named: _Parameters.kwargs) -> _Result: ...
         @overload
-        async def call(function: Callable[_Parameters, _Result], /, *arguments: _Parameters.args, **named: _Parameters.kwargs) -> _Result:
+        async def call(function: Callable[_Parameters, _Result], /,
+                       *arguments: _Parameters.args, **named: _Parameters.kwargs) -> _Result:
             """Calls a host function, or a function of another program, while this program's other tasks and calls run.
 
             Cancelling the task cancels the other program's call, and waits for it to end. If that call had already
@@ -84,13 +86,15 @@ internal static class ProgramsModule
         def send(function: Callable[..., Any], /, *arguments: Any, at: datetime, **named: Any) -> Timer: ...
         @overload
         def send(function: Callable[..., Any], /, *arguments: Any, **named: Any) -> Any:
-            """Calls a top-level function of this module, or a function of another program, without waiting for its result.
+            """Calls a top-level function of this module, or a function of another program, without waiting for it.
 
-            With `after` (seconds) or `at` (a naive time is in UTC), the call is a durable timer. The arguments are copied
-            at once. If the function raises an exception, that becomes its program's last failure.
+            With `after` (seconds) or `at` (a naive time is in UTC), the call is a durable timer. The arguments are
+            copied at once. If the function raises an exception, that becomes its program's last failure.
             """
-        def schedule(function: Callable[..., Any], /, *arguments: Any, cron: str | None = None, every: float | timedelta | None = None, tz: str | tzinfo = "UTC", name: str | None = None, overlap: Literal["skip", "queue", "allow"] = "skip", **named: Any) -> Timer:
-            """Calls a function as `send` does, at each occurrence of `cron` in the time zone `tz`, or at the interval `every`.
+        def schedule(function: Callable[..., Any], /, *arguments: Any, cron: str | None = None,
+                     every: float | timedelta | None = None, tz: str | tzinfo = "UTC", name: str | None = None,
+                     overlap: Literal["skip", "queue", "allow"] = "skip", **named: Any) -> Timer:
+            """Calls a function as `send` does, at each occurrence of `cron` in the time zone `tz`, or `every` so often.
 
             A cron expression has five fields, or six with seconds first. An interval is in seconds, and starts now.
             Occurrences that are missed during an outage run once. `overlap` decides about an occurrence whose
@@ -107,7 +111,8 @@ internal static class ProgramsModule
             """Ends a program. It accepts no new call, and the tasks that still wait are cancelled, so `finally` runs.
 
             `end(me())` returns at once, and the calls that the service has accepted finish first. For another program,
-            `end` waits until it has ended. With `delete`, the next call to an instance starts it again without its state.
+            `end` waits until it has ended. With `delete`, the next call to an instance starts it again without its
+            state.
             """
         def label(**labels: str | None) -> None:
             """Sets labels by which this program can be listed, such as `label(customer="ada")`. `None` removes one.
@@ -117,7 +122,8 @@ internal static class ProgramsModule
         def secret(name: str, /) -> str:
             """Returns a placeholder for one of the tenant's secrets, to use in a header of an `http` request.
 
-            The node fills it in, only in the secret's own header and for its own host: `{"Authorization": f"Bearer {secret('stripe')}"}`.
+            The node fills it in, only in the secret's own header and for its own host:
+            `{"Authorization": f"Bearer {secret('stripe')}"}`.
             """
         def migration(function: Callable[[dict[str, Any]], Any], /) -> Callable[[dict[str, Any]], Any]:
             """Marks a top-level function that each existing instance runs once, during an upgrade.
@@ -133,7 +139,7 @@ internal static class ProgramsModule
                 """Removes the timer, and returns whether that prevented a call."""
 
         class PendingTimer:
-            """An item of `timers()`. `due` is its next time. `name`, `cron` and `every` are the options of a schedule."""
+            """An item of `timers()`. `due` is its next time. `name`, `cron` and `every` are a schedule's options."""
             program: str
             function: str
             due: datetime
@@ -161,7 +167,10 @@ internal static class ProgramsModule
         class HostOutcomeUnknown(HostError):
             """A host function that runs at most once was interrupted. It may or may not have taken effect."""
         class LimitExceeded(RuntimeError):
-            """The program has too many tasks, timers, host calls in flight or unclaimed results. The message names the setting."""
+            """The program has too many tasks, timers, host calls in flight or unclaimed results.
+
+            The message names the setting.
+            """
         class Ended(Exception):
             """The program that was called does not exist, or has ended."""
 

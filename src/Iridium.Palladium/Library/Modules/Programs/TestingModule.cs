@@ -13,7 +13,10 @@ internal static class TestingModule
         from datetime import timedelta
 
         def advance(seconds: float | timedelta, /) -> None:
-            """Moves a test's virtual clock forward, and runs the timers that become due. Call it from a plain `def` test."""
+            """Moves a test's virtual clock forward, and runs the timers that become due.
+
+            Call it from a plain `def` test.
+            """
 
         """";
 

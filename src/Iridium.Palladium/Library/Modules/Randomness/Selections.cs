@@ -157,7 +157,8 @@ internal static class Selections
         for (int index = 0; index < count; index++)
         {
             double number = WeightOf(weights[index]);
-            sums[index] = sum = place == 2 ? sum + number : number;
+            sum = place == 2 ? sum + number : number;
+            sums[index] = sum;
         }
         if (count > 0)
             CheckTotal(sum);

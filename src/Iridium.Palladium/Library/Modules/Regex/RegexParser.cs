@@ -196,9 +196,10 @@ internal sealed partial class RegexParser
     {
         var key = (range, ignoresCase, IsAsciiOnly(flags));
         if (!_simpleSets.TryGetValue(key, out RegexNode? node))
-            _simpleSets[key] = node = new RegexNode.OneOf(
-                new CharacterSet([range], false, ignoresCase, IsAsciiOnly(flags))
-            );
+        {
+            node = new RegexNode.OneOf(new CharacterSet([range], false, ignoresCase, IsAsciiOnly(flags)));
+            _simpleSets[key] = node;
+        }
         return node;
     }
 

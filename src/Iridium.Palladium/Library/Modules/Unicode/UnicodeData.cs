@@ -35,7 +35,10 @@ internal sealed class UnicodeData
         {
             string text = run[(run.IndexOf(' ') + 1)..];
             if (!known.TryGetValue(text, out Properties? found))
-                known[text] = found = Properties.Of(text.Split(' '));
+            {
+                found = Properties.Of(text.Split(' '));
+                known[text] = found;
+            }
             return found;
         });
     }

@@ -104,7 +104,8 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
             if (!dict.TrySet(meter, keys[index], items[index]))
                 return false;
         dict.ShareRecentKeys(meter);
-        left.Position = right.Position = keys.Length;
+        left.Position = keys.Length;
+        right.Position = keys.Length;
         return true;
 
         static ReadOnlySpan<Value> Untouched(IteratorObject iterator) =>

@@ -69,7 +69,7 @@ internal static class StepwiseSort
             );
             return true;
         }
-        catch (Exception other) when (other is Sorting.ProgramNeededException or ProgramError)
+        catch (Exception other) when (other is ProgramNeededException or ProgramError)
         {
             call.Meter.ChargeThrow();
             return false;
@@ -136,9 +136,10 @@ internal static class StepwiseSort
             if (left.IsFloat && right.IsFloat)
                 return left.Float < right.Float;
             meter.Work(1);
-            return PlainData.TryLess(meter, left, right, out bool less)
-                ? less
-                : throw new Sorting.ProgramNeededException();
+            return PlainData.TryLess(meter, left, right, out bool less) ? less : throw new ProgramNeededException();
         }
     }
+
+    /// <summary>Ends a native comparison that needs the program's own code.</summary>
+    private sealed class ProgramNeededException : Exception;
 }
