@@ -508,7 +508,8 @@ internal sealed class ActivationMachine
         var failure = ActivationFailure.Of(cause, _program?.LiveBytes ?? 0, _node.BudgetBytes);
         if (failure.IsBug)
             _node.Logger.ActivationCrashed(cause, _activation.Id.Tenant, _activation.Id.Name);
-        else
+        // A fault is logged once the row has it. If another activation has taken the row, the history only seemed bad.
+        else if (!failure.IsPermanent)
             _node.Logger.ProgramStalled(_activation.Id.Tenant, _activation.Id.Name, Log.Escape(failure.Reason));
         Fail(failure, Backoff);
     }
