@@ -73,6 +73,8 @@ internal sealed class ChaosCluster(
     public async Task<long> Call(string program, string function) =>
         JsonElement.Parse(await Send(HttpMethod.Post, $"call/{program}/{function}")).GetInt64();
 
+    public Task<string> Describe(string program) => Send(HttpMethod.Get, $"programs/{program}");
+
     public Task Partition(NodeProcess node, TimeSpan duration) =>
         _network.Cut(_publicPorts[Array.IndexOf(Nodes, node)], Task.Delay(duration));
 

@@ -308,7 +308,19 @@ public sealed class ChaosStories : NodeStories
                 return passed;
             string relay = $"relay{passed % relays}";
             await Observer.Type($"!send {relay} line {passed}");
-            await Observer.Says($@"^{relay} \| {passed / relays + 1} line {passed}$");
+            // The line can wait behind deploys, which is not the relay's delay.
+            await Observer.Says($"^>>> !send {relay} line {passed}$");
+            try
+            {
+                await Observer.Says($@"^{relay} \| {passed / relays + 1} line {passed}$");
+            }
+            catch (Exception)
+            {
+                // The transcript leaves out the output of programs.
+                _run.Note($"{relay} last printed: {Observer.All($@"(.*\b{relay} \|.*)").LastOrDefault()}");
+                _run.Note(await _cluster.Describe(relay));
+                throw;
+            }
             if (_run.IsLowCpu)
                 await Task.Delay(100, CancellationToken.None);
         }

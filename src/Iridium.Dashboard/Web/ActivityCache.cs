@@ -17,7 +17,10 @@ internal sealed class ActivityCache
         lock (_tenants)
         {
             if (!_tenants.TryGetValue(tenant, out var known))
-                _tenants[tenant] = known = [];
+            {
+                known = [];
+                _tenants[tenant] = known;
+            }
             foreach (NodeActivity node in activity)
             {
                 foreach (ActivityInterval interval in node.Intervals)
