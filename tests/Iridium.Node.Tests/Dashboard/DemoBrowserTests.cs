@@ -121,6 +121,10 @@ public sealed class DemoBrowserTests
         // The order may be passivated, and the first node that is offered may be the one that it last ran on.
         await MoveAsync(tab);
         await tab.Page.ReloadAsync();
+        // If it has been passivated again, the same node is offered first, but never last.
+        await tab.Page.EvaluateExpressionAsync(
+            "document.querySelector('select[name=to] option:last-of-type').selected = true"
+        );
         await MoveAsync(tab);
         await tab.ShowsAsync(".timeline", "moved to node");
         await tab.ClickAsync("[data-function=approve] button");
