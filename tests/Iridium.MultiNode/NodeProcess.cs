@@ -19,6 +19,7 @@ internal sealed class NodeProcess : IAsyncDisposable
     private readonly Process _process;
     private readonly List<string> _lines = [];
     private readonly Lock _lock = new();
+    private readonly SemaphoreSlim _keyboard = new(1);
     private readonly Task _reading;
     private TaskCompletionSource _more = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _seen;
@@ -93,10 +94,19 @@ internal sealed class NodeProcess : IAsyncDisposable
         return new NodeProcess(name, Process.Start(start)!);
     }
 
+    /// <summary>Types a line. Several tasks can type at once, and each line arrives whole and once.</summary>
     public async Task Type(string line)
     {
-        await _process.StandardInput.WriteLineAsync(line);
-        await _process.StandardInput.FlushAsync();
+        await _keyboard.WaitAsync();
+        try
+        {
+            await _process.StandardInput.WriteLineAsync(line);
+            await _process.StandardInput.FlushAsync();
+        }
+        finally
+        {
+            _keyboard.Release();
+        }
     }
 
     /// <summary>Waits for the next line that matches, after those already waited for.</summary>
