@@ -100,7 +100,12 @@ internal sealed class Subscriptions(long start, Updates template)
         if (_subscribers.Count >= MaxSubscribers && !_subscribers.ContainsKey(cursor.Subscriber))
             return new Busy($"it has {MaxSubscribers:N0} subscribers");
         bool isNews = IsNews(updates, cursor);
-        _subscribers[cursor.Subscriber] = new Subscriber(cursor, isNews ? null : requester, now);
+        // A late copy of an earlier poll must not displace the poll that the subscriber is waiting for.
+        bool isLateCopy =
+            _subscribers.GetValueOrDefault(cursor.Subscriber) is { Parked: not null } known
+            && known.Cursor.Offset > cursor.Offset;
+        if (!isLateCopy)
+            _subscribers[cursor.Subscriber] = new Subscriber(cursor, isNews ? null : requester, now);
         return isNews ? updates : new Accepted();
     }
 
