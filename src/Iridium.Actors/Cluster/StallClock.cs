@@ -27,7 +27,7 @@ internal sealed class StallClock
     private const long MaxSlowTime = 5000;
 
     /// <summary>
-    /// The clock does not stop, so that even a cluster that is always starved removes a lost machine.
+    /// The clock does not stop, so that even a node that is always starved marks a lost machine as unreachable.
     /// </summary>
     private const double SlowRate = 0.05;
 

@@ -17,8 +17,8 @@ public static class StoreMembershipExtensions
     /// </summary>
     /// <remarks>
     /// Use it on every node of the cluster, with <c>WithIridium</c> and <c>WithClustering</c> and without seed nodes.
-    /// It selects the split-brain resolver, with the strategy <c>lease-majority</c>. Nodes on several machines need a
-    /// PostgreSQL store.
+    /// It selects the split-brain resolver, with the strategy <c>lease-majority</c>, and turns
+    /// <c>down-all-when-unstable</c> off. Nodes on several machines need a PostgreSQL store.
     /// </remarks>
     /// <param name="builder">The actor system's builder.</param>
     /// <returns>The same builder.</returns>
@@ -32,6 +32,8 @@ public static class StoreMembershipExtensions
             akka.cluster.downing-provider-class = "{{NameOf<StallAwareResolver.Provider>()}}"
             akka.cluster.split-brain-resolver {
               active-strategy = lease-majority
+              # Otherwise the other members would down everyone while their leader waits for the store.
+              down-all-when-unstable = off
               lease-majority.lease-implementation = {{LeasePath}}
             }
             """,

@@ -38,6 +38,9 @@ internal enum MemberAction
 
     /// <summary>The store's cluster continues without the node, which must stop.</summary>
     Stop,
+
+    /// <summary>The other side of a partition may decide first, so the node must ask again.</summary>
+    Wait,
 }
 
 /// <param name="Evicted">The rows to delete.</param>
@@ -83,6 +86,27 @@ internal static class MembershipPolicy
 
         MemberDecision Stay() =>
             new(MemberAction.Stay, [.. others.Where(row => IsGone(row, situation)).Select(row => row.Node.Id)]);
+    }
+
+    /// <summary>Decides whether a node's side of a partition continues, by evicting the other side.</summary>
+    /// <param name="self">The node's id.</param>
+    /// <param name="unreachable">The addresses of the members on the other side.</param>
+    /// <param name="givesWay">Whether a majority that reaches the store still has time to decide first.</param>
+    public static MemberDecision DecidePartition(
+        long self,
+        IReadOnlySet<string> unreachable,
+        bool givesWay,
+        IReadOnlyList<MemberRecord> rows
+    )
+    {
+        NodeRecord[] members = [.. rows.Where(row => row.IsAdmitted).Select(row => row.Node)];
+        if (!members.Any(member => member.Id == self))
+            return new MemberDecision(MemberAction.Stop, []);
+        NodeRecord[] others = [.. members.Where(member => member.Id != self && unreachable.Contains(member.Address))];
+        bool areOthersLiveMajority = 2 * others.Count(member => member.Age <= Grace) > members.Length;
+        return givesWay && areOthersLiveMajority
+            ? new MemberDecision(MemberAction.Wait, [])
+            : new MemberDecision(MemberAction.Stay, [.. others.Select(member => member.Id)]);
     }
 
     private static bool IsInCluster(MemberRecord row, MemberSituation situation) =>

@@ -42,24 +42,16 @@ internal sealed class MembershipTable(SqlDatabase database)
         return await DecideAsync(situation, problem).ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// Evicts the members on the other side of a partition, unless they have evicted this node first.
-    /// </summary>
-    /// <returns>Whether this node is still admitted.</returns>
-    public Task<bool> TryEvictAsync(long self, IReadOnlySet<string> addresses) =>
+    /// <summary>Evicts the members that a decision names.</summary>
+    /// <param name="decide">It runs under the lock, which can be long after this call.</param>
+    public Task<MemberAction> EvictAsync(Func<List<MemberRecord>, MemberDecision> decide) =>
         database.WriteAsync(Operation, async transaction =>
         {
             transaction.Lock(AdvisoryLock.Members);
-            List<MemberRecord> members = (await ReadAsync(transaction).ConfigureAwait(false)).FindAll(row =>
-                row.IsAdmitted
-            );
-            if (!members.Exists(row => row.Node.Id == self))
-                return false;
-            foreach (
-                MemberRecord row in members.Where(row => row.Node.Id != self && addresses.Contains(row.Node.Address))
-            )
-                Delete(transaction, row.Node.Id);
-            return true;
+            MemberDecision decision = decide(await ReadAsync(transaction).ConfigureAwait(false));
+            foreach (long id in decision.Evicted)
+                Delete(transaction, id);
+            return decision.Action;
         });
 
     public Task RemoveAsync(long id) => database.WriteAsync(Operation, transaction =>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Diagnostics;
 using Akka.Actor;
 using Akka.Cluster;
@@ -28,32 +29,32 @@ internal sealed class StoreLease(LeaseSettings settings, ExtendedActorSystem sys
 
     public override async Task<bool> Acquire(Action<Exception>? leaseLostCallback)
     {
-        var cluster = Akka.Cluster.Cluster.Get(system);
-        ClusterEvent.CurrentClusterState state = cluster.State;
         if (system.GetExtension<Owner>() is not { } owner)
             return false;
-        Member[] voters = [.. state.Members.Where(member => member.Status is MemberStatus.Up or MemberStatus.Leaving)];
+        var cluster = Akka.Cluster.Cluster.Get(system);
+        TimeSpan stableAfter = system.Settings.Config.GetTimeSpan("akka.cluster.split-brain-resolver.stable-after");
+        // A stall makes the majority's leader wait for the whole of stable-after again.
+        using var attempt = new Attempt(cluster, owner.Node, headStart: 2 * stableAfter);
         // The failure that took a node may have taken the database's primary too, so a majority waits for its return.
-        bool isMajority = 2 * voters.Count(member => !state.Unreachable.Contains(member)) > voters.Length;
-        long began = Stopwatch.GetTimestamp();
-        while (!cluster.IsTerminated && (isMajority || Stopwatch.GetElapsedTime(began) < MinorityTimeout))
+        bool isMajority = IsMajority(cluster.State);
+        long answeredAt = Stopwatch.GetTimestamp();
+        while (!cluster.IsTerminated && (isMajority || Stopwatch.GetElapsedTime(answeredAt) < MinorityTimeout))
         {
-            // A member that has returned is spared. The resolver is then replaced, and does not act on this result.
-            HashSet<string> unreachable =
-            [
-                .. state.Unreachable.Intersect(cluster.State.Unreachable).Select(member => $"{member.Address}"),
-            ];
             try
             {
-                return await owner
-                    .Table.TryEvictAsync(owner.Node, unreachable)
+                MemberAction action = await owner
+                    .Table.EvictAsync(attempt.Decide)
                     .WaitAsync(MinorityTimeout)
                     .ConfigureAwait(false);
+                if (action != MemberAction.Wait)
+                    return action == MemberAction.Stay;
+                answeredAt = Stopwatch.GetTimestamp();
             }
             catch (Exception outage) when (outage is StoreUnavailableException or TimeoutException)
             {
-                await Task.Delay(StoreSession.RetryInterval).ConfigureAwait(false);
+                attempt.SpareReturnedMembers();
             }
+            await Task.Delay(StoreSession.RetryInterval).ConfigureAwait(false);
         }
         return false;
     }
@@ -62,4 +63,35 @@ internal sealed class StoreLease(LeaseSettings settings, ExtendedActorSystem sys
     public override bool CheckLease() => false;
 
     public override Task<bool> Release() => Task.FromResult(true);
+
+    private static bool IsMajority(ClusterEvent.CurrentClusterState state)
+    {
+        Member[] voters = [.. state.Members.Where(member => member.Status is MemberStatus.Up or MemberStatus.Leaving)];
+        return 2 * voters.Count(member => !state.Unreachable.Contains(member)) > voters.Length;
+    }
+
+    /// <summary>
+    /// The members that one decision of the resolver may evict. The set only shrinks, and is empty once the attempt has
+    /// ended, so a transaction that gets its lock late evicts nobody on old evidence. It is thread-safe.
+    /// </summary>
+    /// <param name="headStart">How long a majority that reaches the store may decide first.</param>
+    private sealed class Attempt(Akka.Cluster.Cluster cluster, long self, TimeSpan headStart) : IDisposable
+    {
+        private readonly long _began = Stopwatch.GetTimestamp();
+        private ImmutableHashSet<Member> _unreachable = [.. cluster.State.Unreachable];
+
+        public MemberDecision Decide(List<MemberRecord> rows)
+        {
+            SpareReturnedMembers();
+            HashSet<string> addresses = [.. Volatile.Read(ref _unreachable).Select(member => $"{member.Address}")];
+            bool givesWay = Stopwatch.GetElapsedTime(_began) < headStart;
+            return MembershipPolicy.DecidePartition(self, addresses, givesWay, rows);
+        }
+
+        /// <remarks>The resolver is replaced when a member returns, so it does not act on the result.</remarks>
+        public void SpareReturnedMembers() =>
+            ImmutableInterlocked.Update(ref _unreachable, members => members.Intersect(cluster.State.Unreachable));
+
+        public void Dispose() => Volatile.Write(ref _unreachable, []);
+    }
 }

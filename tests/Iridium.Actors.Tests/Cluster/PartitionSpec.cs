@@ -67,6 +67,37 @@ public sealed class PartitionSpec
         }
     }
 
+    /// <summary>The third node waits for the store longer than the others may be unstable, and then stops.</summary>
+    [Fact]
+    public async Task A_majority_that_loses_a_node_during_an_outage_of_the_store_waits_for_the_store()
+    {
+        const string hocon = $$"""
+            {{Faults}}
+            akka.cluster.split-brain-resolver { stable-after = 1s, down-all-when-unstable = 1s }
+            """;
+        using var store = new TestStore();
+        Task<TestNode> Start(string alias) =>
+            TestNode.StartAsync(store.Location, alias, hocon: hocon, extend: akka => akka.WithStoreMembership());
+        await using TestNode one = await Start("one"),
+            two = await Start("two"),
+            lost = await Start("lost");
+        TestNode[] majority = [one, two];
+        await TestNode.Until(() => majority.Append(lost).All(node => CountUp(node) == 3));
+
+        using (store.Begin(TestStore.IsPostgreSql ? "LOCK TABLE iridium_member" : "SELECT 1"))
+        {
+            await SetLinksAsync(lost, majority, Blackhole.Instance);
+            await TestNode.Until(() => ClusterOf(lost).IsTerminated);
+        }
+
+        await TestNode.Until(() => majority.All(node => ClusterOf(node).IsTerminated || CountUp(node) == 2));
+        Assert.DoesNotContain(majority, node => ClusterOf(node).IsTerminated);
+        await TestNode.Until(() => store.Count("iridium_member WHERE alias <> 'lost'") == 2);
+
+        static int CountUp(TestNode node) =>
+            ClusterOf(node).State.Members.Count(member => member.Status == MemberStatus.Up);
+    }
+
     private static Akka.Cluster.Cluster ClusterOf(TestNode node) => Akka.Cluster.Cluster.Get(node.System);
 
     private static async Task SetLinksAsync(TestNode node, TestNode[] others, ThrottleMode mode)

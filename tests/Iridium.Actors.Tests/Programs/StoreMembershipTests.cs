@@ -38,6 +38,30 @@ public sealed class StoreMembershipTests
         Assert.Equal((expected, expected == "Found" ? 1 : 0), ($"{decision.Action}", decision.Evicted.Count));
     }
 
+    /// <summary>The node is alone on its side. Each number is the age of another member's heartbeat.</summary>
+    [Theory]
+    [InlineData(new[] { 1, 1 }, true, "Wait")]
+    [InlineData(new[] { 1, 1 }, false, "Stay")]
+    [InlineData(new[] { 1, 10 }, true, "Stay")]
+    [InlineData(new[] { 1 }, true, "Stay")]
+    public void A_minority_lets_a_majority_that_reaches_the_store_decide_first(int[] ages, bool givesWay, string action)
+    {
+        NodeRecord[] others =
+        [
+            .. ages.Select(
+                (age, index) =>
+                    new NodeRecord(2 + index, "other", $"host{index}", "") { Age = TimeSpan.FromSeconds(age) }
+            ),
+        ];
+        MemberRecord[] rows = [.. others.Append(Self).Select(node => new MemberRecord(node, true, null))];
+        HashSet<string> unreachable = [.. others.Select(node => node.Address)];
+
+        MemberDecision decision = MembershipPolicy.DecidePartition(Self.Id, unreachable, givesWay, rows);
+
+        Assert.Equal(action, $"{decision.Action}");
+        Assert.Equal(action == "Stay" ? others.Select(node => node.Id) : [], decision.Evicted);
+    }
+
     [Fact]
     public void An_evicted_member_stops() =>
         Assert.Equal(MemberAction.Stop, MembershipPolicy.Decide(new MemberSituation(Self, true), []).Action);
