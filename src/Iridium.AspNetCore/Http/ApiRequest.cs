@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Responses;
+using Iridium.Palladium.Errors;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Iridium.AspNetCore.Http;
@@ -60,7 +61,7 @@ internal sealed class ApiRequest : IDisposable
         Context.Request.PathBase
         + string.Join('/', Context.Request.Path.ToUriComponent().TrimEnd('/').Split('/')[..^_route.Pattern.Count('/')]);
 
-    public static string Shorten(string text, int length = 80) => text.Length <= length ? text : $"{text[..length]}...";
+    public static string Shorten(string text, int length = 80) => Excerpt.Of(text, length, "...");
 
     /// <summary>Returns the value of an enum that a text names, in any case.</summary>
     public static T Choose<T>(string text, string name, T[] values)

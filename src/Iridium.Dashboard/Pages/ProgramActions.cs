@@ -2,6 +2,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Iridium.Palladium;
+using Iridium.Palladium.Errors;
 using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
@@ -325,9 +326,7 @@ internal static class ProgramActions
     public static string Indent(JsonElement json) => JsonSerializer.Serialize(json, Readable);
 
     private static Html Result(JsonElement result) =>
-        Indent(result) is var text && text.Length > MaxShownResult
-            ? Done(H($"<pre>{text[..MaxShownResult]}…</pre>"))
-            : Done(H($"<pre>{text}</pre>"));
+        Done(H($"<pre>{Excerpt.Of(Indent(result), MaxShownResult)}</pre>"));
 
     private static string? TypeOf(JsonNode? schema) =>
         (schema as JsonObject)?["type"] is { } type ? (string?)(type is JsonArray options ? options[0] : type) : null;

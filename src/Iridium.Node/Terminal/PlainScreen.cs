@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Threading.Channels;
 using Iridium.Node.Text;
+using Iridium.Palladium.Errors;
 
 namespace Iridium.Node.Terminal;
 
@@ -82,7 +83,9 @@ public sealed class PlainScreen : ILocalScreen
             // A truncated command is never executed.
             if (_echo)
                 Put(
-                    prompt + TextSanitizer.Of(read.IsTooLong ? read.Text[..40] + "…" : read.Text) + Environment.NewLine
+                    prompt
+                        + TextSanitizer.Of(read.IsTooLong ? Excerpt.Of(read.Text, 40) : read.Text)
+                        + Environment.NewLine
                 );
             if (!read.IsTooLong)
                 return read.Text;
