@@ -335,10 +335,10 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
             ReadOnlyMemory<byte> data = row.Unpack(program.Instance)!.Value.Data;
             Identity? identity = isSnapshot ? HistoryHeaders.OfSnapshot(data) : HistoryHeaders.OfFirstEntry(data);
             var template = new BlobHash(identity?.Template ?? "");
-            if (
+            bool lacksVersion =
                 !_blobs.Contains(template)
-                && !await BlobTable.HasVersionAsync(store.Database, program.Id.Tenant, template).ConfigureAwait(false)
-            )
+                && !await BlobTable.HasVersionAsync(store.Database, program.Id.Tenant, template).ConfigureAwait(false);
+            if (lacksVersion)
                 break;
             await WriteCodeAsync(template, cancellationToken).ConfigureAwait(false);
             start = index;

@@ -352,10 +352,10 @@ internal sealed class Deployer(
         var hash = BlobHash.Of(image.Bytes.Span);
         if (await BlobTable.FindDamageAsync(store.Database, hash).ConfigureAwait(false) is not null)
             await store.PutBlobAsync(image.Bytes, new BlobOwner(tenant, name)).ConfigureAwait(false);
-        if (
+        bool isDamaged =
             hash == latest.Image
-            && await BlobTable.FindDamageAsync(store.Database, latest.Template).ConfigureAwait(false) is not null
-        )
+            && await BlobTable.FindDamageAsync(store.Database, latest.Template).ConfigureAwait(false) is not null;
+        if (isDamaged)
         {
             var original = Template.For(summary, hash.Hex, image.File, ProgramKind.Service);
             original.IsDurable = options.IsDurable ?? true;

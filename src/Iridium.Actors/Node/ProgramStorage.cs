@@ -159,10 +159,10 @@ internal sealed class ProgramStorage(
         if (!IsNamed || session.Store is not { } store)
             return null;
         ProgramRecord? current = await store.FindProgramAsync(activation.Id).ConfigureAwait(false);
-        if (
-            current?.Instance != Instance
-            || (current.State.Owner != nodeId && current.Epoch != activation.Record.Epoch)
-        )
+        if (current?.Instance != Instance)
+            return null;
+        bool isTaken = current.State.Owner != nodeId && current.Epoch != activation.Record.Epoch;
+        if (isTaken)
             return null;
         CatalogState state = change(current.State with { Owner = null });
         // This activation's own claim may have been in flight. A row that kept it would have no wake-up time.

@@ -200,10 +200,10 @@ internal sealed class Tenant
         IsStored = stored is not null;
         stored ??= new TenantDescription(Name, new TenantLimits(), new TenantUsage(0, 0, 0, 0), IsSuspended: false);
         StoredBytes = stored.Usage.StoredBytes;
-        if (
+        bool isUnchanged =
             (stored.Limits, stored.Grants, stored.Isolation, stored.IsSuspended)
-            == (_configured, Grants, Isolation, IsSuspended)
-        )
+            == (_configured, Grants, Isolation, IsSuspended);
+        if (isUnchanged)
             return isDeleted;
         if (stored.Limits != _configured)
             SetLimits(stored.Limits);

@@ -282,10 +282,10 @@ internal sealed class ProgramRoutes(IServiceProvider services)
         if (!long.TryParse(key, NumberStyles.None, CultureInfo.InvariantCulture, out long number) || number == 0)
             return named;
         var cluster = services.GetRequiredService<IIridiumCluster>();
-        if (
+        bool isUnknown =
             name != cluster.Alias
-            && !(await cluster.GetMembersAsync(request.Cancellation)).Any(member => member.Alias == name)
-        )
+            && !(await cluster.GetMembersAsync(request.Cancellation)).Any(member => member.Alias == name);
+        if (isUnknown)
             return named;
         try
         {

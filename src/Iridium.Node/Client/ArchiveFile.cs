@@ -21,10 +21,10 @@ internal sealed class ArchiveFile : IAsyncDisposable
         if (Directory.Exists(path))
             throw new IOException("This is a folder. Give the name of a file.");
         // A device must be written to, not replaced.
-        if (
+        bool isDevice =
             path.StartsWith("/dev/", StringComparison.Ordinal)
-            && !path.StartsWith("/dev/shm/", StringComparison.Ordinal)
-        )
+            && !path.StartsWith("/dev/shm/", StringComparison.Ordinal);
+        if (isDevice)
         {
             Stream = new FileStream(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
             return;

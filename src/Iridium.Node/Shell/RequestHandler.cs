@@ -226,10 +226,10 @@ internal sealed class RequestHandler(
     {
         ProgramDescription description = await program.DescribeAsync(token);
         // These cannot be activated, but their status and last failure are what the user is looking for.
-        if (
+        bool cannotBeActivated =
             description.HasEnded
-            || description.Status is ProgramStatus.Faulted or ProgramStatus.Stalled or ProgramStatus.Suspended
-        )
+            || description.Status is ProgramStatus.Faulted or ProgramStatus.Stalled or ProgramStatus.Suspended;
+        if (cannotBeActivated)
             return new ShellReply.Inspected(description, null);
         ProgramInspection inspection = await program.InspectAsync(traceInstructions, token);
         return new ShellReply.Inspected(inspection.Description, inspection);

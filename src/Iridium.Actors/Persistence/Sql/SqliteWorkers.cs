@@ -91,10 +91,10 @@ internal sealed class SqliteWorkers
 
                 // A connection keeps its file descriptor and its read-only mode, so only a new one notices that the
                 // disk is back.
-                if (
+                bool needsNewConnection =
                     _canReconnect
-                    && error is IOException or SqliteException { SqliteErrorCode: not raw.SQLITE_CONSTRAINT }
-                )
+                    && error is IOException or SqliteException { SqliteErrorCode: not raw.SQLITE_CONSTRAINT };
+                if (needsNewConnection)
                 {
                     session?.Dispose();
                     session = null;
