@@ -94,7 +94,7 @@ public sealed class InteractivePython
         ValueMachine values = Machine.Values;
         DictObject globals = values.Modules.GlobalsOf(
             values.Modules.Find(ProgramCompiler.MainModule)!,
-            HostMeter.Create()
+            HostHeap.Create()
         );
         var variables = ImmutableArray.CreateBuilder<(string, string)>();
         for (int index = 0; index < globals.End; index++)
@@ -155,7 +155,7 @@ public sealed class InteractivePython
                 owner = owner.Ref switch
                 {
                     InstanceObject instance => instance.GetAttribute(part),
-                    ModuleObject module => values.Modules.GlobalsOf(module, HostMeter.Create()).Get(part),
+                    ModuleObject module => values.Modules.GlobalsOf(module, HostHeap.Create()).Get(part),
                     _ => default,
                 };
             if (!owner.IsBound)

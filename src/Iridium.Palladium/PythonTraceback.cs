@@ -195,9 +195,9 @@ public static class PythonTraceback
                 )
         );
         DictObject near =
-            hasFrames && number == 0 && values.Depth > 0
-                ? values.Introspection.LocalsOf(values.Depth, HostMeter.Create())
-                : new DictObject(Meter.Unlimited());
+            hasFrames && number == 0 && values.Stack.Depth > 0
+                ? values.Introspection.LocalsOf(values.Stack.Depth, HostHeap.Create())
+                : new DictObject(Heap.Unlimited());
         return EscapeControls(message + NameSuggestion.For(values, exception, near));
     }
 

@@ -29,7 +29,7 @@ public sealed class DependencyTests
     /// <summary>The same for the other packages. A folder can have subfolders by topic.</summary>
     private static readonly Dictionary<string, string[]> Layers = new()
     {
-        ["Iridium.Vm"] = ["Values", "Interactive", "Jit", "Execution", "Assembly", "Image", "Isa"],
+        ["Iridium.Vm"] = ["Linking", "Values", "Interactive", "Jit", "Execution", "Assembly", "Image", "Isa"],
         ["Iridium.Palladium"] =
         [
             "Upgrades",

@@ -92,7 +92,7 @@ internal sealed class ProgramCompiler
         compiler._reachable.AddAll(main);
         compiler._reachable.AddImportsByCall();
         compiler._reachable.AddReexportedModules();
-        compiler._reachable.AddIfUsed(ValueMachine.ImportModule, "load");
+        compiler._reachable.AddIfUsed(Imports.ImportModule, "load");
         compiler._reachable.AddIfUsed(Codecs.PythonModule, "convert");
         compiler.AddEventLoopIfNeeded();
         foreach (string name in tests is null ? [] : new[] { "run", "sleep", "ensure_future" })
@@ -168,10 +168,10 @@ internal sealed class ProgramCompiler
     /// </summary>
     private void AddEventLoopIfNeeded()
     {
-        if (
+        bool needsNoLoop =
             !_reachable.Has(TasksModule.LoopModule)
-            && !_found.Exists(module => !module.IsLibrary && module.Names.Scopes.Any(scope => scope.IsAsync))
-        )
+            && !_found.Exists(module => !module.IsLibrary && module.Names.Scopes.Any(scope => scope.IsAsync));
+        if (needsNoLoop)
             return;
         _reachable.AddAll(Find(TasksModule.StepsModule)!);
         _reachable.AddAll(Find(TasksModule.LoopModule)!);
@@ -223,7 +223,7 @@ internal sealed class ProgramCompiler
     {
         if (_deferred.Count == 0 && !_reachable.CanLoadCode())
             return;
-        _reachable.AddAll(Find(ValueMachine.ImportModule)!);
+        _reachable.AddAll(Find(Imports.ImportModule)!);
         _reachable.AddAll(Find(OptionalAttributes.Module)!);
         _reachable.Complete(_found);
         AddEventLoopIfNeeded();

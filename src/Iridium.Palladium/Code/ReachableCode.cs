@@ -19,7 +19,7 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     private const int MaxDepth = 50;
 
     /// <summary>
-    /// The function of <see cref="ValueMachine.ImportModule"/> that exactly the programs which can load code have.
+    /// The function of <see cref="Imports.ImportModule"/> that exactly the programs which can load code have.
     /// </summary>
     public const string ImportFunction = "import_module";
 
@@ -152,7 +152,7 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
     private static bool LibraryCanLoadCode(SourceModule module, Reached reached)
     {
         IEnumerable<TopLevelStatement> included = reached.IsFullyReachable ? module.Names.TopLevel : reached.Statements;
-        return module.Name == ValueMachine.ImportModule
+        return module.Name == Imports.ImportModule
             ? included.Any(statement => statement.Binds.Contains(ImportFunction))
             : included.Any(statement =>
                 Loaders.Any(name => statement.Reads.Contains(name) && !module.Names.Binding.Contains(name))

@@ -47,7 +47,7 @@ internal static class RuntimeCompiler
             return ((Syntax.Parser.Parse(found), found), budget.Steps);
         });
         return errors.Count == 0
-            ? new SyntaxExport(errors.Source, machine.Meter).Export(tree)
+            ? new SyntaxExport(errors.Source, machine.Heap).Export(tree)
             : throw ToException(machine, errors.First);
     }
 
@@ -107,7 +107,7 @@ internal static class RuntimeCompiler
             (CompiledUnit unit, facts) = UnitCompiler.CompileCell(text, file, budget);
             return unit;
         });
-        return (image, new SyntaxExport(new SourceText("", file), machine.Meter).ValueOf(facts));
+        return (image, new SyntaxExport(new SourceText("", file), machine.Heap).ValueOf(facts));
     }
 
     /// <summary>

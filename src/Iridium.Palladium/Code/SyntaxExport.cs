@@ -11,7 +11,7 @@ namespace Iridium.Palladium.Code;
 /// recursion. Each entry is a list: the name of the node's class, its position or None, and its fields. A field that
 /// is a node is a tuple with the index of a later entry. Operators and contexts are left to <c>ast.py</c>.
 /// </summary>
-internal sealed class SyntaxExport(SourceText source, Meter meter)
+internal sealed class SyntaxExport(SourceText source, Heap heap)
 {
     private readonly Queue<object> _waiting = [];
     private int _count;
@@ -19,18 +19,18 @@ internal sealed class SyntaxExport(SourceText source, Meter meter)
     /// <summary>Returns the entries of a module. The first is the module itself.</summary>
     public ListObject Export(Module module)
     {
-        var entries = new ListObject(meter);
+        var entries = new ListObject(heap.Meter);
         ValueOf(new Node("Module", null, module.Body));
         while (_waiting.TryDequeue(out object? next))
         {
             Node node = Describe(next);
-            meter.Work(20);
-            var entry = meter.TakeObject(new ListObject(meter));
-            entry.Add(meter, ValueOf(node.Class));
-            entry.Add(meter, node.Span is { } span ? PositionOf(span) : Value.None);
+            heap.Meter.Work(20);
+            var entry = heap.Meter.TakeObject(new ListObject(heap.Meter));
+            entry.Add(heap, ValueOf(node.Class));
+            entry.Add(heap, node.Span is { } span ? PositionOf(span) : Value.None);
             foreach (object? field in node.Fields)
-                entry.Add(meter, ValueOf(field));
-            entries.Add(meter, entry);
+                entry.Add(heap, ValueOf(field));
+            entries.Add(heap, entry);
         }
         return entries;
     }
@@ -279,19 +279,19 @@ internal sealed class SyntaxExport(SourceText source, Meter meter)
         {
             // The parser shares some strings, and what a program shares must not depend on that.
             case string text:
-                return meter.CopyString(text);
+                return heap.Meter.CopyString(text);
             case null or ValueType and not System.Collections.IEnumerable or byte[] or Ellipsis:
                 Value constant = Constants.Of(field);
-                meter.Take(constant.Ref is HeapObject { Mark: not HeapObject.Shared } made ? made.Size : 0);
+                heap.Meter.Take(constant.Ref is HeapObject { Mark: not HeapObject.Shared } made ? made.Size : 0);
                 return constant;
             case System.Collections.IEnumerable items:
-                var list = meter.TakeObject(new ListObject(meter));
+                var list = heap.Meter.TakeObject(new ListObject(heap.Meter));
                 foreach (object? item in items)
-                    list.Add(meter, ValueOf(item));
+                    list.Add(heap, ValueOf(item));
                 return list;
             default:
                 _waiting.Enqueue(field);
-                return meter.TakeObject(new TupleObject((Value)(long)_count++));
+                return heap.Meter.TakeObject(new TupleObject((Value)(long)_count++));
         }
     }
 
@@ -299,14 +299,14 @@ internal sealed class SyntaxExport(SourceText source, Meter meter)
     {
         (long line, long column) = Locate(span.Start);
         (long endLine, long endColumn) = Locate(span.End);
-        return meter.TakeObject(new TupleObject(line, column, endLine, endColumn));
+        return heap.Meter.TakeObject(new TupleObject(line, column, endLine, endColumn));
     }
 
     /// <summary>Returns a line and the offset in it, which counts bytes of UTF-8.</summary>
     private (long Line, long Offset) Locate(int position)
     {
         (int line, int column) = source.Locate(position);
-        meter.Work(column / 64);
+        heap.Meter.Work(column / 64);
         return (line, Encoding.UTF8.GetByteCount(source.Text.AsSpan(position - column + 1, column - 1)));
     }
 

@@ -16,7 +16,7 @@ internal sealed class DataDifference(ValueMachine machine)
 
     /// <param name="name">The start of the path.</param>
     public string Of(string name, ReadOnlyMemory<byte> before, ReadOnlyMemory<byte> after) =>
-        Describe(name, DataPreview.Read(before), DataPreview.Read(after));
+        Describe(name, CallPreview.Read(before), CallPreview.Read(after));
 
     /// <inheritdoc cref="Of(string, ReadOnlyMemory{byte}, ReadOnlyMemory{byte})"/>
     public string Of(string name, string before, string after) => Describe(name, before, after);
@@ -25,7 +25,7 @@ internal sealed class DataDifference(ValueMachine machine)
     /// Compares the arguments of a call, which are a tuple of values, or a pair of positional and named ones.
     /// </summary>
     public string OfArguments(ReadOnlyMemory<byte> before, ReadOnlyMemory<byte> after) =>
-        (DataPreview.Read(before), DataPreview.Read(after)) switch
+        (CallPreview.Read(before), CallPreview.Read(after)) switch
         {
             (
                 { Ref: TupleObject { Items: [{ Ref: TupleObject }, { Ref: DictObject }] } was },

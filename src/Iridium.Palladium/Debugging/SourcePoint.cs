@@ -26,12 +26,12 @@ internal readonly record struct SourcePoint(
     /// run.
     /// </remarks>
     public static SourcePoint? OfNext(ValueMachine machine) =>
-        machine.Depth == 0 || machine.Introspection.IsAtJump ? null : At(machine, machine.Depth);
+        machine.Stack.Depth == 0 || machine.Introspection.IsAtJump ? null : At(machine, machine.Stack.Depth);
 
     /// <summary>Returns the active calls in user code, innermost first.</summary>
     public static IEnumerable<SourcePoint> OfStack(ValueMachine machine)
     {
-        for (int depth = machine.Depth; depth > 0; depth--)
+        for (int depth = machine.Stack.Depth; depth > 0; depth--)
         {
             if (At(machine, depth) is { } point)
                 yield return point;

@@ -208,10 +208,10 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
             TaskLocals is not null ? TaskLocals.FirstOrDefault(one => StepOf(one.Level, one.Name) == steps[0]).Value
             : depth == 0 && steps[0] == HostFilesModule.Name ? FileView.RootOf(machine)
             : depth == 0 ? GlobalOf(machine.Modules.MainNumber, steps[0])
-            : machine.Introspection.LocalsOf(depth, HostMeter.Create()).Get(steps[0]);
+            : machine.Introspection.LocalsOf(depth, HostHeap.Create()).Get(steps[0]);
         foreach (string step in steps.AsSpan(1))
             value = ChildOf(value, step, ref cost);
-        return GrowingString.Peek(value, HostMeter.Create());
+        return GrowingString.Peek(value, HostHeap.Create().Meter);
     }
 
     private Value GlobalOf(int module, string name) =>
@@ -239,7 +239,7 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
         if (!long.TryParse(digits, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long index))
             return default;
         if (step[0] == '[' && parent.Ref is DictObject numbered)
-            return numbered.TryFind(Meter.Unlimited(), index, out int found) && found >= 0
+            return numbered.TryFind(Heap.Unlimited(), index, out int found) && found >= 0
                 ? numbered.ItemAt(found)
                 : default;
         if (index < 0 || index >= CountOf(parent))
@@ -268,7 +268,7 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
         IEnumerable<(string Name, Value Value)> variables =
             depth == 0
                 ? DataOf(machine.Modules.MainNumber)
-                : Named(machine.Introspection.LocalsOf(depth, HostMeter.Create()));
+                : Named(machine.Introspection.LocalsOf(depth, HostHeap.Create()));
         IEnumerable<Child> roots = variables.Select(Child (one) => () => (one.Name, one.Name, one.Value));
         return depth == 0 && FileView.RootOf(machine) is { IsBound: true } files
             ? roots.Append(() => ("(files)", HostFilesModule.Name, files))

@@ -19,7 +19,7 @@ internal sealed class DataReader : IFieldVisitor
     private const int FreeClasses = 8,
         ClassFuel = 256;
 
-    private readonly Meter _meter;
+    private readonly Heap _heap;
     private readonly ByteReader _from;
     private readonly Func<string, ClassObject?> _find;
     private readonly ProgramCode? _image;
@@ -32,9 +32,9 @@ internal sealed class DataReader : IFieldVisitor
     /// <summary>The error for the first value that has no public form.</summary>
     private InvalidCastException? _rejection;
 
-    private DataReader(Meter meter, ReadOnlyMemory<byte> bytes, Func<string, ClassObject?> find, ProgramCode? image)
+    private DataReader(Heap heap, ReadOnlyMemory<byte> bytes, Func<string, ClassObject?> find, ProgramCode? image)
     {
-        _meter = meter;
+        _heap = heap;
         _from = new ByteReader(bytes);
         _find = find;
         _image = image;
@@ -42,9 +42,9 @@ internal sealed class DataReader : IFieldVisitor
 
     public bool IsReading => true;
 
-    public Meter Meter => _meter;
+    public Meter Meter => _heap.Meter;
 
-    /// <param name="meter">The receiving program's meter.</param>
+    /// <param name="heap">The receiving program's heap.</param>
     /// <param name="bytes">The serialized data, possibly from another node.</param>
     /// <param name="find">
     /// Looks up a class in the receiving program by name. If there is none, the object arrives as a dict whose items
@@ -53,11 +53,11 @@ internal sealed class DataReader : IFieldVisitor
     /// <param name="image">The receiving program's image.</param>
     /// <exception cref="InvalidDataException">The data is corrupt.</exception>
     public static Value ToValue(
-        Meter meter,
+        Heap heap,
         ReadOnlyMemory<byte> bytes,
         Func<string, ClassObject?>? find = null,
         ProgramCode? image = null
-    ) => new DataReader(meter, bytes, find ?? (_ => null), image).ReadAll();
+    ) => new DataReader(heap, bytes, find ?? (_ => null), image).ReadAll();
 
     private Value ReadAll()
     {
@@ -89,18 +89,18 @@ internal sealed class DataReader : IFieldVisitor
     /// </exception>
     public static Value ToHostValue(ReadOnlyMemory<byte> bytes, bool isPublic = false)
     {
-        var meter = new Meter(MaxHostBytes + 2L * bytes.Length, seed: 0, MaxHostWork + bytes.Length / 8);
+        var heap = new Heap(new Meter(MaxHostBytes + 2L * bytes.Length, MaxHostWork + bytes.Length / 8));
         try
         {
-            var reader = new DataReader(meter, bytes, _ => null, image: null) { _isPublic = isPublic };
+            var reader = new DataReader(heap, bytes, _ => null, image: null) { _isPublic = isPublic };
             Value value = reader.ReadAll();
             return reader._rejection is null ? value : throw reader._rejection;
         }
         catch (Exception exceeded) when (Meter.FaultOf(exceeded) is not null)
         {
             throw new InvalidCastException(
-                $"The data has too many values to be copied: the limits are {meter.Limit:N0} bytes and "
-                    + $"{meter.MaxWork:N0} fuel.",
+                $"The data has too many values to be copied: the limits are {heap.Meter.Limit:N0} bytes and "
+                    + $"{heap.Meter.MaxWork:N0} fuel.",
                 exceeded
             );
         }
@@ -112,15 +112,15 @@ internal sealed class DataReader : IFieldVisitor
         if (_classes.TryGetValue(name, out ClassObject? known))
             return known;
         if (_classes.Count >= FreeClasses)
-            _meter.Work(ClassFuel);
+            _heap.Meter.Work(ClassFuel);
         return _classes[name] = _find(name);
     }
 
     private Value Read()
     {
         // The bytes may come from another node, and nothing survives a stack overflow.
-        using Meter.NestingScope scope = _meter.Nest(1);
-        _meter.Work(1);
+        using Meter.NestingScope scope = _heap.Meter.Nest(1);
+        _heap.Meter.Work(1);
         var tag = (DataTag)_from.Byte();
         switch (tag)
         {
@@ -135,26 +135,26 @@ internal sealed class DataReader : IFieldVisitor
             case DataTag.Integer:
                 return _from.Signed();
             case DataTag.BigInteger:
-                return Value.Of(new BigInteger(_meter.Copy(_from.Bytes())));
+                return Value.Of(new BigInteger(_heap.Meter.Copy(_from.Bytes())));
             case DataTag.Float:
                 return _from.Float();
             case DataTag.Complex:
-                return _meter.TakeObject(new ComplexObject(new Complex(_from.Float(), _from.Float())));
+                return _heap.Meter.TakeObject(new ComplexObject(new Complex(_from.Float(), _from.Float())));
             case DataTag.String:
                 string text = _from.Text();
-                _meter.Take(32 + 2L * text.Length);
+                _heap.Meter.Take(32 + 2L * text.Length);
                 return text;
             case DataTag.Bytes:
                 byte[] bytes = _from.Bytes().ToArray();
-                _meter.Take(32 + bytes.Length);
+                _heap.Meter.Take(32 + bytes.Length);
                 return new BytesObject(bytes);
             case DataTag.ByteArray:
-                return new ByteArrayObject(_meter, _from.Bytes());
+                return new ByteArrayObject(_heap.Meter, _from.Bytes());
             case DataTag.List:
                 int count = _from.Count();
-                var list = new ListObject(_meter, count);
+                var list = new ListObject(_heap.Meter, count);
                 for (; count > 0; count--)
-                    list.Add(_meter, Read());
+                    list.Add(_heap, Read());
                 return list;
             case DataTag.Tuple:
                 return ReadTuple();
@@ -167,7 +167,7 @@ internal sealed class DataReader : IFieldVisitor
             case DataTag.Instance:
                 return ReadInstance();
             case DataTag.Zone:
-                return ReadZone() is { } zone ? _meter.TakeObject(zone) : default(Value);
+                return ReadZone() is { } zone ? _heap.Meter.TakeObject(zone) : default(Value);
             case DataTag.Member:
                 ClassObject? type = FindClass(_from.Text());
                 string name = _from.Text();
@@ -184,7 +184,7 @@ internal sealed class DataReader : IFieldVisitor
     private TupleObject ReadTuple()
     {
         int count = _from.Count();
-        _meter.Take(TupleObject.BytesFor(count));
+        _heap.Meter.Take(TupleObject.BytesFor(count));
         var items = new Value[count];
         foreach (ref Value item in items.AsSpan())
             item = Read();
@@ -193,10 +193,10 @@ internal sealed class DataReader : IFieldVisitor
 
     private DictObject ReadDict(ClassObject type)
     {
-        var dict = new DictObject(_meter, type);
+        var dict = new DictObject(_heap, type);
         int count = _from.Count();
         for (int index = 0; index < count; index++)
-            if (!dict.TrySet(_meter, Read(), Read()))
+            if (!dict.TrySet(_heap, Read(), Read()))
                 throw _from.Invalid("a key that is not plain, hashable data");
         if (_isPublic && dict.Count < count)
             _rejection ??= PublicForm.EqualKeys();
@@ -205,9 +205,9 @@ internal sealed class DataReader : IFieldVisitor
 
     private SetObject ReadSet(bool isFrozen)
     {
-        var set = new SetObject(_meter, isFrozen);
+        var set = new SetObject(_heap, isFrozen);
         for (int count = _from.Count(); count > 0; count--)
-            if (!set.TryAdd(_meter, Read()))
+            if (!set.TryAdd(_heap, Read()))
                 throw _from.Invalid("a key that is not plain, hashable data");
         return set;
     }
@@ -218,20 +218,20 @@ internal sealed class DataReader : IFieldVisitor
         LibraryObject item = DataTypes.Find(name)?.Create!()
             ?? throw _from.Invalid($"a {name}, which this library does not have");
         long emptyBytes = item.Bytes;
-        _meter.Take(emptyBytes);
+        _heap.Meter.Take(emptyBytes);
         item.VisitFields(this);
         if (item.Bytes > emptyBytes)
-            _meter.Take(item.Bytes - emptyBytes);
+            _heap.Meter.Take(item.Bytes - emptyBytes);
         return item;
     }
 
     private ZoneObject? ReadZone()
     {
-        _zoneOwners ??= new ListObject(_meter);
+        _zoneOwners ??= new ListObject(_heap.Meter);
         int number = _from.Number(_zoneOwners.Count, "the number of a zone");
         if (number == _zoneOwners.Count)
-            _zoneOwners.Add(_meter, ReadHidden());
-        _meter.Loop(Classes.Of(_zoneOwners[number]).Mro.Length);
+            _zoneOwners.Add(_heap, ReadHidden());
+        _heap.Meter.Loop(Classes.Of(_zoneOwners[number]).Mro.Length);
         return ZoneData.Rebuild(
             _zoneOwners[number],
             Read().Ref as ListObject ?? throw _from.Invalid("a zone without results")
@@ -253,13 +253,13 @@ internal sealed class DataReader : IFieldVisitor
         string name = _from.Text();
         ClassObject? type = FindClass(name);
         int count = _from.Count();
-        _meter.Loop(type?.Mro.Length ?? 0);
+        _heap.Meter.Loop(type?.Mro.Length ?? 0);
         // The sender chooses the name, which here may stand for a type whose objects have another representation, such
         // as list.
         bool hasPlainLayout = type?.Layout == Classes.Object || type?.Layout == ZoneObject.BaseType;
         if (type is not { IsBuiltIn: false } || !hasPlainLayout)
             return ReadRecord(name, count);
-        _meter.Take(InstanceObject.BytesFor(type));
+        _heap.Meter.Take(InstanceObject.BytesFor(type));
         var instance = new InstanceObject(type);
         for (; count > 0; count--)
         {
@@ -267,23 +267,23 @@ internal sealed class DataReader : IFieldVisitor
             // Names in shapes are not metered, so only the image's own strings may be stored there.
             string? own = _image?.FindString(attribute);
             if (own is null)
-                instance.ToDictionary(_meter);
-            instance.SetAttribute(_meter, own ?? attribute, Read());
+                instance.ToDictionary(_heap);
+            instance.SetAttribute(_heap, own ?? attribute, Read());
         }
         return instance;
     }
 
     private Value ReadRecord(string className, int count)
     {
-        var record = new DictObject(_meter, Classes.Record);
+        var record = new DictObject(_heap, Classes.Record);
         DictObject? hidden = null;
         for (; count > 0; count--)
         {
             string name = ReadName();
             if (!_isPublic || PublicForm.IsPublic(name))
-                record.Set(_meter, name, Read());
+                record.Set(_heap, name, Read());
             else
-                (hidden ??= new DictObject(_meter)).Set(_meter, name, ReadHidden());
+                (hidden ??= new DictObject(_heap)).Set(_heap, name, ReadHidden());
         }
         if (className == "UUID" && PublicForm.UuidText(record.Get("int")) is { } uuid)
             return uuid;
@@ -291,7 +291,7 @@ internal sealed class DataReader : IFieldVisitor
             return record;
         if (PublicForm.FractionText(className, hidden.Get) is { } fraction)
         {
-            _meter.Work((long)fraction.Length * fraction.Length / 256);
+            _heap.Meter.Work((long)fraction.Length * fraction.Length / 256);
             return fraction;
         }
         if (record.Count > 0)
@@ -304,7 +304,7 @@ internal sealed class DataReader : IFieldVisitor
     private string ReadName()
     {
         string name = _from.Text();
-        _meter.Take(32 + 2L * name.Length);
+        _heap.Meter.Take(32 + 2L * name.Length);
         return name;
     }
 
@@ -331,7 +331,7 @@ internal sealed class DataReader : IFieldVisitor
     public void Visit([NotNullIfNotNull(nameof(field))] ref Value[]? field)
     {
         int count = _from.Count() - 1;
-        field = count < 0 ? null : _meter.Scratch<Value>(count);
+        field = count < 0 ? null : _heap.Meter.Scratch<Value>(count);
         foreach (ref Value item in field.AsSpan())
             item = Read();
     }

@@ -47,6 +47,8 @@ internal sealed class ExceptionReader(ValueMachine values, Func<string, ClassObj
 
     private Meter Meter => values.Meter;
 
+    private Heap Heap => values.Heap;
+
     /// <summary>Returns the public attributes of a serialized exception that have a JSON form.</summary>
     public static Dictionary<string, JsonElement> AttributesOf(byte[] bytes)
     {
@@ -93,7 +95,7 @@ internal sealed class ExceptionReader(ValueMachine values, Func<string, ClassObj
     /// <exception cref="InvalidDataException">The data is corrupt.</exception>
     public ExceptionObject Read(byte[] bytes)
     {
-        TupleObject[] entries = EntriesOf(DataReader.ToValue(Meter, bytes));
+        TupleObject[] entries = EntriesOf(DataReader.ToValue(Heap, bytes));
         Meter.Take(ExceptionObject.Bytes * entries.Length);
         _exceptions = Array.ConvertAll(entries, entry => new ExceptionObject(NearestClassOf(entry)));
         foreach ((ExceptionObject exception, TupleObject entry) in _exceptions.Zip(entries))
@@ -131,25 +133,25 @@ internal sealed class ExceptionReader(ValueMachine values, Func<string, ClassObj
         exception.Context = ExceptionAt(entry[(int)ExceptionPart.Context]);
         exception.SuppressContext = entry[(int)ExceptionPart.SuppressesContext].Bits != 0;
         foreach ((string name, Value value) in MembersOf(entry, ExceptionPart.Attributes))
-            (exception.Attributes ??= new DictObject(Meter)).Set(Meter, name, Read(value));
-        DictObject details = exception.Details = new DictObject(Meter);
+            (exception.Attributes ??= new DictObject(Heap)).Set(Heap, name, Read(value));
+        DictObject details = exception.Details = new DictObject(Heap);
         foreach ((string name, Value value) in MembersOf(entry, ExceptionPart.Details))
-            details.Set(Meter, name, Read(value));
+            details.Set(Heap, name, Read(value));
 
         Value[] classes = ItemsOf(entry, ExceptionPart.Classes);
         bool isSameClass =
             classes is [{ String: { } first }, ..] && _classes.GetValueOrDefault(first) == exception.Class;
         // The next caller in the chain may have the class that this one lacks.
         if (!isSameClass && Array.TrueForAll(classes, name => name.String is not null))
-            details.Set(Meter, ExceptionWriter.RemoteClasses, new TupleObject(classes));
+            details.Set(Heap, ExceptionWriter.RemoteClasses, new TupleObject(classes));
         bool computesText = isSameClass && entry[(int)ExceptionPart.HasOwnArguments].Bits != 0;
         if (!computesText && entry[(int)ExceptionPart.Text].String is { } text)
-            details.Set(Meter, TasksModule.RemoteText, text);
+            details.Set(Heap, TasksModule.RemoteText, text);
         if (entry[(int)ExceptionPart.Traceback].String is { Length: > 0 } frames)
         {
             string traceback = $"raised in the program '{origin}':\n{frames}";
             Meter.Take(2L * traceback.Length);
-            details.Set(Meter, TasksModule.RemoteTraceback, traceback);
+            details.Set(Heap, TasksModule.RemoteTraceback, traceback);
         }
     }
 
@@ -163,14 +165,14 @@ internal sealed class ExceptionReader(ValueMachine values, Func<string, ClassObj
         switch (written.Ref)
         {
             case BytesObject data:
-                Value value = DataReader.ToValue(Meter, data.Bytes.ToArray(), findClass, values.Program);
+                Value value = DataReader.ToValue(Heap, data.Bytes.ToArray(), findClass, values.Program);
                 return value.IsBound ? value : Value.None;
             case TupleObject tuple when depth > 0:
                 return new TupleObject(Array.ConvertAll(tuple.Items.ToArray(), item => Read(item, depth - 1)));
             case ListObject list when depth > 0:
                 var copy = new ListObject(Meter, list.Count);
                 foreach (Value item in list.Items)
-                    copy.Add(Meter, Read(item, depth - 1));
+                    copy.Add(Heap, Read(item, depth - 1));
                 return copy;
             default:
                 return ExceptionAt(written) ?? throw Corrupt();

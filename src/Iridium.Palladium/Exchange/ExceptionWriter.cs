@@ -155,10 +155,10 @@ internal sealed class ExceptionWriter
         }
         if (value.Ref is TupleObject)
             return new TupleObject([.. written]);
-        var meter = Meter.Unlimited();
-        var copy = new ListObject(meter, written.Count);
+        var heap = Heap.Unlimited();
+        var copy = new ListObject(heap.Meter, written.Count);
         foreach (Value item in written)
-            copy.Add(meter, item);
+            copy.Add(heap, item);
         return copy;
     }
 

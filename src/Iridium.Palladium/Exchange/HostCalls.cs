@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using Iridium.Palladium.Errors;
 using Iridium.Palladium.Host;
 using Iridium.Palladium.Library.Modules.Dates;
 using Iridium.Palladium.Library.Modules.Programs;
@@ -110,7 +111,7 @@ internal sealed class HostCalls(
         if (call is { IsCompletedSuccessfully: true, Result: CallData data })
             return new HostResultData(data.Bytes, "", "");
         HostResultData converted = Charged(context, () =>
-            DataOf(ReplyFrom(call, result => functions.Reader.Read(new Meter(heapBytes, seed: 0), result), out _))
+            DataOf(ReplyFrom(call, result => functions.Reader.Read(new Heap(new Meter(heapBytes)), result), out _))
         );
         return converted with { Retry = (call.Exception?.InnerException as HostException)?.Retry };
     }
@@ -150,7 +151,7 @@ internal sealed class HostCalls(
         return DataOf(
             ReplyFrom(
                 Task.FromResult(result),
-                value => functions.Reader.Read(new Meter(heapBytes, seed: 0), value),
+                value => functions.Reader.Read(new Heap(new Meter(heapBytes)), value),
                 out _
             )
         );
@@ -165,7 +166,7 @@ internal sealed class HostCalls(
     }
 
     /// <summary>A failure holds the name until the program claims it.</summary>
-    private static string Shorten(string name) => name.Length > MaxNameLength ? name[..MaxNameLength] : name;
+    private static string Shorten(string name) => Excerpt.Of(name, MaxNameLength, ellipsis: "");
 
     private static HostCallRequest Describe(string name, HostRequest request, int maxBytes)
     {
@@ -329,10 +330,10 @@ internal sealed class HostCalls(
     /// <exception cref="OperationCanceledException">The host call was canceled.</exception>
     public HostReply ReplyFrom(Task<object?> call)
     {
-        Meter meter = machine.Values.Meter;
+        Heap heap = machine.Values.Heap;
         // A snapshot does not hold what the requesting instruction left unpaid, so the price of the reply must not
         // depend on it.
-        meter.BeginStep();
+        heap.Meter.BeginStep();
         HostReply reply = ReplyFrom(call, Read, out Exception? cause);
         if (cause is not null)
             _lastFailure = (new WeakReference(((FunctionReply.Failure)reply).Exception), cause);
@@ -340,8 +341,8 @@ internal sealed class HostCalls(
 
         Value Read(object? result) =>
             result is CallData data
-                ? DataReader.ToValue(meter, data.Bytes, findClass, machine.Values.Program)
-                : (functions?.Reader ?? ValueReader.For(Naming.Default)).Read(meter, result);
+                ? DataReader.ToValue(heap, data.Bytes, findClass, machine.Values.Program)
+                : (functions?.Reader ?? ValueReader.For(Naming.Default)).Read(heap, result);
     }
 
     /// <param name="cause">The .NET exception behind a failure of the function; otherwise null.</param>

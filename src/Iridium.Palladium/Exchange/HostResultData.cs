@@ -56,19 +56,19 @@ internal sealed record HostResultData(byte[]? Value, string Type, string Message
     /// <param name="timers">The number of each, and an object whose properties describe it.</param>
     public static HostResultData OfTimers(string program, IEnumerable<(long Number, object Description)> timers)
     {
-        var meter = Meter.Unlimited();
-        var list = new ListObject(meter);
+        var heap = Heap.Unlimited();
+        var list = new ListObject(heap.Meter);
         foreach ((long number, object description) in timers)
         {
-            var fields = (DictObject)ValueReader.For(Naming.Default).Read(meter, description).Ref!;
-            list.Add(meter, new PendingTimer(new TimerObject(program, number), fields));
+            var fields = (DictObject)ValueReader.For(Naming.Default).Read(heap, description).Ref!;
+            list.Add(heap, new PendingTimer(new TimerObject(program, number), fields));
         }
         return Of((Value)list);
     }
 
     /// <summary>Converts a .NET object with the default naming.</summary>
     public static HostResultData OfObject(object value) =>
-        Of(ValueReader.For(Naming.Default).Read(Meter.Unlimited(), value));
+        Of(ValueReader.For(Naming.Default).Read(Heap.Unlimited(), value));
 
     public static HostResultData Of(ExceptionObject raised) =>
         Error(raised.Class.Name, raised.Arguments.Count > 0 ? raised.Arguments[0].String ?? "" : "");

@@ -154,7 +154,7 @@ internal sealed class ProgramLoop
         visits--;
         if (!Exists || Variable(TasksModule.LoopModule, "operations").Ref is not DictObject operations)
             return (0, false);
-        bool isInFlight = operations.TryFind(Meter.Unlimited(), hostCall, out int index) && index >= 0;
+        bool isInFlight = operations.TryFind(Heap.Unlimited(), hostCall, out int index) && index >= 0;
         return isInFlight ? FindWaiter(operations.ItemAt(index).Ref as InstanceObject, ref visits) : (0, false);
     }
 
@@ -266,9 +266,9 @@ internal sealed class ProgramLoop
                 MarkCancelled(task, error);
         Replace(loop, "_dead_timers", 0);
         foreach (string name in (string[])["_tasks", "_calls", "_unretrieved", "_conditions"])
-            Replace(loop, name, new DictObject(Meter.Unlimited()));
+            Replace(loop, name, new DictObject(Heap.Unlimited()));
         if (SlotOf(TasksModule.LoopModule, "operations") is >= 0 and var slot)
-            Values.Globals[slot] = new DictObject(Meter.Unlimited());
+            Values.Globals[slot] = new DictObject(Heap.Unlimited());
     }
 
     /// <summary>Converts a time of the loop's clock to microseconds on the monotonic clock.</summary>
@@ -280,7 +280,7 @@ internal sealed class ProgramLoop
 
     internal bool IsTaskOfCall(InstanceObject task) =>
         Instance?.GetAttribute("_calls").Ref is DictObject calls
-        && calls.TryFind(Meter.Unlimited(), CallOf(task), out int index)
+        && calls.TryFind(Heap.Unlimited(), CallOf(task), out int index)
         && index >= 0
         && calls.ItemAt(index).Ref == task;
 
@@ -316,7 +316,7 @@ internal sealed class ProgramLoop
     private static void Replace(InstanceObject owner, string name, Value value)
     {
         if (owner.GetAttribute(name).IsBound)
-            owner.SetAttribute(Meter.Unlimited(), name, value);
+            owner.SetAttribute(Heap.Unlimited(), name, value);
     }
 
     private (long Call, bool IsMain) FindWaiter(InstanceObject? future, ref int visits)

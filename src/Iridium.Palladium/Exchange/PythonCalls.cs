@@ -45,14 +45,14 @@ internal sealed class PythonCalls(
     {
         _module = module;
         if (module.Length > 0)
-            Values.StartAt(module);
+            HostControl.StartAt(Values, module);
         else
             Set("__name__", name);
         Undo()?.BeginProgram(copy => copy.StartAt(module, name));
     }
 
     /// <summary>Selects the module again in a restored machine; see <see cref="StartAt"/>.</summary>
-    public void ResumeAt(string module) => Values.ResumeAt(_module = module);
+    public void ResumeAt(string module) => HostControl.ResumeAt(Values, _module = module);
 
     /// <summary>The program's event loop.</summary>
     public ProgramLoop Loop => field ??= new ProgramLoop(machine);
@@ -96,7 +96,7 @@ internal sealed class PythonCalls(
         try
         {
             for (int index = 0; index < values.Length; index++)
-                values[index] = _reader.Read(Values.Meter, arguments[index]);
+                values[index] = _reader.Read(Values.Heap, arguments[index]);
         }
         catch (Exception exceeded) when (Meter.FaultOf(exceeded) is { } fault)
         {
@@ -212,7 +212,7 @@ internal sealed class PythonCalls(
         Values.Meter.BeginInstruction();
         try
         {
-            return DataReader.ToValue(Values.Meter, data, _findClass ??= FindClass, Values.Program);
+            return DataReader.ToValue(Values.Heap, data, _findClass ??= FindClass, Values.Program);
         }
         catch (InvalidDataException)
         {
@@ -244,9 +244,9 @@ internal sealed class PythonCalls(
         {
             const int MaxFrames = 100;
             ValueMachine values = machine.Values!;
-            for (int up = 0; up < MaxFrames && up <= values.Depth; up++)
+            for (int up = 0; up < MaxFrames && up <= values.Stack.Depth; up++)
             {
-                if (values.Frames[values.Depth - up].Handled is not { } handled)
+                if (values.Stack.Frames[values.Stack.Depth - up].Handled is not { } handled)
                     continue;
                 HostResultData described = HostResultData.Of(handled);
                 return (described.Type, described.Message);
@@ -320,13 +320,13 @@ internal sealed class PythonCalls(
     {
         if (positional is [PythonArguments bound])
             return bound.Data;
-        Meter meter = HostMeter.Create();
-        var keywords = new DictObject(meter);
+        Heap heap = HostHeap.Create();
+        var keywords = new DictObject(heap);
         foreach ((string name, object? value) in named ?? [])
-            keywords.Set(meter, name, reader.Read(meter, value));
+            keywords.Set(heap, name, reader.Read(heap, value));
         var values = new Value[positional.Length];
         for (int index = 0; index < values.Length; index++)
-            values[index] = reader.Read(meter, positional[index]);
+            values[index] = reader.Read(heap, positional[index]);
         return DataWriter.ToBytes(new TupleObject(new TupleObject(values), keywords));
     }
 
@@ -371,11 +371,11 @@ internal sealed class PythonCalls(
     /// <inheritdoc cref="Meter.TotalBytes"/>
     internal long ChargedBytes => Values.Meter.TotalBytes;
 
-    /// <inheritdoc cref="ValueMachine.StackBytes"/>
-    internal long StackBytes => Values.StackBytes;
+    /// <inheritdoc cref="CallStack.Bytes"/>
+    internal long StackBytes => Values.Stack.Bytes;
 
-    /// <inheritdoc cref="ValueMachine.ReleaseGarbage"/>
-    internal void ReleaseGarbage() => Values.ReleaseGarbage();
+    /// <inheritdoc cref="HostControl.ReleaseGarbage"/>
+    internal void ReleaseGarbage() => HostControl.ReleaseGarbage(Values);
 
     private ClassObject? FindClass(string name) =>
         Identify(Values.Modules.Main, name).Ref as ClassObject
@@ -485,7 +485,7 @@ internal sealed class PythonCalls(
         Values.Meter.BeginInstruction();
         try
         {
-            Values.SetVariable(variable, _reader.Read(Values.Meter, value));
+            Values.SetVariable(variable, _reader.Read(Values.Heap, value));
         }
         catch (Exception exceeded) when (Meter.FaultOf(exceeded) is { } fault)
         {
@@ -581,7 +581,7 @@ internal sealed class PythonCalls(
     {
         if (_undo is not { CanUndo: true })
             return;
-        Values.Discard();
+        HostControl.Discard(Values);
         machine.RollBackTo(_undo.Rebuild(CallsOfCopy));
         ResumeAt(_module);
         _undo.Close();

@@ -47,31 +47,31 @@ internal sealed class ValueReader
     public static ValueReader For(JsonSerializerOptions options) =>
         Known.GetValue(options, static options => new ValueReader(options));
 
-    /// <param name="meter">The meter to charge for the copy.</param>
+    /// <param name="heap">The heap to charge for the copy.</param>
     /// <param name="item">Anything representable in JSON, or a date, bytes or a set.</param>
     /// <exception cref="ArgumentException">The object is cyclic or too deep.</exception>
-    public Value Read(Meter meter, object? item) => Read(meter, item, 0);
+    public Value Read(Heap heap, object? item) => Read(heap, item, 0);
 
-    private Value Read(Meter meter, object? item, int depth)
+    private Value Read(Heap heap, object? item, int depth)
     {
         Layout? none = null;
-        return Read(meter, item, depth, ref none);
+        return Read(heap, item, depth, ref none);
     }
 
-    /// <param name="meter">The meter to charge for the copy.</param>
+    /// <param name="heap">The heap to charge for the copy.</param>
     /// <param name="item">The object.</param>
     /// <param name="depth">The number of enclosing objects.</param>
     /// <param name="last">
     /// The layout of the previous object in the same member or list, which usually has the same type.
     /// </param>
-    private Value Read(Meter meter, object? item, int depth, ref Layout? last)
+    private Value Read(Heap heap, object? item, int depth, ref Layout? last)
     {
         switch (item)
         {
             case null:
                 return Value.None;
             case string text:
-                return NewString(meter, text);
+                return NewString(heap.Meter, text);
             case bool truth:
                 return truth;
             case int number:
@@ -82,40 +82,40 @@ internal sealed class ValueReader
                 return number;
         }
         if (depth >= MaxDepth)
-            return ReadOther(meter, item, depth);
+            return ReadOther(heap, item, depth);
         if (last is not { } layout || layout.Type != item.GetType())
         {
             if (!_recordsAndLists.TryGetValue(item.GetType(), out layout))
-                return ReadOther(meter, item, depth);
+                return ReadOther(heap, item, depth);
             last = layout;
         }
         return layout.Members is null
-            ? ReadList(meter, (IEnumerable)item, depth + 1, ref layout.OfItems)
-            : ReadMembers(meter, item, layout.Members, depth + 1);
+            ? ReadList(heap, (IEnumerable)item, depth + 1, ref layout.OfItems)
+            : ReadMembers(heap, item, layout.Members, depth + 1);
     }
 
-    private Value ReadOther(Meter meter, object item, int depth)
+    private Value ReadOther(Heap heap, object item, int depth)
     {
         switch (item)
         {
             case float number:
                 return (double)number;
             case decimal number:
-                return NewDecimal(meter, number);
+                return NewDecimal(heap.Meter, number);
             case BigInteger number:
-                return NewInteger(meter, number);
+                return NewInteger(heap.Meter, number);
             case ulong or UInt128 or Int128:
-                return ParseInteger(meter, item.ToString()!);
+                return ParseInteger(heap.Meter, item.ToString()!);
             case byte or sbyte or short or ushort or uint:
                 return Convert.ToInt64(item, CultureInfo.InvariantCulture);
             case char or Guid or Uri:
-                return NewString(meter, item.ToString()!);
+                return NewString(heap.Meter, item.ToString()!);
             case Enum:
-                return Read(meter, JsonSerializer.SerializeToElement(item, item.GetType(), _options), depth);
+                return Read(heap, JsonSerializer.SerializeToElement(item, item.GetType(), _options), depth);
             case byte[] bytes:
-                return NewBytes(meter, bytes);
+                return NewBytes(heap.Meter, bytes);
             case ReadOnlyMemory<byte> bytes:
-                return NewBytes(meter, bytes.Span);
+                return NewBytes(heap.Meter, bytes.Span);
             case DateTime time:
                 return new DateTimeObject(
                     time.Ticks / TicksOfMicrosecond,
@@ -133,11 +133,11 @@ internal sealed class ValueReader
             case TimeSpan time:
                 return TimeDeltaObject.Of(0, time.Ticks / TicksOfMicrosecond);
             case JsonElement json:
-                return ReadDocument(meter, json, depth);
+                return ReadDocument(heap, json, depth);
             case JsonDocument json:
-                return ReadDocument(meter, json.RootElement, depth);
+                return ReadDocument(heap, json.RootElement, depth);
             case JsonNode json:
-                return ReadDocument(meter, JsonSerializer.SerializeToElement(json, _options), depth);
+                return ReadDocument(heap, JsonSerializer.SerializeToElement(json, _options), depth);
         }
         if (depth == MaxDepth)
             throw new ArgumentException(
@@ -147,31 +147,31 @@ internal sealed class ValueReader
         {
             if (!offered.Type.IsInstanceOfType(item))
                 continue;
-            DictObject fields = ReadMembers(meter, item, MembersOf(offered.Type) ?? [], depth + 1);
+            DictObject fields = ReadMembers(heap, item, MembersOf(offered.Type) ?? [], depth + 1);
             return new Library.Modules.Programs.HostObject(offered.Name, offered.MethodNames, fields)
             {
                 Original = item,
             };
         }
         if (item is IDictionary table)
-            return ReadTable(meter, table, depth + 1);
+            return ReadTable(heap, table, depth + 1);
         if (item is ITuple tuple)
-            return ReadTuple(meter, tuple, depth + 1);
+            return ReadTuple(heap, tuple, depth + 1);
         Member[]? members = MembersOf(item.GetType());
         // Let the type's JSON converter decide.
         if (members is null && item is not IEnumerable)
-            return Read(meter, JsonSerializer.SerializeToElement(item, item.GetType(), _options), depth + 1);
+            return Read(heap, JsonSerializer.SerializeToElement(item, item.GetType(), _options), depth + 1);
         if (members is null && IsSet(item.GetType()))
-            return ReadSet(meter, (IEnumerable)item, depth + 1);
+            return ReadSet(heap, (IEnumerable)item, depth + 1);
         _recordsAndLists[item.GetType()] = new Layout(item.GetType(), members);
-        return Read(meter, item, depth);
+        return Read(heap, item, depth);
     }
 
-    private Value ReadDocument(Meter meter, JsonElement json, int depth)
+    private Value ReadDocument(Heap heap, JsonElement json, int depth)
     {
         try
         {
-            return Read(meter, json, depth);
+            return Read(heap, json, depth);
         }
         // A document can hold an escape of half a surrogate pair, which is found only when the string is read.
         catch (InvalidOperationException invalid) when (invalid is not ObjectDisposedException)
@@ -180,12 +180,12 @@ internal sealed class ValueReader
         }
     }
 
-    private Value Read(Meter meter, JsonElement json, int depth, DictObject? before = null)
+    private Value Read(Heap heap, JsonElement json, int depth, DictObject? before = null)
     {
         switch (json.ValueKind)
         {
             case JsonValueKind.String:
-                return NewString(meter, json.GetString()!);
+                return NewString(heap.Meter, json.GetString()!);
             case JsonValueKind.True:
                 return true;
             case JsonValueKind.False:
@@ -194,27 +194,27 @@ internal sealed class ValueReader
                 return number;
             case JsonValueKind.Number:
                 string digits = json.GetRawText();
-                return digits.AsSpan().ContainsAny('.', 'e', 'E') ? json.GetDouble() : ParseInteger(meter, digits);
+                return digits.AsSpan().ContainsAny('.', 'e', 'E') ? json.GetDouble() : ParseInteger(heap.Meter, digits);
             case JsonValueKind.Array:
-                var list = new ListObject(meter, json.GetArrayLength());
+                var list = new ListObject(heap.Meter, json.GetArrayLength());
                 foreach (JsonElement item in json.EnumerateArray())
-                    list.Add(meter, Read(meter, item, depth + 1, list.Count > 0 ? list[^1].Ref as DictObject : null));
+                    list.Add(heap, Read(heap, item, depth + 1, list.Count > 0 ? list[^1].Ref as DictObject : null));
                 return list;
             case JsonValueKind.Object:
-                return ReadObject(meter, json, depth, before);
+                return ReadObject(heap, json, depth, before);
             default:
                 return Value.None;
         }
     }
 
     /// <summary>Reuses the keys of the previous object, because most objects in an array have the same ones.</summary>
-    private DictObject ReadObject(Meter meter, JsonElement json, int depth, DictObject? before)
+    private DictObject ReadObject(Heap heap, JsonElement json, int depth, DictObject? before)
     {
-        var record = new DictObject(meter, Classes.Record);
-        record.Reserve(meter, json.GetPropertyCount());
+        var record = new DictObject(heap, Classes.Record);
+        record.Reserve(heap.Meter, json.GetPropertyCount());
         foreach (JsonProperty member in json.EnumerateObject())
         {
-            Value item = Read(meter, member.Value, depth + 1);
+            Value item = Read(heap, member.Value, depth + 1);
             ReadOnlySpan<byte> name = JsonMarshal.GetRawUtf8PropertyName(member);
             bool hasSameKey =
                 before is not null
@@ -224,33 +224,33 @@ internal sealed class ValueReader
             if (!hasSameKey)
                 before = null;
             if (before is null)
-                record.TrySet(meter, NewString(meter, member.Name), item);
+                record.TrySet(heap, NewString(heap.Meter, member.Name), item);
             else
-                record.AddFrom(meter, before, record.Count, item);
+                record.AddFrom(heap.Meter, before, record.Count, item);
         }
         if (before is not null)
-            record.ShareRecentKeys(meter);
+            record.ShareRecentKeys(heap);
         return record;
     }
 
-    private DictObject ReadTable(Meter meter, IDictionary table, int depth)
+    private DictObject ReadTable(Heap heap, IDictionary table, int depth)
     {
-        var record = new DictObject(meter, Classes.Record);
-        record.Reserve(meter, table.Count);
+        var record = new DictObject(heap, Classes.Record);
+        record.Reserve(heap.Meter, table.Count);
         for (IDictionaryEnumerator entry = table.GetEnumerator(); entry.MoveNext(); )
         {
-            if (!record.TrySet(meter, Read(meter, entry.Key, depth), Read(meter, entry.Value, depth)))
+            if (!record.TrySet(heap, Read(heap, entry.Key, depth), Read(heap, entry.Value, depth)))
                 throw new ArgumentException($"{entry.Key.GetType().Name} cannot be a key.");
         }
         return record;
     }
 
-    private TupleObject ReadTuple(Meter meter, ITuple tuple, int depth)
+    private TupleObject ReadTuple(Heap heap, ITuple tuple, int depth)
     {
         var items = new Value[tuple.Length];
         for (int index = 0; index < items.Length; index++)
-            items[index] = Read(meter, tuple[index], depth);
-        meter.Take(TupleObject.BytesFor(items.Length));
+            items[index] = Read(heap, tuple[index], depth);
+        heap.Meter.Take(TupleObject.BytesFor(items.Length));
         return new TupleObject(items);
     }
 
@@ -258,39 +258,39 @@ internal sealed class ValueReader
     /// Optimized from the first call, because a host passes thousands of objects before .NET would optimize it.
     /// </remarks>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    private DictObject ReadMembers(Meter meter, object item, Member[] members, int depth)
+    private DictObject ReadMembers(Heap heap, object item, Member[] members, int depth)
     {
-        var record = new DictObject(meter, Classes.Record);
-        record.Reserve(meter, members.Length);
+        var record = new DictObject(heap, Classes.Record);
+        record.Reserve(heap.Meter, members.Length);
         foreach (Member member in members)
         {
             object? value = member.Get(item);
             // The serializer has checked that the names differ.
             if (member.IsWritten?.Invoke(item, value) != false)
                 record.Add(
-                    meter,
+                    heap.Meter,
                     member.Name,
-                    PlainData.HashString(member.Name, meter.Heap.Seed),
-                    value is string text ? NewString(meter, text) : Read(meter, value, depth, ref member.OfValue)
+                    PlainData.HashString(member.Name, heap.Seed),
+                    value is string text ? NewString(heap.Meter, text) : Read(heap, value, depth, ref member.OfValue)
                 );
         }
         return record;
     }
 
-    private ListObject ReadList(Meter meter, IEnumerable items, int depth, ref Layout? last)
+    private ListObject ReadList(Heap heap, IEnumerable items, int depth, ref Layout? last)
     {
-        var list = new ListObject(meter, items is ICollection { Count: var count } ? count : 0);
+        var list = new ListObject(heap.Meter, items is ICollection { Count: var count } ? count : 0);
         foreach (object? item in items)
-            list.Add(meter, Read(meter, item, depth, ref last));
+            list.Add(heap, Read(heap, item, depth, ref last));
         return list;
     }
 
-    private SetObject ReadSet(Meter meter, IEnumerable items, int depth)
+    private SetObject ReadSet(Heap heap, IEnumerable items, int depth)
     {
-        var set = new SetObject(meter);
+        var set = new SetObject(heap);
         Layout? last = null;
-        foreach (Value item in ReadList(meter, items, depth, ref last).Items)
-            if (!set.TryAdd(meter, item))
+        foreach (Value item in ReadList(heap, items, depth, ref last).Items)
+            if (!set.TryAdd(heap, item))
                 throw new ArgumentException($"An item of {items.GetType().Name} cannot be in a set.");
         return set;
     }

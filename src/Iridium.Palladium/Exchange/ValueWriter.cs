@@ -438,7 +438,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     {
         if (!double.IsFinite(number))
             return number.ToString(CultureInfo.InvariantCulture);
-        var text = new TextBuffer(Meter.Unlimited());
+        var text = new TextBuffer(Heap.Unlimited());
         FloatText.AppendShortest(ref text, number);
         return text.Finish();
     }
@@ -522,7 +522,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     private static TimeSpan Ticks(TimeDeltaObject duration) =>
         new(checked((long)duration.Total * TimeSpan.TicksPerMicrosecond));
 
-    private static string TextOf(DecimalObject number) => DecimalText.Of(Meter.Unlimited(), number);
+    private static string TextOf(DecimalObject number) => DecimalText.Of(Heap.Unlimited(), number);
 
     private static string Describe(Value value) =>
         value.Ref is HeapObject ? $"A {Classes.Of(value).FullName}" : value.ToString();

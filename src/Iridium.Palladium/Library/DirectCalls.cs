@@ -25,7 +25,7 @@ internal static class DirectCalls
             call.Work(1);
             if (Apply(ref call, function, item) is not { IsBound: true } result)
                 return null;
-            results.Add(call.Meter, result);
+            results.Add(call.Heap, result);
         }
         return results;
     }
@@ -48,13 +48,13 @@ internal static class DirectCalls
                 Function.Ref: NativeFunction { Owner: "dict", Name: "get" or "__getitem__" },
                 Self.Ref: DictObject dict
             }:
-                return dict.TryFind(call.Meter, item, out int index) && index >= 0 ? dict.ItemAt(index) : default;
+                return dict.TryFind(call.Heap, item, out int index) && index >= 0 ? dict.ItemAt(index) : default;
             case NativeFunction { FastPath: FastPath.Length }
                 when item.Object is { Class.IsBuiltIn: true, PlainLength: >= 0 and var length }:
                 return length;
             case NativeFunction native when item.Object is null && IsPure(native, item):
                 return TryRun(ref call, native, item, default);
-            case ClassObject type when type == Classes.Str && call.Machine.StringOf(item) is { } text:
+            case ClassObject type when type == Classes.Str && Strings.StringOf(call.Machine, item) is { } text:
                 return text;
             case ClassObject type
                 when item.Object is null && (type == Classes.Int || type == Classes.Float || type == Classes.Str):

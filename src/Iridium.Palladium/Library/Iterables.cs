@@ -42,7 +42,7 @@ internal static class Iterables
                     return true;
             }
         }
-        if (call.Machine.TryCollect(source) is not { } collected)
+        if (Iteration.TryCollect(call.Machine, source) is not { } collected)
             return false;
         items = collected;
         return true;
@@ -55,16 +55,16 @@ internal static class Iterables
     {
         if (source.Ref is not (IteratorObject or NativeIterator { IsPlain: true, Class.IsBuiltIn: true } or string))
             return TryTake(ref call, source, out ReadOnlySpan<Value> items) ? new ListObject(call.Meter, items) : null;
-        Value iterator = call.Machine.TryIterate(source);
+        Value iterator = Iteration.TryIterate(call.Machine, source);
         var list = new ListObject(call.Meter, ListObject.CapacityFor(iterator) is > 0 and var known ? known : 8);
         var native = iterator.Ref as NativeIterator;
         while (true)
         {
             Value item = native?.TakePlain(call.Meter) ?? default;
-            if (!item.IsBound && !call.Machine.TryNext(iterator, out item))
+            if (!item.IsBound && !Iteration.TryNext(call.Machine, iterator, out item))
                 break;
             call.Work(1);
-            list.Add(call.Meter, item);
+            list.Add(call.Heap, item);
         }
         return call.Machine.Outcome == NativeOutcome.Nothing ? list : null;
     }
@@ -74,7 +74,7 @@ internal static class Iterables
     {
         iterator = source.Ref is DequeObject { Class.IsBuiltIn: true } deque
             ? call.Meter.TakeObject(new DequeIterator(deque, isReversed: false))
-            : call.Machine.TryIterate(source);
+            : Iteration.TryIterate(call.Machine, source);
         return iterator.Ref is IteratorObject or NativeIterator { IsPlain: true };
     }
 

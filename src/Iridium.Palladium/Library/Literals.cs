@@ -20,7 +20,7 @@ internal static class Literals
     [Bounded("A float has at most 24 characters.")]
     public static string Of(double number)
     {
-        var buffer = new TextBuffer(Meter.Unlimited());
+        var buffer = new TextBuffer(Heap.Unlimited());
         Append(ref buffer, number);
         return buffer.Finish();
     }
@@ -31,7 +31,7 @@ internal static class Literals
     [Bounded("It quotes at most MaxQuotedLength characters.")]
     public static string Of(string text)
     {
-        var buffer = new TextBuffer(Meter.Unlimited());
+        var buffer = new TextBuffer(Heap.Unlimited());
         Append(ref buffer, text.Length > MaxQuotedLength ? $"{text.AsSpan(0, MaxQuotedLength)}..." : text);
         return buffer.Finish();
     }
@@ -40,7 +40,7 @@ internal static class Literals
     [Bounded("It quotes at most MaxQuotedLength characters.")]
     public static string Of(ReadOnlySpan<byte> bytes)
     {
-        var buffer = new TextBuffer(Meter.Unlimited());
+        var buffer = new TextBuffer(Heap.Unlimited());
         Append(ref buffer, bytes.Length > MaxQuotedLength ? (byte[])[.. bytes[..MaxQuotedLength], .. "..."u8] : bytes);
         return buffer.Finish();
     }
@@ -60,7 +60,7 @@ internal static class Literals
 
     public static void Append(ref TextBuffer buffer, string text)
     {
-        buffer.Meter.Scan<byte>(text.Length);
+        buffer.Heap.Meter.Scan<byte>(text.Length);
         char quote = text.Contains('\'') && !text.Contains('"') ? '"' : '\'';
         buffer.Append(quote);
         ReadOnlySpan<char> rest = text;
@@ -73,7 +73,7 @@ internal static class Literals
             {
                 special++;
                 if (special % 8 == 0)
-                    buffer.Meter.Work(8);
+                    buffer.Heap.Meter.Work(8);
                 index += AppendSpecial(ref buffer, rest[index..], quote);
             } while (index < rest.Length && !Plain.Contains(rest[index]));
             rest = rest[index..];
@@ -84,7 +84,7 @@ internal static class Literals
 
     public static void Append(ref TextBuffer buffer, ReadOnlySpan<byte> bytes)
     {
-        buffer.Meter.WorkInBulk(bytes.Length / 2);
+        buffer.Heap.Meter.WorkInBulk(bytes.Length / 2);
         char quote = bytes.Contains((byte)'\'') && !bytes.Contains((byte)'"') ? '"' : '\'';
         buffer.Append('b');
         buffer.Append(quote);
@@ -136,13 +136,13 @@ internal static class Literals
     }
 
     /// <summary>Escapes the non-ASCII characters in a repr, like <c>ascii()</c>.</summary>
-    public static string ToAscii(Meter meter, string text)
+    public static string ToAscii(Heap heap, string text)
     {
-        meter.Scan<byte>(text.Length);
+        heap.Meter.Scan<byte>(text.Length);
         if (Ascii.IsValid(text))
             return text;
-        meter.WorkInBulk(text.Length / 2);
-        var buffer = new TextBuffer(meter);
+        heap.Meter.WorkInBulk(text.Length / 2);
+        var buffer = new TextBuffer(heap);
         for (int offset = 0; offset < text.Length; offset++)
         {
             if (text[offset] < 0x80)

@@ -11,14 +11,14 @@ internal static class Sorting
     private const int ShortRun = 24;
 
     /// <summary>Sorts items by their keys.</summary>
-    /// <param name="meter">The meter to charge.</param>
+    /// <param name="heap">The heap to charge.</param>
     /// <param name="keys">The key of each item, or the items themselves.</param>
     /// <param name="items">The items to sort.</param>
     /// <param name="isReversed">Whether to sort in descending order.</param>
     /// <param name="raises">Whether unorderable keys raise a TypeError instead of returning false.</param>
     /// <returns>False, with no change, if comparing the keys needs user code.</returns>
     public static bool TrySort(
-        Meter meter,
+        Heap heap,
         ReadOnlySpan<Value> keys,
         Span<Value> items,
         bool isReversed,
@@ -27,14 +27,14 @@ internal static class Sorting
     {
         if (items.Length < 2)
             return true;
-        meter.Work((long)items.Length * BitOperations.Log2((uint)items.Length) / 2);
+        heap.Meter.Work((long)items.Length * BitOperations.Log2((uint)items.Length) / 2);
         // Where a NaN ends up depends on the order of the comparisons, and the prelude has CPython's.
         if (!raises && HasNaN(keys))
             return false;
         if (keys[0].Object is { Class: { HasUserOrdering: true, GeneratedMethods.Less: null } })
             return false;
         Span<Entry> entries =
-            items.Length <= ShortRun ? stackalloc Entry[ShortRun] : meter.Scratch<Entry>(items.Length);
+            items.Length <= ShortRun ? stackalloc Entry[ShortRun] : heap.Meter.Scratch<Entry>(items.Length);
         entries = entries[..items.Length];
         SortRank.Kind kind = SortRank.KindOf(keys, out bool isExact);
         for (int index = 0; index < entries.Length; index++)
@@ -45,15 +45,15 @@ internal static class Sorting
         bool hasFailed = false;
         try
         {
-            var order = new Order(meter, isExact ? default : keys, isReversed, raises, ref hasFailed);
+            var order = new Order(heap, isExact ? default : keys, isReversed, raises, ref hasFailed);
             if (entries.Length <= ShortRun)
                 ExtendRun(entries, 0, order);
             else
-                Merge(meter, entries, order);
+                Merge(heap.Meter, entries, order);
         }
         catch (ProgramError) when (!raises)
         {
-            meter.ChargeThrow();
+            heap.Meter.ChargeThrow();
             return false;
         }
         // The prelude compares in CPython's order, so its error names the same two keys.
@@ -201,7 +201,7 @@ internal static class Sorting
     /// Once a comparison has failed, no key is less than another, so the sort ends soon.
     /// </summary>
     private readonly ref struct Order(
-        Meter meter,
+        Heap heap,
         ReadOnlySpan<Value> keys,
         bool isReversed,
         bool raises,
@@ -224,8 +224,8 @@ internal static class Sorting
                 return false;
             Value first = _keys[isReversed ? right : left];
             Value second = _keys[isReversed ? left : right];
-            meter.Work(1);
-            if (PlainData.TryLess(meter, first, second, out bool less))
+            heap.Meter.Work(1);
+            if (PlainData.TryLess(heap, first, second, out bool less))
                 return less;
             if (raises && !Classes.Of(first).HasUserOrdering && !Classes.Of(second).HasUserOrdering)
                 throw ProgramErrors.Type(PlainData.DescribeUnordered(first, second, "<"));

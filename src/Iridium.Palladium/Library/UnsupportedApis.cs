@@ -45,10 +45,10 @@ internal static class UnsupportedApis
         ClassObject[] types = (target.Ref as ClassObject ?? Classes.Of(target)).Mro;
         foreach (ClassObject type in types.AsSpan(Math.Max(0, types.Length - MaxAncestors)))
         {
-            if (
+            bool isKnown =
                 type is { Module: not "__main__", Name.Length: <= MaxClassNameLength }
-                && ByLastName.Value.Contains((type.Name, name))
-            )
+                && ByLastName.Value.Contains((type.Name, name));
+            if (isKnown)
                 return true;
         }
         return false;

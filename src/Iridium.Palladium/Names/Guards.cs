@@ -55,10 +55,10 @@ internal sealed class Guards(SourceText source)
 
     public bool IsFeatureTest(Expression test)
     {
-        if (
+        bool isEmptyOrTooLong =
             test.Span.Start >= test.Span.End
-            || test.Span.End > Math.Min(source.Text.Length, test.Span.Start + MaxTestLength)
-        )
+            || test.Span.End > Math.Min(source.Text.Length, test.Span.Start + MaxTestLength);
+        if (isEmptyOrTooLong)
             return false;
         ReadOnlySpan<char> text = source.Text.AsSpan(test.Span.Start..test.Span.End);
         foreach (string word in FeatureTests)

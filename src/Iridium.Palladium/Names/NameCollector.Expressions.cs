@@ -54,7 +54,7 @@ internal sealed partial class NameCollector
         // The instruction will hold the mangled name.
         Mangle(attribute.Id);
         if (attribute.Id == "__import__")
-            Require(ValueMachine.ImportModule, attribute.Id);
+            Require(Imports.ImportModule, attribute.Id);
         table.Attributes.Add(new FoundAttribute(attribute, _scope));
         NoteAttribute(attribute.Value, attribute.Id);
         if (InternalsUses.Contains(attribute.Id))
@@ -191,7 +191,7 @@ internal sealed partial class NameCollector
         _scope.Use(Mangle(name), NameUse.Read);
         _topLevel.Reads.Add(name);
         if (name == "__import__" && !isOfLibrary)
-            Require(ValueMachine.ImportModule, name);
+            Require(Imports.ImportModule, name);
         if (name == "open")
             Require("io", name);
         // Zero-argument super() refers to the enclosing class.

@@ -100,10 +100,10 @@ internal sealed class QueryCompiler
     private static ImmutableArray<int> ReadsOf(SourceModule query, string expression, ProgramCode program, int main)
     {
         string[] names = [.. query.Names.Reads.Select(read => read.Name).Distinct()];
-        if (
+        bool mayReadAnyName =
             expression.Contains("__", StringComparison.Ordinal)
-            || names.Any(name => name is "globals" or "locals" or "vars" or "dir")
-        )
+            || names.Any(name => name is "globals" or "locals" or "vars" or "dir");
+        if (mayReadAnyName)
             return default;
         // A name without a slot is local to a comprehension or a lambda.
         return [.. names.Select(name => program.SlotOf(main, name)).Where(slot => slot >= 0)];

@@ -141,7 +141,7 @@ internal sealed class QueryEvaluation
         var state = new ByteWriter();
         if (!SnapshotWriter.TryWriteValues(original, variables, state))
             return null;
-        Values.Meter.Heap.Seed = original.Meter.Heap.Seed;
+        Values.Heap.Seed = original.Heap.Seed;
         foreach (
             (int index, Value copied) in SnapshotReader.ReadValues(Values, new ByteReader(state.ToBytes())).Index()
         )

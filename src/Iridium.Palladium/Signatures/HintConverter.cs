@@ -58,7 +58,7 @@ internal sealed partial class HintConverter
     /// <summary>Parsing a number takes quadratic time. CPython has the same limit.</summary>
     private const int MaxDigits = 4300;
 
-    private readonly Meter _meter = HostMeter.Create();
+    private readonly Heap _heap = HostHeap.Create();
     private readonly ValueReader _reader = ValueReader.For(Naming.Default);
     private Func<string> _problem = () => "";
     private string _path = "";
@@ -95,7 +95,7 @@ internal sealed partial class HintConverter
             (TypeHint.Scalar scalar, _) when ConvertScalar(scalar.Kind, json) is { IsBound: true } value =>
                 new Converted(value),
             (TypeHint.Literal literal, _) when literal.Values.Any(value => IsEqual(value, json)) => new Converted(
-                _reader.Read(_meter, json)
+                _reader.Read(_heap, json)
             ),
             (TypeHint.Union union, _) => ConvertUnion(union, json),
             (TypeHint.Collection collection, JsonValueKind.Array) => Collect(
@@ -137,16 +137,16 @@ internal sealed partial class HintConverter
                 return new Converted(new TupleObject([.. items.Select(item => item.Value)]));
             if (type == "list")
             {
-                var list = new ListObject(_meter, items.Count);
+                var list = new ListObject(_heap.Meter, items.Count);
                 foreach (Converted item in items)
-                    list.Add(_meter, item.Value);
+                    list.Add(_heap, item.Value);
                 return new Converted(list);
             }
             if (type == "dict")
             {
-                var dict = new DictObject(_meter);
+                var dict = new DictObject(_heap);
                 int index = 0;
-                while (index < items.Count && dict.TrySet(_meter, items[index].Value, items[index + 1].Value))
+                while (index < items.Count && dict.TrySet(_heap, items[index].Value, items[index + 1].Value))
                     index += 2;
                 if (index == items.Count)
                     return new Converted(dict);
@@ -189,8 +189,8 @@ internal sealed partial class HintConverter
             (ScalarKind.None, JsonValueKind.Null)
             or
             (ScalarKind.String, JsonValueKind.String)
-            or (ScalarKind.Boolean, JsonValueKind.True or JsonValueKind.False) => _reader.Read(_meter, json),
-            (ScalarKind.Integer, JsonValueKind.Number) when IsWrittenAsInteger(json) => _reader.Read(_meter, json),
+            or (ScalarKind.Boolean, JsonValueKind.True or JsonValueKind.False) => _reader.Read(_heap, json),
+            (ScalarKind.Integer, JsonValueKind.Number) when IsWrittenAsInteger(json) => _reader.Read(_heap, json),
             (ScalarKind.Integer, JsonValueKind.Number)
                 when json.TryGetDouble(out double whole) && double.IsInteger(whole) && Math.Abs(whole) < 1L << 53 =>
                 (long)whole,
@@ -202,7 +202,7 @@ internal sealed partial class HintConverter
             (ScalarKind.Decimal, JsonValueKind.Number) => ParseScalar(kind, json.GetRawText()),
             (ScalarKind.TimeDelta, JsonValueKind.Number)
                 when json.TryGetDouble(out double seconds) && Math.Abs(seconds) < 1e11 => _reader.Read(
-                _meter,
+                _heap,
                 TimeSpan.FromSeconds(seconds)
             ),
             (ScalarKind.Bytes, JsonValueKind.String) when json.TryGetBytesFromBase64(out byte[]? bytes) =>
@@ -220,7 +220,7 @@ internal sealed partial class HintConverter
             return kind switch
             {
                 ScalarKind.Decimal
-                    when DecimalText.Parse(_meter, text) is { } number
+                    when DecimalText.Parse(_heap.Meter, text) is { } number
                         && (number.IsFinite || text is "NaN" or "Infinity" or "-Infinity") => number,
                 ScalarKind.DateTime when IsoText.TryParse(text, out DateTimeObject? moment, out _) => moment!,
                 ScalarKind.Date when IsoText.TryParseDate(text, out int day, out _) => new DateObject(day),
@@ -229,7 +229,7 @@ internal sealed partial class HintConverter
                 ScalarKind.TimeDelta
                     when text.Contains(':')
                         && TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out TimeSpan span) =>
-                    _reader.Read(_meter, span),
+                    _reader.Read(_heap, span),
                 _ => default(Value),
             };
         }

@@ -59,7 +59,7 @@ internal static class NameSuggestion
     private static bool HasAttribute(ValueMachine machine, InstanceObject self, string name)
     {
         // A search of many classes has a price, which the program must not pay.
-        using (machine.Inspect(Meter.Unlimited()))
+        using (machine.Inspect(Heap.Unlimited()))
             return self.GetAttribute(name).IsBound || machine.Members.FindMember(self.Class, name).IsBound;
     }
 

@@ -28,13 +28,13 @@ public sealed record PythonLocation(string File, int Line, int Depth, string Sou
             .TakeWhile(call => values.Program.Modules[values.Program.Functions[call.Function].Code.Module].IsLibrary)
             .Count();
         var variables =
-            library < values.Depth
-                ? Named(values.Introspection.LocalsOf(values.Depth - library, HostMeter.Create()))
+            library < values.Stack.Depth
+                ? Named(values.Introspection.LocalsOf(values.Stack.Depth - library, HostHeap.Create()))
                 : [];
         if (withGlobals)
         {
             variables = variables
-                .UnionBy(Named(values.Modules.GlobalsOf(values.Modules.Main, HostMeter.Create())), one => one.Name)
+                .UnionBy(Named(values.Modules.GlobalsOf(values.Modules.Main, HostHeap.Create())), one => one.Name)
                 .Where(one => one.Value.Ref is not (FunctionObject or NativeFunction or ClassObject or ModuleObject));
         }
         return variables.Select(one => (one.Name, ValuePreview.Of(values, one.Value)));

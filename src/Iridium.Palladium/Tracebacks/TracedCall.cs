@@ -46,7 +46,7 @@ internal sealed record TracedCall(ModuleCode Module, CodePosition Position, stri
             // The last entry is the outermost frame that still exists.
             int depth = count - index;
             string values =
-                isFirst && isLast && depth <= machine.Depth
+                isFirst && isLast && depth <= machine.Stack.Depth
                     ? ValuesIn(machine, body.Code, depth, CodeAt(module, position, position.EndLine))
                     : "";
             yield return new TracedCall(module, position, values);
@@ -72,7 +72,7 @@ internal sealed record TracedCall(ModuleCode Module, CodePosition Position, stri
 
     private static string ValuesIn(ValueMachine machine, FunctionCode function, int depth, string code)
     {
-        DictObject locals = machine.Introspection.LocalsOf(depth, HostMeter.Create());
+        DictObject locals = machine.Introspection.LocalsOf(depth, HostHeap.Create());
         var text = new StringBuilder();
         int shown = 0;
         foreach ((string name, string? attribute) in NamesInCode.Of(code))

@@ -224,12 +224,12 @@ internal sealed class ValuePreview(ValueMachine machine, Func<InstanceObject, (s
     /// <summary>Formats a value that the library can format without user code.</summary>
     private string Write(Value value)
     {
-        var meter = new Meter(MaxBytes, seed: 0, maxWork: Math.Max(MaxCharacters * 4, _workLeft));
-        var buffer = new TextBuffer(meter);
+        var heap = new Heap(new Meter(MaxBytes, maxWork: Math.Max(MaxCharacters * 4, _workLeft)));
+        var buffer = new TextBuffer(heap);
         bool isWhole;
         try
         {
-            using (machine.Inspect(meter))
+            using (machine.Inspect(heap))
                 isWhole = Representation.TryAppend(ref buffer, machine, value);
         }
         catch (Exception fault)
@@ -246,9 +246,9 @@ internal sealed class ValuePreview(ValueMachine machine, Func<InstanceObject, (s
         if (value.String is null)
             text = text.Replace(" at 0x0>", ">", StringComparison.Ordinal);
         // Releasing the buffer is charged too, and must not fail.
-        meter.MaxWork = Vm.Isa.Limits.DefaultInstructionFuel;
+        heap.Meter.MaxWork = Vm.Isa.Limits.DefaultInstructionFuel;
         buffer.Release();
-        _workLeft -= meter.Debt + (isWhole ? 0 : FailurePrice);
+        _workLeft -= heap.Meter.Debt + (isWhole ? 0 : FailurePrice);
         return text;
     }
 

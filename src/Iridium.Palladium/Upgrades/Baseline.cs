@@ -1,3 +1,4 @@
+using Iridium.Vm.Linking;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
@@ -60,7 +61,7 @@ internal sealed class Baseline
     public static IReadOnlyList<HeapObject> ObjectsOf(ValueMachine machine)
     {
         var walker = new HeapWalker(machine);
-        machine.Visit(walker);
+        MachineFields.Visit(machine, walker);
         walker.Walk();
         return walker.Objects;
     }
@@ -112,7 +113,7 @@ internal sealed class Baseline
         }
         catch (UpgradeRejection)
         {
-            machine.Values.DropExecution();
+            ExecutionTransfer.Drop(machine.Values);
         }
         runner.BeginStep();
         return machine;

@@ -1,5 +1,6 @@
 using Iridium.Palladium.Analysis;
 using Iridium.Palladium.Errors;
+using Iridium.Vm.Linking;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;

@@ -93,7 +93,7 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
             return item;
         if (_converted.TryGetValue(tuple, out TupleObject? known))
             return known;
-        runner.Meter.Take(TupleObject.BytesFor(Math.Max(change.After.Length, tuple.Count)));
+        runner.Heap.Meter.Take(TupleObject.BytesFor(Math.Max(change.After.Length, tuple.Count)));
         runner.Charge(change.After.Length / 4);
         Value[] items = Array.ConvertAll(change.Sources, source =>
             (uint)source.Index < (uint)tuple.Count ? tuple[source.Index] : source.Default
@@ -139,11 +139,11 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
     /// </summary>
     private ClassObject KeepLayout(ClassObject old, TupleChange change, string missing)
     {
-        var meter = Meter.Unlimited();
-        var members = new DictObject(meter);
+        var heap = Heap.Unlimited();
+        var members = new DictObject(heap);
         foreach (string name in change.Before.Concat(["_fields", "__repr__", "__match_args__"]))
             if (old.FindUserMember(name) is { IsBound: true } member)
-                members.Set(meter, name, member);
+                members.Set(heap, name, member);
         var layout = new ClassObject(change.Class.Class, old.Name, [], change.Class.Mro, members)
         {
             Module = change.Class.Module,
@@ -155,7 +155,7 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
 
     private void MergeAttributes(ClassObject old, ClassObject? initial, ClassObject type)
     {
-        var meter = Meter.Unlimited();
+        var heap = Heap.Unlimited();
         bool isLibrary = ClassChanges.IsOfLibrary(heaps.Live, old);
         foreach ((string name, Value live) in runner.Named(old.Attributes))
         {
@@ -187,7 +187,7 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
                         $"the initial value of `{type.Name}.{Excerpt.Of(name)}` changed; instances "
                             + $"that have changed it keep theirs"
                     );
-                type.Attributes.Set(meter, name, live);
+                type.Attributes.Set(heap, name, live);
             }
             else if (function is null && fresh.Ref is HeapObject)
                 heaps.KeepIfEqual(live, fresh);
@@ -201,7 +201,7 @@ internal sealed class ClassMerger(HeapMerge heaps, ReportBuilder report, Upgrade
         {
             bool wasDeleted = !IsGenerated(name) && !old.Attributes!.Contains(name);
             if (wasDeleted && type.Attributes!.Find(name) is >= 0 and var deleted)
-                type.Attributes.RemoveAt(meter, deleted);
+                type.Attributes.RemoveAt(heap.Meter, deleted);
         }
     }
 

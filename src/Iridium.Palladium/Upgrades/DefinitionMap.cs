@@ -1,4 +1,5 @@
 using Iridium.Palladium.Analysis;
+using Iridium.Vm.Linking;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;

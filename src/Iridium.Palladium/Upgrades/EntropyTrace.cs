@@ -18,7 +18,7 @@ internal sealed class EntropyTrace(VersionFacts facts, UpgradeRunner runner)
     /// </summary>
     public void Note(ValueMachine machine)
     {
-        for (int depth = machine.Depth; depth > 0; depth--)
+        for (int depth = machine.Stack.Depth; depth > 0; depth--)
         {
             (FunctionBody body, int instruction, _) = machine.FrameAt(depth);
             bool isLibrary = machine.Program.Modules[body.Code.Module].IsLibrary;

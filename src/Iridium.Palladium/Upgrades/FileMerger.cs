@@ -9,7 +9,7 @@ namespace Iridium.Palladium.Upgrades;
 /// </summary>
 internal sealed class FileMerger(HeapMerge heaps)
 {
-    private readonly Meter _meter = Meter.Unlimited();
+    private readonly Heap _heap = Heap.Unlimited();
 
     /// <summary>Changes the fresh tree into the merged one. The program's tree is only read.</summary>
     public void Merge(FileSystem live, FileSystem fresh)
@@ -37,7 +37,7 @@ internal sealed class FileMerger(HeapMerge heaps)
                 // A file that the new top-level code has opened becomes the program's file of that name.
                 if (kept.Entries is null && other is { Entries: null })
                     heaps.Keep(other, kept);
-                next.Fresh.Entries.Set(_meter, name, kept);
+                next.Fresh.Entries.Set(_heap, name, kept);
             }
         }
     }
@@ -48,7 +48,7 @@ internal sealed class FileMerger(HeapMerge heaps)
         foreach ((string name, _) in Structure.Named(fresh.Entries).ToArray())
         {
             if (live.Find(name) is null && initial?.Find(name) is not null)
-                fresh.Entries!.RemoveAt(_meter, fresh.Entries.Find(name));
+                fresh.Entries!.RemoveAt(_heap.Meter, fresh.Entries.Find(name));
         }
     }
 }

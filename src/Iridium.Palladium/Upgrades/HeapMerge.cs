@@ -1,5 +1,6 @@
 using Iridium.Palladium.Library.Modules.Files;
 using Iridium.Palladium.Tracebacks;
+using Iridium.Vm.Linking;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
@@ -67,9 +68,9 @@ internal sealed class HeapMerge
     /// </param>
     public void MergeMachineState(string initialName)
     {
-        var meter = Meter.Unlimited();
-        Fresh.TakeExecutionFrom(Live, Link.Working);
-        Fresh.Meter.TakeStateFrom(Live.Meter);
+        var heap = Heap.Unlimited();
+        ExecutionTransfer.Take(Fresh, Live, Link.Working);
+        Fresh.Heap.TakeStateFrom(Live.Heap);
         foreach (
             (string name, Value kept) in Structure
                 .Named(Live.Singletons)
@@ -81,19 +82,19 @@ internal sealed class HeapMerge
                 new FileMerger(this).Merge(files, freshFiles);
                 continue;
             }
-            Keep((Fresh.Singletons ??= new DictObject(meter)).Get(name), kept);
-            Fresh.Singletons.Set(meter, name, kept);
+            Keep((Fresh.Singletons ??= new DictObject(heap)).Get(name), kept);
+            Fresh.Singletons.Set(heap, name, kept);
         }
-        if (Live.Meter.Heap.ArithmeticContext is { } context)
+        if (Live.Heap.ArithmeticContext is { } context)
         {
-            Keep(Fresh.Meter.Heap.ArithmeticContext ?? default(Value), context);
-            Fresh.Meter.Heap.ArithmeticContext = context;
+            Keep(Fresh.Heap.ArithmeticContext ?? default(Value), context);
+            Fresh.Heap.ArithmeticContext = context;
         }
         if (Live.PeekVariable("__name__").String is not { } main || main == initialName)
             return;
         Fresh.SetVariable("__name__", main);
         foreach (ClassObject type in _freshObjects.OfType<ClassObject>().Where(type => type.Module == initialName))
-            type.Attributes!.Set(meter, "__module__", type.Module = main);
+            type.Attributes!.Set(heap, "__module__", type.Module = main);
     }
 
     /// <summary>

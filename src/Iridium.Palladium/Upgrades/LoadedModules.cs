@@ -1,5 +1,6 @@
 using Iridium.Palladium.Code;
 using Iridium.Vm.Image;
+using Iridium.Vm.Linking;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
@@ -57,8 +58,6 @@ internal sealed class LoadedModules
     }
 
     private static bool CanLoadCode(ProgramCode program) =>
-        program.SlotOf(
-            program.ModulesByName.GetValueOrDefault(ValueMachine.ImportModule, -1),
-            ReachableCode.ImportFunction
-        ) >= 0;
+        program.SlotOf(program.ModulesByName.GetValueOrDefault(Imports.ImportModule, -1), ReachableCode.ImportFunction)
+        >= 0;
 }

@@ -1,5 +1,6 @@
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
+using Iridium.Vm.Linking;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
@@ -43,9 +44,9 @@ internal sealed class MergedProgram
         _repair = new ObjectRepair(machine, runner);
         _record = new UpgradeRecord(Values);
         _parked = new ValueMachine(Values.Program, machine.Limits);
-        Values.ResumeAt(request.Module);
-        _parked.TakeExecutionFrom(Values, relocation: null);
-        Values.DropExecution();
+        HostControl.ResumeAt(Values, request.Module);
+        ExecutionTransfer.Take(_parked, Values, relocation: null);
+        ExecutionTransfer.Drop(Values);
     }
 
     private ValueMachine Values => _machine.Values;
@@ -199,8 +200,8 @@ internal sealed class MergedProgram
             walker.Add(module);
         foreach ((_, Value value) in Structure.Named(Values.Singletons).Where(entry => !UpgradeRecord.Owns(entry.Name)))
             walker.Add(value);
-        walker.Add(Values.Meter.Heap.ArithmeticContext ?? default(Value));
-        _parked.Visit(walker);
+        walker.Add(Values.Heap.ArithmeticContext ?? default(Value));
+        MachineFields.Visit(_parked, walker);
         foreach (TracebackEntry frame in _parked.Introspection.CallsOf(default))
             retention.Keep(Values.Program.Functions[frame.Function], canRun: true);
         var loop = new ProgramLoop(_machine);
@@ -316,20 +317,20 @@ internal sealed class MergedProgram
     {
         Vm.Isa.Limits limits = _request.Machine.Limits;
         var roots = new ValueMachine(relocation.To, _machine.Limits) { Singletons = Values.Singletons };
-        roots.TakeExecutionFrom(_parked, relocation);
+        ExecutionTransfer.Take(roots, _parked, relocation);
         for (int slot = 0; slot < Values.Globals.Length; slot++)
             if (relocation.Globals[slot] >= 0)
                 roots.Globals[relocation.Globals[slot]] = isKept(slot) ? Values.Globals[slot] : default;
         _record.WriteTo(roots);
-        roots.Meter.TakeStateFrom(Values.Meter);
-        roots.Meter.Heap.ArithmeticContext = Values.Meter.Heap.ArithmeticContext;
+        roots.Heap.TakeStateFrom(Values.Heap);
+        roots.Heap.ArithmeticContext = Values.Heap.ArithmeticContext;
         PythonMachine upgraded = new HeapTransfer(Values, roots, relocation).Run(
             limits,
             _request.Machine.Id,
             _request.Machine.FuelUsed
         );
         ValueMachine values = upgraded.Values;
-        values.ResumeAt(_request.Module);
+        HostControl.ResumeAt(values, _request.Module);
         long bytes = MemoryCounter.Measure(values);
         if (bytes > limits.HeapBytes)
             throw new UpgradeRejection(

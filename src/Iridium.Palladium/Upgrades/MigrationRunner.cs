@@ -61,12 +61,12 @@ internal sealed class MigrationRunner(
         ValueMachine values = machine.Values;
         string what = $"The migration {name}()";
         string prefix = $"{values.Program.Modules[module].Name}.";
-        var meter = Meter.Unlimited();
-        var variables = new DictObject(meter);
-        var read = new SetObject(meter);
+        var heap = Heap.Unlimited();
+        var variables = new DictObject(heap);
+        var read = new SetObject(heap);
         foreach ((string key, Value value) in before)
             variables.Set(
-                meter,
+                heap,
                 key.StartsWith(prefix, StringComparison.Ordinal) && key.IndexOf('.', prefix.Length) < 0
                     ? key[prefix.Length..]
                     : key,

@@ -33,7 +33,7 @@ internal sealed class ObjectRepair(PythonMachine machine, UpgradeRunner runner)
             entry => entry.Key,
             entry => FieldsOf(entry.Key, runner).IntersectBy(entry.Value, one => one.Name).ToArray()
         );
-        Meter meter = runner.Meter;
+        Heap heap = runner.Heap;
         foreach (HeapObject item in objects)
         {
             foreach ((string name, InstanceObject field) in fields.GetValueOrDefault(item.Class) ?? [])
@@ -53,9 +53,9 @@ internal sealed class ObjectRepair(PythonMachine machine, UpgradeRunner runner)
                 if (IsMissing(value))
                     continue;
                 if (item is InstanceObject instance)
-                    instance.SetAttribute(meter, name, value);
+                    instance.SetAttribute(heap, name, value);
                 else
-                    (item.Attributes ??= new DictObject(meter)).Set(meter, name, value);
+                    (item.Attributes ??= new DictObject(heap)).Set(heap, name, value);
             }
         }
 
@@ -106,7 +106,7 @@ internal sealed class ObjectRepair(PythonMachine machine, UpgradeRunner runner)
 
     private long? HashOf(Value key, bool mayRun)
     {
-        bool isPlain = PlainData.TryHash(Values.Meter, key, Values.Meter.Heap.Seed, out long hash);
+        bool isPlain = PlainData.TryHash(Values.Heap, key, Values.Heap.Seed, out long hash);
         runner.Charge(1 + Values.Meter.TakeDebt());
         return isPlain ? hash
             : mayRun
@@ -144,7 +144,7 @@ internal sealed class ObjectRepair(PythonMachine machine, UpgradeRunner runner)
 
     private bool AreEqual(Value left, Value right)
     {
-        bool isPlain = PlainData.TryEquals(Values.Meter, left, right, out bool equal);
+        bool isPlain = PlainData.TryEquals(Values.Heap, left, right, out bool equal);
         runner.Charge(1 + Values.Meter.TakeDebt());
         return isPlain
             ? equal

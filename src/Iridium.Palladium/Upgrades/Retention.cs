@@ -1,5 +1,6 @@
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Vm.Isa;
+using Iridium.Vm.Linking;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;

@@ -100,7 +100,7 @@ internal sealed class StateShape
     /// <summary>A key that the source spells out is a field of a record. Any other is data.</summary>
     private void CompareEntries(string path, DictObject before, DictObject after, int depth)
     {
-        var meter = Meter.Unlimited();
+        var heap = Heap.Unlimited();
         for (int index = 0; index < after.End; index++)
         {
             _steps++;
@@ -112,7 +112,7 @@ internal sealed class StateShape
             )
                 continue;
             bool isField = key.String is { } name && _literals.Contains(name);
-            if (before.TryFind(meter, key, out int found) && found >= 0)
+            if (before.TryFind(heap, key, out int found) && found >= 0)
                 Compare(
                     isField ? $"{path}['{key.String}']" : $"{path}[...]",
                     before.ItemAt(found),

@@ -42,23 +42,23 @@ internal sealed class UpgradeRecord
 
     public void WriteTo(ValueMachine machine)
     {
-        var meter = Meter.Unlimited();
-        meter.Heap.Seed = machine.Meter.Heap.Seed;
-        var singletons = new DictObject(meter);
+        var heap = Heap.Unlimited();
+        heap.Seed = machine.Heap.Seed;
+        var singletons = new DictObject(heap);
         foreach (
             (string name, Value value) in Structure
                 .Named(machine.Singletons)
                 .Where(entry => !Owns(entry.Name) && entry.Name != ValueMachine.CacheName)
         )
-            singletons.Set(meter, name, value);
+            singletons.Set(heap, name, value);
         foreach (
             (string name, Dictionary<string, Value> table) in Names.Zip(_tables).Where(pair => pair.Second.Count > 0)
         )
         {
-            var dict = new DictObject(meter);
+            var dict = new DictObject(heap);
             foreach ((string key, Value value) in table)
-                dict.Set(meter, key, value);
-            singletons.Set(meter, name, dict);
+                dict.Set(heap, key, value);
+            singletons.Set(heap, name, dict);
         }
         machine.Singletons = singletons.Count > 0 ? singletons : null;
     }

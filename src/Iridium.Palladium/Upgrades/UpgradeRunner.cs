@@ -52,16 +52,16 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
     public void BeginStep() => _fuelEnd = FuelUsed + Math.Min(request.Fuel, long.MaxValue / 4);
 
     /// <summary>
-    /// For the objects that the merge creates. They may take twice the memory limit, because this meter cannot recount.
+    /// For the objects that the merge creates. They may take twice the memory limit, because its meter cannot recount.
     /// </summary>
-    public Meter Meter => field ??= new Meter(2L * request.Machine.Limits.HeapBytes, seed: 0);
+    public Heap Heap => field ??= new Heap(new Meter(2L * request.Machine.Limits.HeapBytes));
 
     /// <summary>
-    /// Charges for work that the upgrade does natively, and for what has been charged to <see cref="Meter"/>.
+    /// Charges for work that the upgrade does natively, and for what has been charged to <see cref="Heap"/>.
     /// </summary>
     public void Charge(long fuel)
     {
-        FuelUsed += fuel + Meter.TakeDebt();
+        FuelUsed += fuel + Heap.Meter.TakeDebt();
         if (FuelUsed > _fuelEnd)
             throw new UpgradeRejection(
                 $"Merging the state needs more than {request.Fuel:N0} fuel. "
@@ -75,10 +75,10 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
         request.CancellationToken.ThrowIfCancellationRequested();
         // The backstop for work that is charged too little. Copying the heap is not charged, and takes time in
         // proportion to it.
-        if (
+        bool isOverdue =
             ThreadBackstop.ThreadTime - _began
-            > BaseTime + TimeSpan.FromMicroseconds(2 * FuelUsed + request.Machine.Values.Meter.Used / 8)
-        )
+            > BaseTime + TimeSpan.FromMicroseconds(2 * FuelUsed + request.Machine.Values.Meter.Used / 8);
+        if (isOverdue)
             throw new UpgradeRejection(
                 "Merging the state takes much longer than its fuel allows. "
                     + "Reduce the state, and please report this as a bug in Iridium."
@@ -103,9 +103,9 @@ internal sealed class UpgradeRunner(UpgradeRequest request)
     public PythonMachine Create(VerifiedImage image)
     {
         var machine = new PythonMachine(image, request.Machine.Limits) { Id = request.Machine.Id };
-        machine.Values.Meter.Heap.Seed = request.Machine.Values.Meter.Heap.Seed;
+        machine.Values.Heap.Seed = request.Machine.Values.Heap.Seed;
         if (request.Module.Length > 0)
-            machine.Values.StartAt(request.Module);
+            HostControl.StartAt(machine.Values, request.Module);
         else
             machine.Values.SetVariable("__name__", MainName);
         return machine;

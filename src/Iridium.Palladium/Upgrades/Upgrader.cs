@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Iridium.Palladium.Analysis;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
+using Iridium.Vm.Linking;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
@@ -126,7 +127,7 @@ internal sealed class Upgrader
         (int Module, string Name)[] pending = MigrationRunner.FindPending(heaps.Fresh, _link, record);
         DictObject before = ListVariables(record, isNeeded: pending.Length > 0);
 
-        var variables = new VariableMerger(heaps, record, _report, _runner.Meter);
+        var variables = new VariableMerger(heaps, record, _report, _runner.Heap.Meter);
         var classes = new ClassMerger(heaps, _report, _runner);
         classes.MapFlags(fresh);
         heaps.MergeMachineState(_runner.MainName);
@@ -174,25 +175,25 @@ internal sealed class Upgrader
     /// <summary>Lists the program's own variables for <c>old</c>.</summary>
     private DictObject ListVariables(UpgradeRecord record, bool isNeeded)
     {
-        var meter = Meter.Unlimited();
-        var variables = new DictObject(meter);
+        var heap = Heap.Unlimited();
+        var variables = new DictObject(heap);
         if (!isNeeded)
             return variables;
         foreach ((string key, Value value) in record.SetAside)
-            variables.Set(meter, key, value);
+            variables.Set(heap, key, value);
         foreach ((int slot, int target) in _link.Working.Globals.Index())
         {
             bool isUserVariable = Live.Globals[slot].IsBound && !_link.IsLibrary(target);
             if (isUserVariable && !VariableMerger.IsSpecial(_link.NameOf(target)))
-                variables.Set(meter, _link.KeyOf(target), GrowingString.Peek(Live.Globals[slot], _runner.Meter));
+                variables.Set(heap, _link.KeyOf(target), GrowingString.Peek(Live.Globals[slot], _runner.Heap.Meter));
         }
         return variables;
     }
 
     private static DictObject WithEntry(DictObject? singletons, DictObject before)
     {
-        var meter = Meter.Unlimited();
-        (singletons ??= new DictObject(meter)).Set(meter, UpgradeRecord.OldVariables, before);
+        var heap = Heap.Unlimited();
+        (singletons ??= new DictObject(heap)).Set(heap, UpgradeRecord.OldVariables, before);
         return singletons;
     }
 }

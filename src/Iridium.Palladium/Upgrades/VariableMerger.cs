@@ -328,7 +328,7 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
     /// </summary>
     private void AddRegistrations(DictObject table, DictObject more)
     {
-        var meter = Meter.Unlimited();
+        var heap = Heap.Unlimited();
         int[] missing =
         [
             .. Enumerable
@@ -336,16 +336,16 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
                 .Where(index =>
                     more.IsAt(index)
                     && more.KeyAt(index).Ref is not HeapObject
-                    && table.TryFind(meter, more.KeyAt(index), out int found)
+                    && table.TryFind(heap, more.KeyAt(index), out int found)
                     && found < 0
                 ),
         ];
         if (missing.Length == 0 || !table.Class.IsBuiltIn)
             return;
-        var both = new DictObject(heaps.Fresh.Meter);
-        both.CopyFrom(meter, table);
+        var both = new DictObject(heaps.Fresh.Heap);
+        both.CopyFrom(heap.Meter, table);
         foreach (int index in missing)
-            both.AddFrom(meter, more, index, more.ItemAt(index));
+            both.AddFrom(heap.Meter, more, index, more.ItemAt(index));
         heaps.Rebuilt[table] = both;
     }
 }

@@ -13,7 +13,7 @@ internal sealed class WrittenFiles(ValueMachine live, UpgradeRunner runner)
     {
         if (FileSystem.Of(live) is not { } files)
             return;
-        var meter = Meter.Unlimited();
+        var heap = Heap.Unlimited();
         other.Meter.BeginStep();
         var pending = new Stack<(FileNode From, FileNode To)>([(files.Root, FileSystem.Create(other).Root)]);
         while (pending.TryPop(out (FileNode From, FileNode To) next))
@@ -25,9 +25,9 @@ internal sealed class WrittenFiles(ValueMachine live, UpgradeRunner runner)
                 if (copy is null)
                 {
                     runner.Charge(original.Content.Length / BytesPerFuel);
-                    copy = Copy(meter, original);
-                    next.To.Entries!.Set(meter, name, copy);
-                    meter.TakeDebt();
+                    copy = Copy(heap, original);
+                    next.To.Entries!.Set(heap, name, copy);
+                    heap.Meter.TakeDebt();
                 }
                 if (original.Entries is not null && copy.Entries is not null)
                     pending.Push((original, copy));
@@ -83,12 +83,12 @@ internal sealed class WrittenFiles(ValueMachine live, UpgradeRunner runner)
         return !fresh.Content.SequenceEqual(initial.Content);
     }
 
-    private static FileNode Copy(Meter meter, FileNode original)
+    private static FileNode Copy(Heap heap, FileNode original)
     {
         if (original.Entries is not null)
-            return FileNode.NewDirectory(meter, original.Permissions, original.Modified);
-        FileNode copy = FileNode.NewFile(meter, original.Permissions, original.Modified);
-        copy.TryWrite(meter, 0, original.Content);
+            return FileNode.NewDirectory(heap, original.Permissions, original.Modified);
+        FileNode copy = FileNode.NewFile(heap.Meter, original.Permissions, original.Modified);
+        copy.TryWrite(heap.Meter, 0, original.Content);
         return copy;
     }
 

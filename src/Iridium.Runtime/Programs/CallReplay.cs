@@ -113,7 +113,7 @@ internal sealed class CallReplay
     /// <summary>Whether the new code waits for the result of a request that the old code did not make.</summary>
     public bool LacksResult => _baseline is not null && _pending.Exists(exchange => exchange.Match is null);
 
-    private DataPreview Preview => new(Runtime.Execution.Current!.Machine);
+    private CallPreview Preview => new(Runtime.Execution.Current!.Machine);
 
     private DataDifference Difference => new(Runtime.Execution.Current!.Python.Values);
 

@@ -11,10 +11,10 @@ internal sealed record RestartLimits(int MaxRestarts, TimeSpan Within, TimeSpan 
     /// <param name="now">The monotonic clock, in microseconds.</param>
     public void Decide(RunExit exit, RestartPolicy policy, IEnumerable<long> recent, long now)
     {
-        if (
+        bool neverRestarts =
             policy == RestartPolicy.Never
-            || (policy == RestartPolicy.OnCrash && exit.Status != (int)ProgramStatus.Failed)
-        )
+            || (policy == RestartPolicy.OnCrash && exit.Status != (int)ProgramStatus.Failed);
+        if (neverRestarts)
             return;
         long[] counted = [.. recent.Where(time => now - time < Within.TotalMicroseconds)];
         if (counted.Length >= MaxRestarts)

@@ -47,7 +47,7 @@ internal sealed class RetryPreview : IRequestTracker
 
     public string Describe(CallResult result) =>
         result.Failure == 0
-            ? new DataPreview(_copy.Execution.Current!.Machine).Value(result.Value.Memory)
+            ? new CallPreview(_copy.Execution.Current!.Machine).Value(result.Value.Memory)
             : result.Message.Split('\n')[0];
 
     /// <summary>

@@ -272,7 +272,7 @@ internal sealed class RetryReplay : IRequestTracker
 
         string Describe(CallResult outcome) =>
             outcome.Failure == 0
-                ? new DataPreview(_copy.Execution.Current!.Machine).Value(outcome.Value.Memory)
+                ? new CallPreview(_copy.Execution.Current!.Machine).Value(outcome.Value.Memory)
                 : outcome.Message.Split('\n')[0];
     }
 

@@ -194,7 +194,7 @@ internal sealed class Timeline(
         private readonly Queue<(long Steps, StoredEntry Entry)> _commits;
         private readonly Queue<(Move Move, DateTimeOffset Time)> _moves;
         private readonly (long Position, long Steps) _limit;
-        private readonly DataPreview _preview;
+        private readonly CallPreview _preview;
 
         /// <summary>The host calls whose results a retry has taken from the failed attempt, which lists them.</summary>
         private readonly HashSet<long> _replayed = [];
@@ -223,7 +223,7 @@ internal sealed class Timeline(
                     _moves.Enqueue((happened.Moved, item.Timestamp));
             }
             _runtime.Observer = this;
-            _preview = new DataPreview(Machine.Create(Machine.Image));
+            _preview = new CallPreview(Machine.Create(Machine.Image));
             if (segment.Snapshot is null)
                 Begin(TopLevelKey, _now, Entry(TimelineEntryKind.TopLevel, segment.Context.Template.File));
             else
@@ -372,7 +372,7 @@ internal sealed class Timeline(
 
         private void BeginBlocking(long number, HostCallRequest? request)
         {
-            (string function, string arguments) = new DataPreview(Machine).HostCall(
+            (string function, string arguments) = new CallPreview(Machine).HostCall(
                 ((PythonMachine)Machine).PendingCall!
             );
             string? program = request switch

@@ -54,7 +54,7 @@ internal sealed class CallTrial(TryCall request, ImageCache images, IEngine engi
             ?.Response;
         if (response is Failed failed)
             return Outcome(failed.Message, hasFailed: true);
-        var preview = new DataPreview(copy.Execution.Current!.Machine);
+        var preview = new CallPreview(copy.Execution.Current!.Machine);
         if (response is Returned returned)
             return Outcome($"It would return {preview.Value(returned.Value)}.");
         if (effects.OfType<ProgramEffect.CallHost>().FirstOrDefault() is { } host)

@@ -52,7 +52,7 @@ internal sealed class DraftCall(TryDraft request, ImageCache images, IEngine eng
             ? VariableReader.Read(current.Machine, 0, new VariableQuery()).Variables
             : [];
 
-    private static DataPreview PreviewOf(ProgramRuntime copy) => new(copy.Execution.Current!.Machine);
+    private static CallPreview PreviewOf(ProgramRuntime copy) => new(copy.Execution.Current!.Machine);
 
     private DraftResult Try(MeteredEngine meter, CancellationToken cancellationToken)
     {

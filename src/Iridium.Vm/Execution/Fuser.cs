@@ -110,10 +110,10 @@ internal static class Fuser
                 Code = (ushort)(Operation.ChainShift + 2 * first + ((Opcode)two.Code == Opcode.Shr ? 1 : 0)),
                 Value = two.Value,
             };
-        if (
+        bool areFloatArithmetic =
             (Opcode)one.Code is >= Opcode.Addf64 and <= Opcode.Divf64
-            && (Opcode)two.Code is >= Opcode.Addf64 and <= Opcode.Divf64
-        )
+            && (Opcode)two.Code is >= Opcode.Addf64 and <= Opcode.Divf64;
+        if (areFloatArithmetic)
             return one with
             {
                 Code = (ushort)(

@@ -9,7 +9,7 @@ namespace Iridium.Vm.Values;
 /// They differ only in strings that contain surrogate pairs.
 /// </summary>
 /// <remarks>
-/// Each program has one instance, on its <see cref="Meter"/>. A short string is scanned for each request, and a long
+/// Each program has one instance, in its <see cref="Heap"/>. A short string is scanned for each request, and a long
 /// one only once. Every result about a string with surrogates costs fuel, whether or not that string is cached.
 /// </remarks>
 internal sealed class CodePoints(Meter meter)

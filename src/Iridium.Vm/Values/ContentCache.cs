@@ -25,39 +25,39 @@ internal sealed class ContentCache
 
     /// <summary>Hashes a string or a <see cref="BytesObject"/>, given its content.</summary>
     [Prepaid("A program has two seeds, and creating a long value has paid for hashing it once with each.")]
-    public static long Hash(Meter meter, object owner, ReadOnlySpan<byte> content, int seed)
+    public static long Hash(Heap heap, object owner, ReadOnlySpan<byte> content, int seed)
     {
-        meter.Work(Math.Min(content.Length, MaxUncachedBytes) / 128);
+        heap.Meter.Work(Math.Min(content.Length, MaxUncachedBytes) / 128);
         if (content.Length <= MaxUncachedBytes)
             return PlainData.HashBytes(content, seed);
-        Facts facts = FactsOf(meter, owner);
+        Facts facts = FactsOf(heap, owner);
         for (SeededHash? known = facts.Hashes; known is not null; known = known.Next)
             if (known.Seed == seed)
                 return known.Hash;
         return (facts.Hashes = new SeededHash(seed, PlainData.HashBytes(content, seed), facts.Hashes)).Hash;
     }
 
-    public static bool IsAscii(Meter meter, string text)
+    public static bool IsAscii(Heap heap, string text)
     {
-        meter.Scan<byte>(Math.Min(text.Length, MaxUncachedBytes / sizeof(char)));
+        heap.Meter.Scan<byte>(Math.Min(text.Length, MaxUncachedBytes / sizeof(char)));
         return text.Length <= MaxUncachedBytes / sizeof(char)
             ? Ascii.IsValid(text)
-            : FactsOf(meter, text).IsAscii ??= Ascii.IsValid(text);
+            : FactsOf(heap, text).IsAscii ??= Ascii.IsValid(text);
     }
 
     /// <summary>
     /// Returns a number that has the same lowest bits in two's complement, and is not many times longer than they are.
     /// </summary>
     /// <remarks>.NET has no way to read part of an integer's digits.</remarks>
-    public static BigInteger LowPart(Meter meter, BigIntegerObject number, long bits) =>
-        FindLowPart(meter, number, bits).Number;
+    public static BigInteger LowPart(Heap heap, BigIntegerObject number, long bits) =>
+        FindLowPart(heap, number, bits).Number;
 
     /// <summary>
     /// Returns a number and a count whose right shift has the same result, where the number is not many times longer
     /// than that.
     /// </summary>
     [Amortized("Each part is computed once, and creating the number has paid for that.")]
-    public static (BigInteger Number, BigInteger Count) HighPart(Meter meter, BigIntegerObject number, BigInteger count)
+    public static (BigInteger Number, BigInteger Count) HighPart(Heap heap, BigIntegerObject number, BigInteger count)
     {
         while (number.Size > MaxUncachedBytes)
         {
@@ -65,29 +65,29 @@ internal sealed class ContentCache
             long dropped = bits - bits / PartDivisor;
             if (count < dropped || count > bits)
                 break;
-            number = FactsOf(meter, number).HighPart ??= new BigIntegerObject(number.Number >> (int)dropped);
+            number = FactsOf(heap, number).HighPart ??= new BigIntegerObject(number.Number >> (int)dropped);
             count -= dropped;
         }
         return (number.Number, count);
     }
 
     [Amortized("Each part is computed once, and creating the number has paid for that.")]
-    private static BigIntegerObject FindLowPart(Meter meter, BigIntegerObject number, long bits)
+    private static BigIntegerObject FindLowPart(Heap heap, BigIntegerObject number, long bits)
     {
         while (number.Size > MaxUncachedBytes)
         {
             long kept = BigInteger.Abs(number.Number).GetBitLength() / PartDivisor;
             if (kept < bits)
                 break;
-            number = FactsOf(meter, number).LowPart ??= new BigIntegerObject(
+            number = FactsOf(heap, number).LowPart ??= new BigIntegerObject(
                 number.Number & ((BigInteger.One << (int)kept) - 1)
             );
         }
         return number;
     }
 
-    private static Facts FactsOf(Meter meter, object owner) =>
-        (meter.Caches.Contents ??= new())._facts.GetOrCreateValue(owner);
+    private static Facts FactsOf(Heap heap, object owner) =>
+        (heap.Caches.Contents ??= new())._facts.GetOrCreateValue(owner);
 
     private sealed class Facts
     {

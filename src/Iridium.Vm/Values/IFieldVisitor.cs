@@ -28,6 +28,8 @@ internal interface IFieldVisitor
     /// <summary>The meter of the program whose objects are read. Use it only while <see cref="IsReading"/>.</summary>
     Meter Meter => ((ObjectVisitor)this).Machine.Meter;
 
+    Heap Heap => ((ObjectVisitor)this).Machine.Heap;
+
     /// <summary>
     /// Validates a deserialized array length before the array is allocated. A tampered snapshot could request any size.
     /// </summary>

@@ -42,33 +42,18 @@ public sealed class Meter
     /// <summary>Fuel charged by native code and not yet deducted from the slice.</summary>
     internal long Debt;
 
-    /// <summary>The part of the backstop that looks for memory which is kept without a charge.</summary>
-    internal RetentionAudit Audit;
-
-    // Objects get their program's meter but not its machine, so the meter carries these two for them.
-    internal HeapContext Heap;
-    internal HeapCaches Caches;
-
-    internal Meter(long limitBytes, int seed, long maxWork = Isa.Limits.DefaultInstructionFuel)
+    internal Meter(long limitBytes, long maxWork = Isa.Limits.DefaultInstructionFuel)
     {
         _limit = limitBytes;
         MaxWork = maxWork;
         TakeDebt();
-        Heap.Seed = seed;
     }
 
     /// <summary>
     /// For data that belongs to no program, such as constants. Memory is unlimited; work is limited as for one
     /// instruction.
     /// </summary>
-    public static Meter Unlimited() => new(UnlimitedBytes, 0);
-
-    /// <summary>Indexes strings by code point, and charges this meter for that.</summary>
-    internal CodePoints CodePoints
-    {
-        [MethodImpl(MethodImplOptions.AggressiveInlining)]
-        get => Caches.CodePoints ??= new(this);
-    }
+    public static Meter Unlimited() => new(UnlimitedBytes);
 
     /// <summary>The bytes that were live at the last recount, plus the bytes charged since then.</summary>
     public long Used { get; private set; }
@@ -359,36 +344,33 @@ public sealed class Meter
         public void Dispose() => meter.Nesting -= levels;
     }
 
-    /// <param name="fields">The visitor.</param>
-    /// <param name="isInInstruction">
-    /// Whether an instruction is incomplete, so that the next recount must add what it has charged.
-    /// </param>
-    internal void Visit(IFieldVisitor fields, bool isInInstruction)
+    /// <summary>Visits <see cref="Used"/>.</summary>
+    internal void VisitUsed(IFieldVisitor fields)
     {
         long used = Used;
-        fields.Visit(ref Heap.Seed);
         fields.Visit(ref used);
-        fields.Visit(ref Heap.LastIdentity);
         Used = used;
+    }
+
+    /// <summary>Visits what an incomplete instruction has charged, which the next recount must add.</summary>
+    internal void VisitHeld(IFieldVisitor fields, bool isInInstruction)
+    {
         long held = isInInstruction ? Used - _before : 0;
         if (isInInstruction && fields.IsSnapshot)
             fields.Visit(ref held);
         if (fields.IsReading)
             _before = Used - Math.Clamp(held, 0, Math.Max(0, Used));
-        Heap.VisitSharedIdentities(fields);
     }
 
-    /// <summary>
-    /// Takes another meter's seed, identities and memory count, because its objects move to this meter's program.
-    /// </summary>
-    internal void TakeStateFrom(Meter other)
-    {
-        Used = other.Used;
-        Heap.TakeIdentitiesFrom(other.Heap);
-    }
+    /// <summary>Takes another meter's memory count, because its objects move to this meter's program.</summary>
+    internal void TakeCountFrom(Meter other) => Used = other.Used;
 
     /// <summary>Sets <see cref="Used"/> to a measured size.</summary>
-    internal void SetUsed(long bytes) => Used = _before = bytes;
+    internal void SetUsed(long bytes)
+    {
+        Used = bytes;
+        _before = bytes;
+    }
 
     private void Settle()
     {
@@ -406,7 +388,6 @@ public sealed class Meter
     /// </summary>
     private void RecountLive()
     {
-        Caches.Drop();
         if (Recount is null)
             return;
         long held = Used - _before;
@@ -414,7 +395,6 @@ public sealed class Meter
         Used = Math.Min(Used, _limit);
         _before = Recount();
         Used = _before + held;
-        Audit.Reset();
         // A program just below the limit is recounted repeatedly, so charge one unit of fuel per 64 bytes counted.
         Debt += _before / 64;
     }

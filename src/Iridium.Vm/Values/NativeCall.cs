@@ -29,6 +29,9 @@ internal ref struct NativeCall
     /// <summary>The meter to charge for memory and fuel.</summary>
     public readonly Meter Meter => Machine.Meter;
 
+    /// <summary>The heap of the calling program.</summary>
+    public readonly Heap Heap => Machine.Heap;
+
     /// <summary>The number of parameters.</summary>
     public readonly int Count => Arguments.Length;
 
@@ -93,7 +96,7 @@ internal ref struct NativeCall
     /// call is retried.
     /// </summary>
     public readonly bool Truth(int index) =>
-        ValueMachine.TryTruth(this[index], out bool truth) ? truth
+        Conditions.TryTruth(this[index], out bool truth) ? truth
         : !Machine.Prelude.Has("call_converted") ? true
         : throw new ProgramError(ErrorKind.TypeError, "a bool is required") { Conversion = (index, Classes.Bool) };
 

@@ -8,11 +8,11 @@ internal static partial class PlainData
     /// <summary>
     /// Compares two values as list items and dict keys are compared: identical objects are equal, even NaN.
     /// </summary>
-    public static bool TryEquals(Meter meter, Value left, Value right, out bool equal) =>
-        TryEquals(meter, left, right, 0, out equal);
+    public static bool TryEquals(Heap heap, Value left, Value right, out bool equal) =>
+        TryEquals(heap, left, right, 0, out equal);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static bool TryEquals(Meter meter, Value left, Value right, int depth, out bool equal)
+    private static bool TryEquals(Heap heap, Value left, Value right, int depth, out bool equal)
     {
         if (ReferenceEquals(left.Ref, right.Ref))
         {
@@ -20,10 +20,10 @@ internal static partial class PlainData
             if (equal || left.IsInteger)
                 return true;
         }
-        return TryEqualsDistinct(meter, left, right, depth, out equal);
+        return TryEqualsDistinct(heap, left, right, depth, out equal);
     }
 
-    private static bool TryEqualsDistinct(Meter meter, Value left, Value right, int depth, out bool equal)
+    private static bool TryEqualsDistinct(Heap heap, Value left, Value right, int depth, out bool equal)
     {
         if (left.Ref is string text)
         {
@@ -31,7 +31,7 @@ internal static partial class PlainData
             {
                 equal = text == other;
                 if (text.Length == other.Length && text.Length >= 64)
-                    ChargeForComparison(meter, left, right);
+                    ChargeForComparison(heap.Meter, left, right);
                 return true;
             }
         }
@@ -42,25 +42,25 @@ internal static partial class PlainData
         }
         equal = false;
         if (OfSameLibraryType(left, right))
-            using (meter.Nest(depth + 1))
-                return Unsafe.As<LibraryObject>(left.Ref!).TryEquals(meter, right, out equal);
+            using (heap.Meter.Nest(depth + 1))
+                return Unsafe.As<LibraryObject>(left.Ref!).TryEquals(heap, right, out equal);
         if (ComparesByProgram(left) || ComparesByProgram(right))
         {
             if (left.Ref is not InstanceObject first || right.Ref is not InstanceObject second)
                 return false;
             if (first.Class != second.Class)
                 return false;
-            using (meter.Nest(depth + 1))
-                return first.Class.GeneratedMethods.Equal?.TryEqual(meter, first, second, out equal) == true;
+            using (heap.Meter.Nest(depth + 1))
+                return first.Class.GeneratedMethods.Equal?.TryEqual(heap, first, second, out equal) == true;
         }
-        if (
+        bool areBothPlain =
             left.Ref is InstanceObject { Payload.IsBound: false }
-            && right.Ref is InstanceObject { Payload.IsBound: false }
-        )
+            && right.Ref is InstanceObject { Payload.IsBound: false };
+        if (areBothPlain)
             return true;
         if (left.Ref is TupleObject tuple && right.Ref is TupleObject otherTuple)
-            return TryEqualsAll(meter, tuple.Items, otherTuple.Items, depth, out equal);
-        return TryEqualsContent(meter, Unwrap(left), Unwrap(right), out equal, depth);
+            return TryEqualsAll(heap, tuple.Items, otherTuple.Items, depth, out equal);
+        return TryEqualsContent(heap, Unwrap(left), Unwrap(right), out equal, depth);
     }
 
     /// <summary>
@@ -148,10 +148,10 @@ internal static partial class PlainData
     /// <summary>
     /// Compares as the built-in types do, ignoring user-defined methods of the two values themselves.
     /// </summary>
-    internal static bool TryEqualsContent(Meter meter, Value left, Value right, out bool equal, int depth = 0)
+    internal static bool TryEqualsContent(Heap heap, Value left, Value right, out bool equal, int depth = 0)
     {
         equal = false;
-        ChargeForComparison(meter, left, right);
+        ChargeForComparison(heap.Meter, left, right);
         if (IsNumber(left) && IsNumber(right))
         {
             equal = CompareNumbers(left, right) == 0;
@@ -163,13 +163,13 @@ internal static partial class PlainData
                 equal = a == b;
                 return true;
             case (TupleObject a, TupleObject b):
-                return TryEqualsAll(meter, a.Items, b.Items, depth, out equal);
+                return TryEqualsAll(heap, a.Items, b.Items, depth, out equal);
             case (ListObject a, ListObject b):
-                return TryEqualsAll(meter, a.Items, b.Items, depth, out equal);
+                return TryEqualsAll(heap, a.Items, b.Items, depth, out equal);
             case (DictObject a, DictObject b):
-                return TryEqualsKeys(meter, a, b, a, b, depth, out equal);
+                return TryEqualsKeys(heap, a, b, a, b, depth, out equal);
             case (SetObject a, SetObject b):
-                return TryEqualsKeys(meter, a, b, null, null, depth, out equal);
+                return TryEqualsKeys(heap, a, b, null, null, depth, out equal);
             case (BytesObject or ByteArrayObject, BytesObject or ByteArrayObject):
                 equal = Bytes(left).SequenceEqual(Bytes(right));
                 return true;
@@ -187,16 +187,16 @@ internal static partial class PlainData
                     a.Count == b.Count && (a.Count == 0 || a.Start == b.Start && (a.Count == 1 || a.Step == b.Step));
                 return true;
             case (SliceObject a, SliceObject b):
-                return TryEqualsAll(meter, [a.Start, a.Stop, a.Step], [b.Start, b.Stop, b.Step], depth, out equal);
+                return TryEqualsAll(heap, [a.Start, a.Stop, a.Step], [b.Start, b.Stop, b.Step], depth, out equal);
             case (BoundMethod a, BoundMethod b):
-                equal = ReferenceEquals(a.Function.Ref, b.Function.Ref) && AreSame(meter, a.Self, b.Self);
+                equal = ReferenceEquals(a.Function.Ref, b.Function.Ref) && AreSame(heap.Meter, a.Self, b.Self);
                 return true;
             case (LibraryObject a, _):
-                using (meter.Nest(depth + 1))
-                    return a.TryEquals(meter, right, out equal);
+                using (heap.Meter.Nest(depth + 1))
+                    return a.TryEquals(heap, right, out equal);
             case (_, LibraryObject b):
-                using (meter.Nest(depth + 1))
-                    return b.TryEquals(meter, left, out equal);
+                using (heap.Meter.Nest(depth + 1))
+                    return b.TryEquals(heap, left, out equal);
             default:
                 return true;
         }
@@ -257,7 +257,7 @@ internal static partial class PlainData
         value.Ref is BytesObject bytes ? bytes.Bytes : ((ByteArrayObject)value.Ref!).Bytes;
 
     private static bool TryEqualsAll(
-        Meter meter,
+        Heap heap,
         ReadOnlySpan<Value> left,
         ReadOnlySpan<Value> right,
         int depth,
@@ -267,11 +267,11 @@ internal static partial class PlainData
         equal = false;
         if (left.Length != right.Length)
             return true;
-        CheckDepth(meter, depth, "in comparison");
+        CheckDepth(heap.Meter, depth, "in comparison");
         for (int index = 0; index < left.Length; index++)
         {
-            meter.Work(1);
-            if (!TryEquals(meter, left[index], right[index], depth + 1, out equal))
+            heap.Meter.Work(1);
+            if (!TryEquals(heap, left[index], right[index], depth + 1, out equal))
                 return false;
             if (!equal)
                 return true;
@@ -281,7 +281,7 @@ internal static partial class PlainData
     }
 
     private static bool TryEqualsKeys(
-        Meter meter,
+        Heap heap,
         HashTable left,
         HashTable right,
         DictObject? items,
@@ -293,21 +293,21 @@ internal static partial class PlainData
         equal = false;
         if (left.Count != right.Count)
             return true;
-        CheckDepth(meter, depth, "in comparison");
-        using Meter.NestingScope scope = meter.Nest(depth + 1);
-        left.ChargeForDeletedEntries(meter);
+        CheckDepth(heap.Meter, depth, "in comparison");
+        using Meter.NestingScope scope = heap.Meter.Nest(depth + 1);
+        left.ChargeForDeletedEntries(heap.Meter);
         for (int index = 0; index < left.End; index++)
         {
             if (!left.IsAt(index))
                 continue;
-            meter.Work(1 + HashTable.LookupFuel);
-            if (!right.TryFind(meter, left.KeyAt(index), out int other))
+            heap.Meter.Work(1 + HashTable.LookupFuel);
+            if (!right.TryFind(heap, left.KeyAt(index), out int other))
                 return false;
             if (other < 0)
                 return true;
             if (items is null)
                 continue;
-            if (!TryEquals(meter, items.ItemAt(index), others!.ItemAt(other), out bool same))
+            if (!TryEquals(heap, items.ItemAt(index), others!.ItemAt(other), out bool same))
                 return false;
             if (!same)
                 return true;

@@ -20,8 +20,8 @@ internal static partial class PlainData
     /// raises the error without the cost of a .NET exception.
     /// </returns>
     /// <exception cref="ProgramError">A part of the value is unhashable.</exception>
-    public static bool TryHash(Meter meter, Value value, int seed, out long hash) =>
-        TryHash(meter, value, seed, 0, out hash);
+    public static bool TryHash(Heap heap, Value value, int seed, out long hash) =>
+        TryHash(heap, value, seed, 0, out hash);
 
     /// <summary>Hashes a string. The result is deterministic for a seed and hard to predict without it.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -85,12 +85,12 @@ internal static partial class PlainData
     public static ErrorText DescribeUnhashable(HeapObject item) => $"unhashable type: '{item.Class.FullName}'";
 
     /// <summary>Hashes an object by identity.</summary>
-    public static long HashIdentity(Meter meter, HeapObject item)
+    public static long HashIdentity(Heap heap, HeapObject item)
     {
         if (item.Mark == HeapObject.Shared)
-            return meter.Heap.IdentityOfShared(item);
+            return heap.IdentityOfShared(item);
         if (item.Identity == 0)
-            item.Identity = meter.Heap.NewIdentity();
+            item.Identity = heap.NewIdentity();
         return item.Identity;
     }
 
@@ -107,27 +107,27 @@ internal static partial class PlainData
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     [Bounded("It hashes only strings of fewer than 64 characters itself.")]
-    private static bool TryHash(Meter meter, Value value, int seed, int depth, out long hash)
+    private static bool TryHash(Heap heap, Value value, int seed, int depth, out long hash)
     {
         if (value.IsInteger)
             hash = HashInteger(value.Bits);
         else if (value.Ref is string { Length: < 64 } text)
             hash = HashString(text, seed);
         else if (value.Ref is TupleObject tuple && !tuple.Class.Has(ClassTraits.Hash | ClassTraits.Unhashable))
-            return TryHashAll(meter, tuple.Items, seed, depth, out hash);
+            return TryHashAll(heap, tuple.Items, seed, depth, out hash);
         else
-            return TryHashOther(meter, value, seed, depth, out hash);
+            return TryHashOther(heap, value, seed, depth, out hash);
         return true;
     }
 
-    private static bool TryHashOther(Meter meter, Value value, int seed, int depth, out long hash)
+    private static bool TryHashOther(Heap heap, Value value, int seed, int depth, out long hash)
     {
         if (value.Object is { } item)
-            return TryHashObject(meter, item, seed, depth, out hash);
+            return TryHashObject(heap, item, seed, depth, out hash);
         if (!value.IsBound)
             throw new ArgumentException("There is no value to hash.", nameof(value));
         if (value.Ref is string text)
-            hash = ContentCache.Hash(meter, text, MemoryMarshal.AsBytes(text.AsSpan()), seed);
+            hash = ContentCache.Hash(heap, text, MemoryMarshal.AsBytes(text.AsSpan()), seed);
         else
             hash =
                 value.IsFloat ? HashFloat(value.Float)
@@ -136,18 +136,18 @@ internal static partial class PlainData
         return true;
     }
 
-    private static bool TryHashObject(Meter meter, HeapObject item, int seed, int depth, out long hash)
+    private static bool TryHashObject(Heap heap, HeapObject item, int seed, int depth, out long hash)
     {
         hash = 0;
         switch (item.Class.Hashing)
         {
             case Hashing.ByName
                 when item is InstanceObject member && member.GetAttribute("_name_") is { Ref: string } name:
-                return TryHash(meter, name, meter.Heap.Seed, depth, out hash);
+                return TryHash(heap, name, heap.Seed, depth, out hash);
             case Hashing.UserDefined
                 when item is InstanceObject record && record.Class.GeneratedMethods.Hash is { } fields:
-                using (meter.Nest(depth + 1))
-                    return fields.TryHash(meter, record, out hash);
+                using (heap.Meter.Nest(depth + 1))
+                    return fields.TryHash(heap, record, out hash);
             case Hashing.UserDefined or Hashing.ByName:
                 return false;
             case Hashing.Unhashable:
@@ -156,17 +156,17 @@ internal static partial class PlainData
         switch (item)
         {
             case InstanceObject { Payload.IsBound: false }:
-                hash = HashIdentity(meter, item);
+                hash = HashIdentity(heap, item);
                 return true;
             case BigIntegerObject big:
-                meter.Work(big.Size / 16);
+                heap.Meter.Work(big.Size / 16);
                 hash = HashInteger(big.Number);
                 return true;
             case BytesObject bytes:
-                hash = ContentCache.Hash(meter, bytes, bytes.Bytes, seed);
+                hash = ContentCache.Hash(heap, bytes, bytes.Bytes, seed);
                 return true;
             case SetObject set:
-                return TryHashSet(meter, set, seed, depth, out hash);
+                return TryHashSet(heap, set, seed, depth, out hash);
             case DictViewObject view when view.Class != DictViewObject.Values:
                 throw new ProgramError(ErrorKind.TypeError, $"unhashable type: '{view.Class.Name}'");
             case ComplexObject complex:
@@ -174,7 +174,7 @@ internal static partial class PlainData
                 return true;
             case RangeObject range:
                 return TryHashAll(
-                    meter,
+                    heap,
                     [
                         range.Count,
                         range.Count > 0 ? range.Start : Value.None,
@@ -185,34 +185,34 @@ internal static partial class PlainData
                     out hash
                 );
             case SliceObject slice:
-                if (!TryHashAll(meter, [slice.Start, slice.Stop, slice.Step], seed, depth, out hash))
+                if (!TryHashAll(heap, [slice.Start, slice.Stop, slice.Step], seed, depth, out hash))
                     return false;
                 hash -= CompoundHash.OfLength(3);
                 return true;
             case BoundMethod method
                 when method.Self.Ref is HeapObject self && method.Function.Ref is HeapObject function:
-                hash = HashIdentity(meter, self) * 31 + HashIdentity(meter, function);
+                hash = HashIdentity(heap, self) * 31 + HashIdentity(heap, function);
                 return true;
             case InstanceObject { Payload.IsBound: true } instance:
-                return TryHash(meter, instance.Payload, seed, depth + 1, out hash);
+                return TryHash(heap, instance.Payload, seed, depth + 1, out hash);
             case LibraryObject library:
-                using (meter.Nest(depth + 1))
-                    return library.TryHash(meter, seed, out hash);
+                using (heap.Meter.Nest(depth + 1))
+                    return library.TryHash(heap, seed, out hash);
             default:
-                hash = HashIdentity(meter, item);
+                hash = HashIdentity(heap, item);
                 return true;
         }
     }
 
     /// <summary>Computes the hash that a tuple of the items has.</summary>
-    internal static bool TryHashAll(Meter meter, ReadOnlySpan<Value> items, int seed, int depth, out long hash)
+    internal static bool TryHashAll(Heap heap, ReadOnlySpan<Value> items, int seed, int depth, out long hash)
     {
-        CheckDepth(meter, depth, "while calculating a hash");
-        meter.Work(items.Length);
+        CheckDepth(heap.Meter, depth, "while calculating a hash");
+        heap.Meter.Work(items.Length);
         var all = new CompoundHash(items.Length, isOrdered: true);
         foreach (Value item in items)
         {
-            if (!TryHash(meter, item, seed, depth + 1, out hash))
+            if (!TryHash(heap, item, seed, depth + 1, out hash))
                 return false;
             all.Add(hash);
         }
@@ -220,20 +220,20 @@ internal static partial class PlainData
         return true;
     }
 
-    private static bool TryHashSet(Meter meter, SetObject set, int seed, int depth, out long hash)
+    private static bool TryHashSet(Heap heap, SetObject set, int seed, int depth, out long hash)
     {
         hash = set.CachedHash(seed);
         if (hash != 0)
             return true;
-        CheckDepth(meter, depth, "while calculating a hash");
-        meter.Work(set.Count);
+        CheckDepth(heap.Meter, depth, "while calculating a hash");
+        heap.Meter.Work(set.Count);
         var all = new CompoundHash(set.Count, isOrdered: false);
-        set.ChargeForDeletedEntries(meter);
+        set.ChargeForDeletedEntries(heap.Meter);
         for (int index = 0; index < set.End; index++)
         {
             if (!set.IsAt(index))
                 continue;
-            if (!TryHash(meter, set.KeyAt(index), seed, depth + 1, out hash))
+            if (!TryHash(heap, set.KeyAt(index), seed, depth + 1, out hash))
                 return false;
             all.Add(hash);
         }

@@ -5,16 +5,16 @@ namespace Iridium.Vm.Values;
 internal static partial class PlainData
 {
     /// <summary>Evaluates <c>left &lt; right</c>.</summary>
-    /// <returns>As for <see cref="TryOrder(Meter, Value, Value, string, out bool)"/>.</returns>
-    public static bool TryLess(Meter meter, Value left, Value right, out bool less)
+    /// <returns>As for <see cref="TryOrder(Heap, Value, Value, string, out bool)"/>.</returns>
+    public static bool TryLess(Heap heap, Value left, Value right, out bool less)
     {
-        int order = CompareSimple(meter, left, right);
+        int order = CompareSimple(heap.Meter, left, right);
         less = order < 0;
-        return order != Undecided || TryOrder(meter, left, right, "<", 0, out less);
+        return order != Undecided || TryOrder(heap, left, right, "<", 0, out less);
     }
 
     /// <summary>Evaluates an ordering comparison.</summary>
-    /// <param name="meter">The meter to charge for long comparisons.</param>
+    /// <param name="heap">The heap to charge for long comparisons.</param>
     /// <param name="left">The left operand.</param>
     /// <param name="right">The right operand.</param>
     /// <param name="comparison"><c>&lt;</c>, <c>&lt;=</c>, <c>&gt;</c> or <c>&gt;=</c>.</param>
@@ -23,11 +23,11 @@ internal static partial class PlainData
     /// False if user code is needed to decide, or if the values cannot be ordered. The caller then leaves the
     /// comparison to Python code, which raises the error without the cost of a .NET exception.
     /// </returns>
-    public static bool TryOrder(Meter meter, Value left, Value right, string comparison, out bool holds)
+    public static bool TryOrder(Heap heap, Value left, Value right, string comparison, out bool holds)
     {
-        int order = CompareSimple(meter, left, right);
+        int order = CompareSimple(heap.Meter, left, right);
         holds = Holds(order, comparison);
-        return order != Undecided || TryOrder(meter, left, right, comparison, 0, out holds);
+        return order != Undecided || TryOrder(heap, left, right, comparison, 0, out holds);
     }
 
     /// <summary>
@@ -110,32 +110,32 @@ internal static partial class PlainData
             : Math.Sign(a.CompareTo(b));
     }
 
-    private static bool TryOrder(Meter meter, Value left, Value right, string comparison, int depth, out bool holds)
+    private static bool TryOrder(Heap heap, Value left, Value right, string comparison, int depth, out bool holds)
     {
         holds = false;
-        if (OfSameLibraryType(left, right) && TryCompare(meter, left, right, depth, out int order))
+        if (OfSameLibraryType(left, right) && TryCompare(heap, left, right, depth, out int order))
         {
             holds = Holds(order, comparison);
             return true;
         }
         if (!HasUserOrdering(left) && !HasUserOrdering(right))
-            return TryOrderContent(meter, left, right, comparison, out holds, depth);
+            return TryOrderContent(heap, left, right, comparison, out holds, depth);
         if (left.Ref is not InstanceObject first || right.Ref is not InstanceObject second)
             return false;
         if (first.Class != second.Class)
             return false;
         ComparedFields.Methods methods = first.Class.GeneratedMethods;
-        using (meter.Nest(depth + 1))
+        using (heap.Meter.Nest(depth + 1))
             return (
                     comparison == "<" ? methods.Less
                     : comparison == ">" ? methods.Greater
                     : null
-                )?.TryOrder(meter, first, second, comparison, out holds) == true;
+                )?.TryOrder(heap, first, second, comparison, out holds) == true;
     }
 
     /// <summary>Orders as the built-in types do, ignoring user-defined methods of the two values themselves.</summary>
     internal static bool TryOrderContent(
-        Meter meter,
+        Heap heap,
         Value left,
         Value right,
         string comparison,
@@ -144,20 +144,20 @@ internal static partial class PlainData
     )
     {
         (Value a, Value b) = (Unwrap(left), Unwrap(right));
-        ChargeForComparison(meter, a, b);
+        ChargeForComparison(heap.Meter, a, b);
         if (IsNumber(a) && IsNumber(b))
             holds = Holds(CompareNumbers(a, b), comparison);
         else if (a.Ref is string text && b.Ref is string other)
             holds = Holds(CompareStrings(text, other), comparison);
         else if (a.Ref is TupleObject tuple && b.Ref is TupleObject otherTuple)
-            return TryOrderAll(meter, tuple.Items, otherTuple.Items, comparison, depth, out holds);
+            return TryOrderAll(heap, tuple.Items, otherTuple.Items, comparison, depth, out holds);
         else if (a.Ref is ListObject list && b.Ref is ListObject otherList)
-            return TryOrderAll(meter, list.Items, otherList.Items, comparison, depth, out holds);
+            return TryOrderAll(heap, list.Items, otherList.Items, comparison, depth, out holds);
         else if (a.Ref is BytesObject or ByteArrayObject && b.Ref is BytesObject or ByteArrayObject)
             holds = Holds(Math.Sign(Bytes(a).SequenceCompareTo(Bytes(b))), comparison);
         else if (a.Ref is SliceObject first && b.Ref is SliceObject second)
             return TryOrderAll(
-                meter,
+                heap,
                 [first.Start, first.Stop, first.Step],
                 [second.Start, second.Stop, second.Step],
                 comparison,
@@ -165,21 +165,21 @@ internal static partial class PlainData
                 out holds
             );
         else if (a.Ref is SetObject set && b.Ref is SetObject otherSet)
-            return TryOrderSets(meter, set, otherSet, comparison, out holds);
-        else if (TryCompare(meter, a, b, depth, out int order))
+            return TryOrderSets(heap, set, otherSet, comparison, out holds);
+        else if (TryCompare(heap, a, b, depth, out int order))
             holds = Holds(order, comparison);
-        else if (a.Ref is not LibraryObject { IsOrderedByItems: true } && TryCompare(meter, b, a, depth, out order))
+        else if (a.Ref is not LibraryObject { IsOrderedByItems: true } && TryCompare(heap, b, a, depth, out order))
             holds = Holds(Negate(order), comparison);
         else
             return holds = false;
         return true;
     }
 
-    private static bool TryCompare(Meter meter, Value left, Value right, int depth, out int order)
+    private static bool TryCompare(Heap heap, Value left, Value right, int depth, out int order)
     {
         order = 0;
-        using (meter.Nest(depth + 1))
-            return left.Ref is LibraryObject item && item.TryCompare(meter, right, out order);
+        using (heap.Meter.Nest(depth + 1))
+            return left.Ref is LibraryObject item && item.TryCompare(heap, right, out order);
     }
 
     /// <summary>
@@ -205,7 +205,7 @@ internal static partial class PlainData
         : order > 0 && order != 2;
 
     private static bool TryOrderAll(
-        Meter meter,
+        Heap heap,
         ReadOnlySpan<Value> left,
         ReadOnlySpan<Value> right,
         string comparison,
@@ -214,32 +214,32 @@ internal static partial class PlainData
     )
     {
         holds = false;
-        CheckDepth(meter, depth, "in comparison");
+        CheckDepth(heap.Meter, depth, "in comparison");
         int common = Math.Min(left.Length, right.Length);
         for (int index = 0; index < common; index++)
         {
-            meter.Work(1);
-            if (!TryEquals(meter, left[index], right[index], depth + 1, out bool equal))
+            heap.Meter.Work(1);
+            if (!TryEquals(heap, left[index], right[index], depth + 1, out bool equal))
                 return false;
             if (!equal)
-                return TryOrder(meter, left[index], right[index], comparison, depth + 1, out holds);
+                return TryOrder(heap, left[index], right[index], comparison, depth + 1, out holds);
         }
         holds = Holds(Math.Sign(left.Length - right.Length), comparison);
         return true;
     }
 
     /// <summary>Orders sets by inclusion: a subset is less than its superset.</summary>
-    private static bool TryOrderSets(Meter meter, SetObject left, SetObject right, string comparison, out bool holds)
+    private static bool TryOrderSets(Heap heap, SetObject left, SetObject right, string comparison, out bool holds)
     {
         (SetObject part, SetObject whole) = comparison[0] == '<' ? (left, right) : (right, left);
         holds = part.Count < whole.Count || part.Count == whole.Count && comparison.Length == 2;
-        part.ChargeForDeletedEntries(meter);
+        part.ChargeForDeletedEntries(heap.Meter);
         for (int index = 0; holds && index < part.End; index++)
         {
             if (!part.IsAt(index))
                 continue;
-            meter.Work(2);
-            if (!whole.TryFind(meter, part.KeyAt(index), out int found))
+            heap.Meter.Work(2);
+            if (!whole.TryFind(heap, part.KeyAt(index), out int found))
                 return false;
             holds = found >= 0;
         }

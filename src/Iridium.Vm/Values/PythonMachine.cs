@@ -71,14 +71,14 @@ public sealed class PythonMachine : Machine
     /// <summary>Starts the main module's top-level code, regardless of the current state.</summary>
     internal void BeginTopLevelCode()
     {
-        Values.BeginTopLevelCode();
+        HostControl.BeginTopLevelCode(Values);
         Last = default;
     }
 
     /// <summary>Aborts the current call.</summary>
     internal void Abandon()
     {
-        Values.Abandon();
+        HostControl.Abandon(Values);
         Fuel += Values.Meter.TakeDebt();
         Last = new RunResult(Stop.Halted, Fault.None, 0, 0);
     }
@@ -102,16 +102,16 @@ public sealed class PythonMachine : Machine
 
     internal override Func<string> WatchRegisters()
     {
-        Value[] before = Values.CurrentRegisters;
-        int depth = Values.Depth;
-        return () => Values.Depth == depth ? DescribeChanges(before, Values.CurrentRegisters) : "";
+        Value[] before = Values.Stack.CopyRegisters();
+        int depth = Values.Stack.Depth;
+        return () => Values.Stack.Depth == depth ? DescribeChanges(before, Values.Stack.CopyRegisters()) : "";
     }
 
     private protected override void Deliver(HostReply reply)
     {
-        Values.CheckReply(reply);
+        Values.Continuation.CheckReply(reply);
         Replying?.Invoke(reply);
-        ValueInterpreter.RunForHost(this, values => values.Reply(reply));
+        ValueInterpreter.RunForHost(this, values => values.Continuation.Reply(values, reply));
     }
 
     [Bounded("Only a debugger calls it, and a frame has at most 255 registers.")]

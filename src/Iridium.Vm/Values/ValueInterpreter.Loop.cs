@@ -18,7 +18,7 @@ internal static unsafe partial class ValueInterpreter
     {
         Op* op = machine.Next;
         long budget = machine.Budget;
-        ref Value r = ref machine.WindowFor(op, ref machine.Frames[machine.Depth], machine.Base);
+        ref Value r = ref machine.Stack.WindowFor(op, ref machine.Stack.Current, machine.Stack.Base);
         Value result;
         int test;
         machine.IsInFastPath = true;
@@ -240,7 +240,7 @@ internal static unsafe partial class ValueInterpreter
                 case (byte)Opcode.Format:
                     if (op->D != 0 || op->C != Op.NoRegister)
                         goto Slow;
-                    result = new Value(machine.StringWithoutRecount(At(ref r, op->B)), 0);
+                    result = new Value(Strings.StringWithoutRecount(machine, At(ref r, op->B)), 0);
                     goto Result;
                 case (byte)Opcode.Getattr:
                 {
@@ -322,16 +322,16 @@ internal static unsafe partial class ValueInterpreter
                     }
                     if (
                         At(ref r, op->B).Ref is not GeneratorObject generator
-                        || !machine.TryResume(generator, op, budget)
+                        || !Generators.TryResume(machine, generator, op, budget)
                     )
                         goto Slow;
                     goto Switched;
                 case (byte)Opcode.Yield:
-                    test = machine.TryYieldInPlace(ref r, op, budget);
+                    test = Generators.TryYieldInPlace(machine, ref r, op, budget);
                     budget -= test;
                     if (test > 0)
                         break;
-                    if (!machine.TryYield(op, budget))
+                    if (!Generators.TryYield(machine, op, budget))
                         goto Slow;
                     goto Switched;
 
@@ -353,7 +353,7 @@ internal static unsafe partial class ValueInterpreter
                         goto case Special.CallNamed;
                     if (!TryPush(machine, op, function.Body))
                         goto case Special.CallNamed;
-                    Span<Value> registers = machine.StackWindow(machine.Base);
+                    Span<Value> registers = machine.Stack.StackWindow(machine.Stack.Base);
                     r = ref registers[0];
                     if (!Unsafe.AreSame(ref r, ref first))
                         CopyArguments(ref r, ref first, count);
@@ -364,7 +364,7 @@ internal static unsafe partial class ValueInterpreter
                 }
                 case Special.CallNamed:
                     machine.Budget = budget;
-                    if (!machine.PerformCall(op))
+                    if (!CompiledSteps.PerformCall(machine, op))
                         goto Moved;
                     goto Performed;
                 case Special.ReturnNone:
@@ -415,11 +415,11 @@ internal static unsafe partial class ValueInterpreter
 
             Return:
             {
-                ref Frame frame = ref machine.Frames[machine.Depth--];
-                machine.Base = frame.CallerBase;
-                ref Frame caller = ref machine.Frames[machine.Depth];
+                ref Frame frame = ref machine.Stack.Frames[machine.Stack.Depth--];
+                machine.Stack.Base = frame.CallerBase;
+                ref Frame caller = ref machine.Stack.Current;
                 caller.FirstMoved = 0;
-                r = ref machine.WindowFor(frame.Call, ref caller, frame.CallerBase);
+                r = ref machine.Stack.WindowFor(frame.Call, ref caller, frame.CallerBase);
                 // A newly constructed object is already in its register.
                 if (frame.Kind == ReturnKind.Store)
                     Put(ref At(ref r, frame.Call->A), result);
@@ -441,27 +441,31 @@ internal static unsafe partial class ValueInterpreter
 
             Slow:
             machine.Budget = budget;
-            if (!machine.Perform(op))
+            if (!CompiledSteps.Perform(machine, op))
                 goto Moved;
             Performed:
             budget = machine.Budget;
             // The stack might have been reallocated.
-            r = ref machine.WindowFor(op, ref machine.Frames[machine.Depth], machine.Base);
+            r = ref machine.Stack.WindowFor(op, ref machine.Stack.Current, machine.Stack.Base);
             op++;
             continue;
 
             Moved:
-            while (machine.Settle() > (long)machine.Next && machine.HasPending && machine.Stopped == Stop.OutOfFuel)
-                machine.RunPending();
+            while (
+                machine.Settle() > (long)machine.Next
+                && machine.Continuation.HasPending
+                && machine.Stopped == Stop.OutOfFuel
+            )
+                machine.Continuation.RunPending(machine);
             if (machine.Stopped != Stop.OutOfFuel)
                 return;
             machine.IsInFastPath = true;
             Switched:
-            if (machine.Frames[machine.Depth].Locals is not null)
+            if (machine.Stack.Current.Locals is not null)
                 return;
             op = machine.Next;
             budget = machine.Budget;
-            r = ref machine.WindowFor(op, ref machine.Frames[machine.Depth], machine.Base);
+            r = ref machine.Stack.WindowFor(op, ref machine.Stack.Current, machine.Stack.Base);
             goto Arrive;
         }
     }
@@ -503,17 +507,17 @@ internal static unsafe partial class ValueInterpreter
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool TryPush(ValueMachine machine, Op* op, FunctionBody body)
     {
-        int window = machine.Base + (op->A >> 4) + 1;
-        int depth = machine.Depth + 1;
+        int window = machine.Stack.Base + (op->A >> 4) + 1;
+        int depth = machine.Stack.Depth + 1;
         int top = window + body.Registers;
-        if (depth >= machine.PlainFrames || top + ValueMachine.Margin > machine.Stack.Length)
+        if (depth >= machine.Stack.PlainFrames || top + CallStack.Margin > machine.Stack.Values.Length)
             return false;
-        ref Frame frame = ref machine.Frames[depth];
+        ref Frame frame = ref machine.Stack.Frames[depth];
         frame.Call = op;
-        frame.CallerBase = machine.Base;
+        frame.CallerBase = machine.Stack.Base;
         frame.Top = top;
-        machine.Base = window;
-        machine.Depth = depth;
+        machine.Stack.Base = window;
+        machine.Stack.Depth = depth;
         return true;
     }
 
@@ -523,9 +527,9 @@ internal static unsafe partial class ValueInterpreter
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool ReturnsPlainly(ValueMachine machine, bool mayConstruct)
     {
-        ref Frame frame = ref machine.Frames[machine.Depth];
+        ref Frame frame = ref machine.Stack.Current;
         return !frame.IsSpecial
             && (frame.Kind == ReturnKind.Store || mayConstruct && frame.Kind == ReturnKind.Construct)
-            && machine.Frames[machine.Depth - 1].Locals is null;
+            && machine.Stack.Frames[machine.Stack.Depth - 1].Locals is null;
     }
 }

@@ -4,7 +4,7 @@ namespace Iridium.Vm.Values;
 
 /// <summary>
 /// The dispatch loop for value instructions. It handles the common cases inline: numbers, lists, simple calls and
-/// cached attributes. Everything else goes to <see cref="ValueMachine.Execute"/>.
+/// cached attributes. Everything else goes to <see cref="Dispatcher.Execute"/>.
 /// </summary>
 /// <remarks>
 /// Straight-line code needs no fuel accounting. <c>budget</c> is the address that execution could reach without a jump,
@@ -34,15 +34,15 @@ internal static unsafe partial class ValueInterpreter
             {
                 Guard(values, static values =>
                 {
-                    if (values.HasPending)
-                        values.RunPending();
+                    if (values.Continuation.HasPending)
+                        values.Continuation.RunPending(values);
                     else
                         Loop(values);
                 });
             }
             values.Meter.CheckBackstop?.Invoke();
             if (machine.Backstop is { } backstop)
-                values.Meter.Audit.Check(values, backstop);
+                values.Audit.Check(values, backstop);
             // A host request ends a part early. Compiling is paid for only by fuel that was used.
             long partFuel = Math.Clamp(part - values.Granted + values.SliceFuelUsed, 0, part);
             if (tiering is not null)
@@ -75,13 +75,13 @@ internal static unsafe partial class ValueInterpreter
         values.Effects = effects;
         values.OutputEnd = long.MaxValue;
         values.Budget = (long)values.Next + Op.Bytes;
-        if (!values.HasPending)
+        if (!values.Continuation.HasPending)
             values.Meter.BeginInstruction();
         Guard(values, static values =>
         {
-            if (values.HasPending)
-                values.RunPending();
-            else if (values.Execute(values.Next))
+            if (values.Continuation.HasPending)
+                values.Continuation.RunPending(values);
+            else if (Dispatcher.Execute(values, values.Next))
                 values.Next++;
         });
         return Report(machine, 1 - (values.Budget - (long)values.Next) / Op.Bytes);
@@ -113,7 +113,7 @@ internal static unsafe partial class ValueInterpreter
         if (backstop is null)
             return;
         backstop.BeginSlice();
-        values.Meter.Audit.Begin(values.Meter, backstop);
+        values.Audit.Begin(values.Meter, backstop);
 
         static Action Checker(ValueMachine values, IBackstop backstop)
         {

@@ -39,5 +39,5 @@ internal sealed class DrivenRequest(string program, IRequest body, long sender, 
         };
 
     private static object? Read(byte[] value) =>
-        new ValueWriter(Naming.Default).Write<object?>(DataReader.ToValue(Meter.Unlimited(), value));
+        new ValueWriter(Naming.Default).Write<object?>(DataReader.ToValue(Heap.Unlimited(), value));
 }

@@ -119,9 +119,7 @@ internal sealed partial class StoryRunner
     private static (bool, string) OutcomeOf(byte[] value) =>
         (
             true,
-            new ValueWriter(Naming.Default)
-                .Write<JsonElement>(DataReader.ToValue(Meter.Unlimited(), value))
-                .GetRawText()
+            new ValueWriter(Naming.Default).Write<JsonElement>(DataReader.ToValue(Heap.Unlimited(), value)).GetRawText()
         );
 
     private static Invoke InvocationOf(string function, string arguments)

@@ -53,7 +53,7 @@ public sealed class AgreementTests
             PythonMachine restored = (PythonMachine)Snapshot.Restore(Snapshot.Take(machine), image, limits).Machine!;
             Assert.Equal(Interpreter.Step(restored, 1, []), Interpreter.Step(machine, 1, []));
             Assert.Equal(Snapshot.Take(restored), Snapshot.Take(machine));
-            Frame frame = machine.Values.Frames[machine.Values.Depth];
+            Frame frame = machine.Values.Stack.Current;
             if (frame.Generator is null)
                 continue;
             Assert.NotNull(frame.InPlace);
@@ -114,7 +114,7 @@ public sealed class AgreementTests
         int pending = 0;
         while (!machine.State.Ended)
         {
-            PythonMachine? restored = machine.Values.HasPending
+            PythonMachine? restored = machine.Values.Continuation.HasPending
                 ? (PythonMachine?)Snapshot.Restore(Snapshot.Take(machine), image, limits).Machine
                 : null;
             RunResult expected = Interpreter.Step(machine, 1, []);

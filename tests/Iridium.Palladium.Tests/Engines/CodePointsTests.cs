@@ -20,7 +20,7 @@ public sealed class CodePointsTests
         ];
         foreach (string text in alphabets.Select(alphabet => string.Concat(random.GetItems(alphabet, count))))
         {
-            CodePoints points = Meter.Unlimited().CodePoints;
+            CodePoints points = Heap.Unlimited().CodePoints;
             int index = 0;
             for (int offset = 0; ; offset += CodePoints.IsPair(text, offset) ? 2 : 1, index++)
             {

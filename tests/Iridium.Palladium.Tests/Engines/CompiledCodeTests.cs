@@ -280,15 +280,15 @@ public sealed class CompiledCodeTests
     [Fact]
     public void A_presized_dict_does_not_outgrow_one_that_began_empty()
     {
-        var meter = Meter.Unlimited();
+        var heap = Heap.Unlimited();
         for (int reserved = 1; reserved <= 16; reserved++)
         {
-            (DictObject presized, DictObject grown) = (new DictObject(meter), new DictObject(meter));
-            presized.Reserve(meter, reserved);
+            (DictObject presized, DictObject grown) = (new DictObject(heap), new DictObject(heap));
+            presized.Reserve(heap.Meter, reserved);
             for (int count = 1; count <= 40; count++)
             {
-                presized.TrySet(meter, count, Value.None);
-                grown.TrySet(meter, count, Value.None);
+                presized.TrySet(heap, count, Value.None);
+                grown.TrySet(heap, count, Value.None);
                 if (count >= reserved)
                     Assert.True(presized.Size <= grown.Size, $"{count} keys, room for {reserved}");
             }

@@ -136,14 +136,14 @@ public sealed class HostExchangeTests
     [Fact]
     public void A_received_deque_is_charged_for()
     {
-        var meter = Meter.Unlimited();
+        var heap = Heap.Unlimited();
         DataReader.ToValue(
-            meter,
+            heap,
             DataWriter.ToBytes(
                 Start("from collections import deque\nvalue = deque([None] * 10_000)").Get<Value>("value")
             )
         );
-        Assert.InRange(meter.Used, 160_000, 600_000);
+        Assert.InRange(heap.Meter.Used, 160_000, 600_000);
     }
 
     [Fact]
@@ -158,7 +158,7 @@ public sealed class HostExchangeTests
         Assert.True(Receive("named").IsBound);
 
         Value Receive(string variable) =>
-            DataReader.ToValue(Meter.Unlimited(), DataWriter.ToBytes(program.Get<Value>(variable)), _ => type);
+            DataReader.ToValue(Heap.Unlimited(), DataWriter.ToBytes(program.Get<Value>(variable)), _ => type);
     }
 
     [Fact]

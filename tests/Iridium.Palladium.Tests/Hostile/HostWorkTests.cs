@@ -31,7 +31,7 @@ public sealed class HostWorkTests
     {
         byte[] data = DataWriter.ToBytes(Evaluate("type('Order', (), {})()"));
         var type = (ClassObject)Evaluate(receiversClass).Ref!;
-        Assert.Same(Classes.Record, Classes.Of(DataReader.ToValue(Meter.Unlimited(), data, _ => type)));
+        Assert.Same(Classes.Record, Classes.Of(DataReader.ToValue(Heap.Unlimited(), data, _ => type)));
     }
 
     [Fact]

@@ -50,7 +50,7 @@ public sealed class ParserAndRecordTests
         var state = new MatchState();
         state.Begin(program, 0);
         (string text, long steps) = (new string('ω', 1_000_000), 100_000);
-        var meter = new Meter(1 << 20, seed: 0, maxWork: 200_000);
+        var meter = new Meter(1 << 20, maxWork: 200_000);
         Assert.Throws<WorkLimitException>(() =>
             RegexMatcher.Search<char>(program, text, state, MatchKind.Anywhere, meter, ref steps)
         );

@@ -34,7 +34,7 @@ internal sealed unsafe class InstructionTrace(Predicate<FunctionBody> isCounted)
     public void Step(PythonMachine machine, List<VmEffect> effects)
     {
         ValueMachine values = machine.Values;
-        FastPath path = values is { HasPending: false, Stopped: Stop.OutOfFuel, Function.Code.Module: 0 }
+        FastPath path = values is { Continuation.HasPending: false, Stopped: Stop.OutOfFuel, Function.Code.Module: 0 }
             ? Record(values, values.Next)
             : FastPath.None;
         uint nativeCalls = NativeCalls(values);

@@ -114,8 +114,8 @@ internal sealed class MutatedRun
     {
         if (isSuspect)
             FillCaches();
-        FunctionBody? function = Values.Depth > 0 ? Values.Function : null;
-        Opcode? opcode = Values.HasPending || function is null ? null : Values.Next->Plain;
+        FunctionBody? function = Values.Stack.Depth > 0 ? Values.Function : null;
+        Opcode? opcode = Values.Continuation.HasPending || function is null ? null : Values.Next->Plain;
         Value operand = opcode is Opcode.Callv or Opcode.Callx ? Values.Register(Values.Next->A) : default;
         (long fuel, long charged, long registers) = (_machine.FuelUsed, Values.Meter.TotalBytes, RegisterBytes);
         // The thread's clock is slow to read, but stands still while other processes run.
@@ -170,22 +170,22 @@ internal sealed class MutatedRun
         {
             Values.Meter.TakeDebt();
             if (item is BytesObject bytes)
-                ContentCache.Hash(Values.Meter, bytes, bytes.Bytes, Values.Meter.Heap.Seed);
+                ContentCache.Hash(Values.Heap, bytes, bytes.Bytes, Values.Heap.Seed);
             if (item is BigIntegerObject number)
                 _ = (
-                    ContentCache.LowPart(Values.Meter, number, 1),
-                    ContentCache.HighPart(Values.Meter, number, BigInteger.Abs(number.Number).GetBitLength())
+                    ContentCache.LowPart(Values.Heap, number, 1),
+                    ContentCache.HighPart(Values.Heap, number, BigInteger.Abs(number.Number).GetBitLength())
                 );
             if (item is not string text)
                 continue;
-            ContentCache.Hash(Values.Meter, text, MemoryMarshal.AsBytes(text.AsSpan()), Values.Meter.Heap.Seed);
-            ContentCache.IsAscii(Values.Meter, text);
-            Values.Meter.CodePoints.IsSimple(text);
+            ContentCache.Hash(Values.Heap, text, MemoryMarshal.AsBytes(text.AsSpan()), Values.Heap.Seed);
+            ContentCache.IsAscii(Values.Heap, text);
+            Values.Heap.CodePoints.IsSimple(text);
         }
         Values.Meter.Debt = debt;
     }
 
-    private long RegisterBytes => 16L * Values.Stack.Length + 64L * Values.Frames.Length;
+    private long RegisterBytes => 16L * Values.Stack.Values.Length + 64L * Values.Stack.Frames.Length;
 
     /// <summary>
     /// The charges must cover what a recount finds, and a recount must find what the machine's fields keep alive.
@@ -197,8 +197,8 @@ internal sealed class MutatedRun
             return new Finding(-1, $"{_program.Name} keeps more than it is charged", $"{counted} bytes for {used}");
         Values.Meter.MaxWork = int.MaxValue;
         // The current instruction holds its arguments and its target register until it completes.
-        Values.HoldArguments(0, 0);
-        if (Values.Depth > 0 && Values.Next->A / Op.Bytes < Values.Function.Registers)
+        Values.DeadRegisters.HoldArguments(Values, 0, 0);
+        if (Values.Stack.Depth > 0 && Values.Next->A / Op.Bytes < Values.Function.Registers)
             Values.Register(Values.Next->A) = default;
         Values.Meter.Recount!();
         var heap = new RealHeap(skipsShared: true);

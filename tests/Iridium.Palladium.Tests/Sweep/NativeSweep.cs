@@ -244,7 +244,7 @@ internal sealed class NativeSweep
 
     private Cost MeasureNothing(int repetitions)
     {
-        Cost cost = _machine.Measure(Nothing, [1], new DictObject(Meter.Unlimited()), repetitions);
+        Cost cost = _machine.Measure(Nothing, [1], new DictObject(Heap.Unlimited()), repetitions);
         if (!_empty.TryGetValue(repetitions, out Cost least) || cost.Nanoseconds < least.Nanoseconds)
             _empty[repetitions] = cost;
         return cost;

@@ -33,7 +33,7 @@ internal sealed class RetentionMachine
 
     /// <summary>
     /// The bytes that one call may hold without a charge while it runs a callback. Such calls nest at most
-    /// <see cref="ValueMachine.MaxRecursion"/> deep, which makes 26 MB.
+    /// <see cref="CallStack.MaxRecursion"/> deep, which makes 26 MB.
     /// </summary>
     private const int CallbackSlack = 256;
 

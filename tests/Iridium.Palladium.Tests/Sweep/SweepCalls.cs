@@ -162,8 +162,8 @@ internal sealed class SweepCalls
         Value[] arguments
     )
     {
-        var meter = Meter.Unlimited();
-        (List<Value> positional, var keywords) = ([], new DictObject(meter));
+        var heap = Heap.Unlimited();
+        (List<Value> positional, var keywords) = ([], new DictObject(heap));
         for (int place = 0; place < arguments.Length; place++)
         {
             Value argument = arguments[place];
@@ -195,7 +195,7 @@ internal sealed class SweepCalls
             else if (place < parameters.PositionalOnly)
                 positional.AddRange([.. Gap(parameters, positional.Count, place), argument]);
             else
-                keywords.Set(meter, parameters.Names[place], argument);
+                keywords.Set(heap, parameters.Names[place], argument);
         }
         return ([.. positional], keywords);
     }

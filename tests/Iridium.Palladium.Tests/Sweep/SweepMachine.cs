@@ -189,8 +189,8 @@ internal sealed class SweepMachine
     {
         Values.Meter.MaxWork = instructionFuel;
         _machine.Abandon();
-        Values.LimitRecursion(1000);
-        Values.Meter.Heap.ArithmeticContext = null;
+        Recursion.SetLimit(Values, 1000);
+        Values.Heap.ArithmeticContext = null;
         Values.NativeFault = null;
     }
 
@@ -224,14 +224,14 @@ internal sealed class SweepMachine
         Value[] arguments = [.. native.Parameters.Defaults];
         call.Object<TupleObject>(1).Items.CopyTo(arguments);
         if (native.Parameters.TakesKeywords)
-            arguments[^1] = new DictObject(call.Meter);
+            arguments[^1] = new DictObject(call.Heap);
         var inner = new NativeCall(call.Machine, arguments, native);
         Assert.False(native.Code(ref inner).IsBound);
         const BindingFlags hidden = BindingFlags.NonPublic | BindingFlags.Instance;
         return call.Call(
             call.Machine.BuiltIn("max"),
             new TupleObject([
-                ((Value[])typeof(ValueMachine).GetField("_arguments", hidden)!.GetValue(call.Machine)!)[0],
+                ((Value[])typeof(Continuation).GetField("_arguments", hidden)!.GetValue(call.Machine.Continuation)!)[0],
             ])
         );
     }
@@ -240,7 +240,7 @@ internal sealed class SweepMachine
     {
         ValueMachine values = call.Machine;
         return DataReader.ToValue(
-            values.Meter,
+            values.Heap,
             DataWriter.ToBytes(call[0]),
             name => values.FindVariable(name).Ref as ClassObject,
             values.Program

@@ -1,3 +1,4 @@
+using Iridium.Vm.Linking;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Tests.Upgrades;

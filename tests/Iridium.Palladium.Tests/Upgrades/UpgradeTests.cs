@@ -72,7 +72,7 @@ public class UpgradeTests(ITestOutputHelper output)
         );
 
         Vm.Values.ValueMachine values = Assert.IsType<UpgradeResult.Upgraded>(result).Machine.Values;
-        Assert.Contains(values.Frames, frame => frame.Generator is { IsRunning: true, IsCompleted: false });
+        Assert.Contains(values.Stack.Frames, frame => frame.Generator is { IsRunning: true, IsCompleted: false });
     }
 
     [Fact]

@@ -26,7 +26,7 @@ public class CodePointsTests
 
     private static void Judge(string text)
     {
-        CodePoints points = Meter.Unlimited().CodePoints;
+        CodePoints points = Heap.Unlimited().CodePoints;
         int index = 0;
         int offset = 0;
         while (offset < text.Length)

@@ -77,7 +77,7 @@ internal static class Encodings
                 Utf8.ToUtf16(bytes, text, out _, out _)
             );
         call.Meter.WorkInBulk(bytes.Length);
-        var buffer = new TextBuffer(call.Meter);
+        var buffer = new TextBuffer(call.Heap);
         for (int offset = start; offset < bytes.Length; )
         {
             int code = codec.Decode(bytes[offset..], out int length, out string? error);
@@ -128,7 +128,7 @@ internal static class Encodings
         string errors
     )
     {
-        CodePoints points = call.Meter.CodePoints;
+        CodePoints points = call.Heap.CodePoints;
         if (errors == "strict")
         {
             call.Raise(

@@ -35,7 +35,7 @@ internal struct CompoundText
                     buffer.Append('{');
                 break;
             default:
-                _parts = SplitIntoParts(buffer.Meter, container);
+                _parts = SplitIntoParts(buffer.Heap, container);
                 break;
         }
     }
@@ -85,7 +85,7 @@ internal struct CompoundText
             case DictObject dict:
                 return MoveNext(ref buffer, dict, out value);
             case SetObject set:
-                int index = SkipDeleted(buffer.Meter, set, _index);
+                int index = SkipDeleted(buffer.Heap.Meter, set, _index);
                 if (index >= set.End)
                     return End(
                         ref buffer,
@@ -118,7 +118,7 @@ internal struct CompoundText
             _index++;
             return true;
         }
-        entry = SkipDeleted(buffer.Meter, dict, entry);
+        entry = SkipDeleted(buffer.Heap.Meter, dict, entry);
         value = default;
         if (entry >= dict.End)
             return End(ref buffer, "}");
@@ -161,9 +161,9 @@ internal struct CompoundText
         return false;
     }
 
-    private static Parts SplitIntoParts(Meter meter, HeapObject container)
+    private static Parts SplitIntoParts(Heap heap, HeapObject container)
     {
-        var parts = new Parts(meter);
+        var parts = new Parts(heap.Meter);
         switch (container)
         {
             case ICompound compound:
@@ -173,10 +173,10 @@ internal struct CompoundText
                 parts.Add("slice(").Add(slice.Start).Add(", ").Add(slice.Stop).Add(", ").Add(slice.Step).Add(")");
                 break;
             case DictViewObject view:
-                meter.Loop(view.Dict.Class.Mro.Length);
+                heap.Meter.Loop(view.Dict.Class.Mro.Length);
                 if (view.Dict.Class.Mro.Any(type => type is { Name: "OrderedDict", Module: "collections" }))
                     parts.Add("o");
-                parts.Add($"{view.Class.Name}(").Add(Collect(meter, view)).Add(")");
+                parts.Add($"{view.Class.Name}(").Add(Collect(heap, view)).Add(")");
                 break;
             case ExceptionObject { Arguments.Count: 1 } exception:
                 parts.Add($"{exception.Class.Name}(").Add(exception.Arguments[0]).Add(")");
@@ -200,13 +200,13 @@ internal struct CompoundText
     }
 
     [Prepaid("The iterator yields one item for each entry, and charges for deleted ones itself.")]
-    private static ListObject Collect(Meter meter, DictViewObject view)
+    private static ListObject Collect(Heap heap, DictViewObject view)
     {
-        meter.Work(view.Dict.Count);
-        var items = new ListObject(meter, view.Dict.Count);
+        heap.Meter.Work(view.Dict.Count);
+        var items = new ListObject(heap.Meter, view.Dict.Count);
         IteratorObject iterator = view.Iterate();
-        while (iterator.TryNext(meter, out Value item))
-            items.Add(meter, item);
+        while (iterator.TryNext(heap.Meter, out Value item))
+            items.Add(heap, item);
         return items;
     }
 }

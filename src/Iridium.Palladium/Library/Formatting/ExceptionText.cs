@@ -14,7 +14,7 @@ internal static class ExceptionText
     /// <returns>False, with no change, if the default formatting of the arguments applies.</returns>
     public static bool TryAppend(ref TextBuffer buffer, ExceptionObject exception)
     {
-        Meter meter = buffer.Meter;
+        Meter meter = buffer.Heap.Meter;
         TupleObject arguments = exception.Arguments;
         meter.Work(exception.Class.Mro.Length / 16);
         if (exception.Details?.Get(Modules.Programs.TasksModule.RemoteText).String is { } original)
@@ -58,7 +58,7 @@ internal static class ExceptionText
 
     private static bool TryAppendSyntaxError(ref TextBuffer buffer, ExceptionObject exception)
     {
-        if (Plain(buffer.Meter, Field(exception, "msg", 0)) is not { } message)
+        if (Plain(buffer.Heap.Meter, Field(exception, "msg", 0)) is not { } message)
             return false;
         buffer.Append(message);
         string? file = exception.Detail("filename").String;
@@ -68,19 +68,19 @@ internal static class ExceptionText
         buffer.Append(" (");
         if (file is not null)
         {
-            buffer.Meter.Scan<char>(file.Length);
+            buffer.Heap.Meter.Scan<char>(file.Length);
             buffer.Append(file.AsSpan(file.LastIndexOf('/') + 1));
         }
         if (line.IsInteger)
-            buffer.AppendAll(file is null ? "line " : ", line ", Plain(buffer.Meter, line));
+            buffer.AppendAll(file is null ? "line " : ", line ", Plain(buffer.Heap.Meter, line));
         buffer.Append(')');
         return true;
     }
 
     private static bool TryAppendUnicodeError(ref TextBuffer buffer, ExceptionObject exception)
     {
-        Meter meter = buffer.Meter;
-        meter.Work(4);
+        Heap heap = buffer.Heap;
+        heap.Meter.Work(4);
         bool translates = Is(exception, ErrorKind.UnicodeTranslateError);
         Value[] fields =
         [
@@ -91,24 +91,24 @@ internal static class ExceptionText
         long start = from.Bits;
         long end = to.Bits;
         if (translates && subject.Ref is string original)
-            buffer.AppendAll("can't translate ", DescribeCharacters(meter, original, start, end));
+            buffer.AppendAll("can't translate ", DescribeCharacters(heap, original, start, end));
         else if (Is(exception, ErrorKind.UnicodeEncodeError) && subject.Ref is string text)
             buffer.AppendAll(
                 "'",
-                Plain(meter, encoding),
+                Plain(heap.Meter, encoding),
                 "' codec can't encode ",
-                DescribeCharacters(meter, text, start, end)
+                DescribeCharacters(heap, text, start, end)
             );
         else if (Is(exception, ErrorKind.UnicodeDecodeError) && BytesLike.Is(subject))
             buffer.AppendAll(
                 "'",
-                Plain(meter, encoding),
+                Plain(heap.Meter, encoding),
                 "' codec can't decode ",
                 DescribeBytes(BytesLike.Read(subject), start, end)
             );
         else
             return false;
-        buffer.AppendAll(": ", Plain(meter, why));
+        buffer.AppendAll(": ", Plain(heap.Meter, why));
         return true;
     }
 
@@ -126,13 +126,13 @@ internal static class ExceptionText
 
     private static bool Is(ExceptionObject exception, ErrorKind kind) => exception.Class.IsSubclassOf(Classes.Of(kind));
 
-    private static string DescribeCharacters(Meter meter, string text, long start, long end)
+    private static string DescribeCharacters(Heap heap, string text, long start, long end)
     {
         if (end != start + 1 || start < 0)
             return $"characters in position {start}-{end - 1}";
-        if (start >= meter.CodePoints.Length(text))
+        if (start >= heap.CodePoints.Length(text))
             return $"character in position {start}";
-        int offset = meter.CodePoints.OffsetOf(text, (int)start);
+        int offset = heap.CodePoints.OffsetOf(text, (int)start);
         int code = CodePoints.IsPair(text, offset) ? char.ConvertToUtf32(text, offset) : text[offset];
         string escape =
             code < 0x100 ? $"\\x{code:x2}"

@@ -22,7 +22,7 @@ internal static class FloatText
         int precision = specification.Precision;
         // Long digit strings, on either side of the point, need big-integer arithmetic.
         int length = Math.Min(precision, Digits.MaxPlaces) + (number == 0 ? 0 : Math.Abs(Math.ILogB(number)) / 3);
-        buffer.Meter.Work((type is 'f' or 'F' or '%' && length < 22 ? 2 : 12) + length);
+        buffer.Heap.Meter.Work((type is 'f' or 'F' or '%' && length < 22 ? 2 : 12) + length);
         switch (type)
         {
             case '\0' when precision < 0:
@@ -65,7 +65,7 @@ internal static class FloatText
             buffer.Append(double.IsNaN(number) ? "nan" : "inf");
             return;
         }
-        buffer.Meter.Work(4);
+        buffer.Heap.Meter.Work(4);
         Digits digits = Digits.Shortest(number);
         int places = Math.Max(digits.Text.Length - digits.Point, least);
         if (digits.Point is > -4 and <= ShortestPoint)

@@ -73,15 +73,15 @@ internal static class NumberText
         BigInteger size = BigInteger.Abs(number);
         string digits = specification.Type switch
         {
-            'b' => ToPowerOfTwo(size, 1, buffer.Meter),
-            'o' => ToPowerOfTwo(size, 3, buffer.Meter),
-            'x' => ToPowerOfTwo(size, 4, buffer.Meter),
-            'X' => ToPowerOfTwo(size, 4, buffer.Meter, isUpper: true),
-            _ => Of(buffer.Meter, size),
+            'b' => ToPowerOfTwo(size, 1, buffer.Heap.Meter),
+            'o' => ToPowerOfTwo(size, 3, buffer.Heap.Meter),
+            'x' => ToPowerOfTwo(size, 4, buffer.Heap.Meter),
+            'X' => ToPowerOfTwo(size, 4, buffer.Heap.Meter, isUpper: true),
+            _ => Of(buffer.Heap.Meter, size),
         };
         if (digits.Length < least)
         {
-            digits = buffer.Meter.NewString(least, digits, static (text, digits) =>
+            digits = buffer.Heap.Meter.NewString(least, digits, static (text, digits) =>
             {
                 text.Fill('0');
                 digits.CopyTo(text[^digits.Length..]);
@@ -104,7 +104,7 @@ internal static class NumberText
             AppendScaled(ref buffer, double.IsNegative(number), scaled, specification.Precision, specification);
             return;
         }
-        var text = new TextBuffer(buffer.Meter);
+        var text = new TextBuffer(buffer.Heap);
         FloatText.Append(ref text, number, specification);
         AppendSigned(ref buffer, number, text.Written, specification);
         text.Release();
@@ -118,7 +118,7 @@ internal static class NumberText
             throw ProgramErrors.Value("Zero padding is not allowed in complex format specifier");
         if (specification.Align == '=')
             throw ProgramErrors.Value("'=' alignment flag is not allowed in complex format specifier");
-        var text = new TextBuffer(buffer.Meter);
+        var text = new TextBuffer(buffer.Heap);
         // Without a type, format like str: in parentheses, omitting a real part of 0.
         bool isPlain = specification.Type == '\0';
         bool hasReal = !isPlain || number.Real != 0 || double.IsNegative(number.Real);
@@ -145,7 +145,7 @@ internal static class NumberText
         in FormatSpecification specification
     )
     {
-        buffer.Meter.Work(2);
+        buffer.Heap.Meter.Work(2);
         Span<char> text = stackalloc char[24];
         int start = text.Length;
         for (int written = 0; digits > 0 || written <= places; written++, digits /= 10)
@@ -176,7 +176,7 @@ internal static class NumberText
         int length = text.Length;
         if (specification.Width > 0 && CodePoints.HasSurrogates(text))
         {
-            buffer.Meter.Loop(text.Length);
+            buffer.Heap.Meter.Loop(text.Length);
             for (int index = 0; index < text.Length; index++)
                 if (CodePoints.IsPair(text, index))
                     length--;
@@ -228,7 +228,7 @@ internal static class NumberText
 
     private static void AppendPart(ref TextBuffer text, double part, in FormatSpecification specification)
     {
-        var number = new TextBuffer(text.Meter);
+        var number = new TextBuffer(text.Heap);
         if (specification.Type == '\0' && specification.Precision < 0)
             FloatText.AppendShortest(ref number, part, 0, specification.IsAlternate);
         else
@@ -255,7 +255,7 @@ internal static class NumberText
         in FormatSpecification specification
     )
     {
-        buffer.Meter.Scan<char>(text.Length);
+        buffer.Heap.Meter.Scan<char>(text.Length);
         bool isNegative = double.IsNegative(number) && !double.IsNaN(number);
         if (specification.DropsNegativeZero && char.IsAsciiDigit(text[0]) && !text.ContainsAnyInRange('1', '9'))
             isNegative = false;
@@ -273,7 +273,7 @@ internal static class NumberText
             throw ProgramErrors.Overflow("Python int too large to convert to C long");
         if (number < 0 || number > 0x10FFFF)
             throw ProgramErrors.Overflow("%c arg not in range(0x110000)");
-        var text = new TextBuffer(buffer.Meter);
+        var text = new TextBuffer(buffer.Heap);
         text.AppendCode((int)number);
         AppendAligned(ref buffer, text.Written, specification);
         text.Release();
@@ -329,7 +329,7 @@ internal static class NumberText
         else
         {
             Span<char> grouped = buffer.Reserve(all + separators);
-            buffer.Meter.Scan<char>(grouped.Length);
+            buffer.Heap.Meter.Scan<char>(grouped.Length);
             AppendGroups(grouped, text[..digits], specification.Grouping, group);
         }
         buffer.Append(text[digits..]);
@@ -364,7 +364,7 @@ internal static class NumberText
         else
         {
             Span<char> room = buffer.Reserve(2 * count);
-            buffer.Meter.Scan<char>(room.Length);
+            buffer.Heap.Meter.Scan<char>(room.Length);
             Repetition.Fill(room, char.ConvertFromUtf32(fill));
         }
     }

@@ -6,9 +6,9 @@ namespace Iridium.Palladium.Library.Formatting;
 /// A string with placeholders that only user code can fill. Without placeholders, it is complete immediately. Otherwise
 /// the prelude receives a list with strings at even indexes and placeholders at odd ones.
 /// </summary>
-internal struct PendingText(Meter meter)
+internal struct PendingText(Heap heap)
 {
-    public TextBuffer Buffer = new(meter);
+    public TextBuffer Buffer = new(heap);
 
     private ListObject? _parts;
 
@@ -17,10 +17,10 @@ internal struct PendingText(Meter meter)
     /// <param name="placeholder">The data that the prelude needs to fill the placeholder.</param>
     public void AddPlaceholder(TupleObject placeholder)
     {
-        _parts ??= new ListObject(meter);
-        _parts.Add(meter, Take());
-        meter.Take(TupleObject.BytesFor(placeholder.Count));
-        _parts.Add(meter, placeholder);
+        _parts ??= new ListObject(heap.Meter);
+        _parts.Add(heap, Take());
+        heap.Meter.Take(TupleObject.BytesFor(placeholder.Count));
+        _parts.Add(heap, placeholder);
     }
 
     /// <summary>Returns the string, or the list if there are placeholders.</summary>
@@ -28,7 +28,7 @@ internal struct PendingText(Meter meter)
     {
         if (_parts is null)
             return Buffer.Finish();
-        _parts.Add(meter, Take());
+        _parts.Add(heap, Take());
         Buffer.Release();
         return _parts;
     }
@@ -41,7 +41,7 @@ internal struct PendingText(Meter meter)
 
     private Value Take()
     {
-        string text = meter.CopyString(Buffer.Written);
+        string text = heap.Meter.CopyString(Buffer.Written);
         Buffer.Truncate(0);
         return text;
     }

@@ -45,7 +45,7 @@ internal ref struct PercentFormat
     public static bool TryWrite(ValueMachine machine, string text, Value values, bool isBytes, out PendingText result)
     {
         var format = new PercentFormat(machine, text, values, isBytes);
-        result = new PendingText(machine.Meter);
+        result = new PendingText(machine.Heap);
         format.WriteAll(ref result);
         if (format._hasFailed)
             result.Buffer.Release();
@@ -205,10 +205,7 @@ internal ref struct PercentFormat
         string name = TemplateField.Cut(_machine.Meter, _text.AsSpan(start..(_index - 1)));
         Value key = _isBytes ? new BytesObject(_machine.Meter.CopyLatin1(name)) : name;
         _taken++;
-        if (
-            _values.Ref is DictObject { Class.IsBuiltIn: true } dict
-            && dict.TryFind(_machine.Meter, key, out int index)
-        )
+        if (_values.Ref is DictObject { Class.IsBuiltIn: true } dict && dict.TryFind(_machine.Heap, key, out int index))
         {
             _hasFailed = index < 0;
             return _hasFailed
@@ -277,7 +274,7 @@ internal ref struct PercentFormat
                     "%b requires a bytes-like object, or an object that implements __bytes__, not "
                         + $"'{Classes.Of(value).FullName}'"
                 );
-            string bytes = buffer.Meter.ScratchLatin1(PlainData.Bytes(PlainData.Unwrap(value)));
+            string bytes = buffer.Heap.Meter.ScratchLatin1(PlainData.Bytes(PlainData.Unwrap(value)));
             ValueFormat.AppendText(ref buffer, bytes, specification);
             return true;
         }
@@ -294,7 +291,7 @@ internal ref struct PercentFormat
             buffer.Truncate(start);
             return false;
         }
-        var text = new TextBuffer(buffer.Meter);
+        var text = new TextBuffer(buffer.Heap);
         bool done =
             type == 's'
                 ? Representation.TryAppendText(ref text, _machine, value)
@@ -306,7 +303,7 @@ internal ref struct PercentFormat
         }
         string written = text.Finish();
         if (type == 'a' || type == 'r' && _isBytes)
-            written = Literals.ToAscii(buffer.Meter, written);
+            written = Literals.ToAscii(buffer.Heap, written);
         ValueFormat.AppendText(ref buffer, written, specification with { Sign = '\0', IsAlternate = false });
         return true;
     }
@@ -314,7 +311,7 @@ internal ref struct PercentFormat
     private readonly string Character(Value value)
     {
         Value plain = PlainData.Unwrap(value);
-        if (!_isBytes && plain.Ref is string text && _machine.Meter.CodePoints.Length(text) == 1)
+        if (!_isBytes && plain.Ref is string text && _machine.Heap.CodePoints.Length(text) == 1)
             return text;
         if (_isBytes && plain.Ref is BytesObject { Count: 1 } or ByteArrayObject { Count: 1 })
             return ((char)PlainData.Bytes(plain)[0]).ToString();

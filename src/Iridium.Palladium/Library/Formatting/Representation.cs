@@ -35,7 +35,7 @@ internal static class Representation
             {
                 if (!level.MoveNext(ref buffer, out Value item))
                     break;
-                buffer.Meter.Work(1);
+                buffer.Heap.Meter.Work(1);
                 if (HasUserFormatting(machine, item))
                     return false;
                 if (item.Object is not { } inner || !CompoundText.IsCompound(inner))
@@ -45,7 +45,7 @@ internal static class Representation
                     continue;
                 }
                 levels.Push(level);
-                buffer.Meter.Work(1 + levels.Count / 8);
+                buffer.Heap.Meter.Work(1 + levels.Count / 8);
                 if (levels.Contains(inner))
                 {
                     buffer.Append(CompoundText.RecursiveRepr(inner));
@@ -91,7 +91,7 @@ internal static class Representation
                     value = exception.Arguments[0];
                     if (exception.Class.IsSubclassOf(Classes.Of(ErrorKind.KeyError)))
                         return TryAppend(ref buffer, machine, value);
-                    buffer.Meter.Work(1);
+                    buffer.Heap.Meter.Work(1);
                     continue;
                 case MappingProxy proxy:
                     return TryAppend(ref buffer, machine, proxy.Dict);
@@ -134,7 +134,7 @@ internal static class Representation
         switch (item)
         {
             case BigIntegerObject big:
-                buffer.Append(NumberText.Of(buffer.Meter, big.Number));
+                buffer.Append(NumberText.Of(buffer.Heap.Meter, big.Number));
                 return true;
             case ComplexObject complex:
                 NumberText.Append(ref buffer, complex.Number, new FormatSpecification());
@@ -155,7 +155,7 @@ internal static class Representation
                 when machine.Members.FindMember(item, "__repr__").Ref is NativeFunction { Owner: not "object" } native:
                 return TryAppendResult(ref buffer, machine, native, item);
         }
-        buffer.Meter.Work(4);
+        buffer.Heap.Meter.Work(4);
         AppendDescription(ref buffer, machine, item);
         return true;
     }
@@ -255,7 +255,7 @@ internal static class Representation
         var call = new NativeCall(machine, new Span<Value>(ref self), method);
         machine.Meter.Work(method.Price);
         Value result = method.Code(ref call);
-        machine.WithdrawCall();
+        machine.Continuation.WithdrawCall();
         if (result.Ref is not string text)
             return false;
         buffer.Append(text);

@@ -7,7 +7,7 @@ namespace Iridium.Palladium.Library.Formatting;
 /// Builds a string and charges as it grows. Use it in place of a <see cref="System.Text.StringBuilder"/>. Pass it by
 /// reference, and end with <see cref="Finish"/> or <see cref="Release"/>.
 /// </summary>
-internal struct TextBuffer(Meter meter)
+internal struct TextBuffer(Heap heap)
 {
     /// <summary>The first capacity, which is free: most strings need no more, and the array is reused.</summary>
     private const int First = 256;
@@ -23,7 +23,7 @@ internal struct TextBuffer(Meter meter)
 
     public int Length { get; private set; }
 
-    public readonly Meter Meter => meter;
+    public readonly Heap Heap => heap;
 
     /// <summary>False for the default value, and after <see cref="Release"/>.</summary>
     public readonly bool IsOpen => _units is { Length: > 0 };
@@ -84,7 +84,7 @@ internal struct TextBuffer(Meter meter)
     /// <summary>Drops the end, and charges for having written it.</summary>
     public void Truncate(int length)
     {
-        meter.Work((Length - length) / 32);
+        heap.Meter.Work((Length - length) / 32);
         Length = length;
     }
 
@@ -92,9 +92,9 @@ internal struct TextBuffer(Meter meter)
     public string Finish()
     {
         // A buffer that has grown was charged for all but its first capacity, and becomes garbage now.
-        meter.Take(ValueMachine.StringBytes(_units.Length > First ? 0 : Length));
+        heap.Meter.Take(ValueMachine.StringBytes(_units.Length > First ? 0 : Length));
         if (_units.Length > First)
-            meter.TakeWithoutFuel(2 * First);
+            heap.Meter.TakeWithoutFuel(2 * First);
         string text = Written.ToString();
         Release();
         return text;
@@ -103,7 +103,7 @@ internal struct TextBuffer(Meter meter)
     /// <summary>Like <see cref="Finish"/>, for a buffer that holds one character per byte.</summary>
     public BytesObject FinishAsBytes()
     {
-        var bytes = new BytesObject(meter.CopyLatin1(Written));
+        var bytes = new BytesObject(heap.Meter.CopyLatin1(Written));
         Release();
         return bytes;
     }
@@ -131,7 +131,7 @@ internal struct TextBuffer(Meter meter)
         fields.Visit(ref capacity);
         fields.Visit(ref unused);
         if (fields.IsReading)
-            Restore(fields.Meter, text, fields.ValidateLength(capacity, text.Length));
+            Restore(fields.Heap, text, fields.ValidateLength(capacity, text.Length));
     }
 
     /// <summary>Stores only the text of a buffer that was never truncated, or nothing if it is not open.</summary>
@@ -140,11 +140,11 @@ internal struct TextBuffer(Meter meter)
         string? text = IsOpen ? Written.ToString() : null;
         fields.Visit(ref text);
         if (fields.IsReading && text is not null)
-            Restore(fields.Meter, text, (int)CapacityFor(text.Length));
+            Restore(fields.Heap, text, (int)CapacityFor(text.Length));
     }
 
     [ChargedByCaller("The capacity, which the reader of the snapshot has validated.")]
-    private void Restore(Meter payer, string text, int capacity)
+    private void Restore(Heap payer, string text, int capacity)
     {
         this = new TextBuffer(payer) { _units = new char[capacity] };
         Append(text);
@@ -174,8 +174,8 @@ internal struct TextBuffer(Meter meter)
         if (more > ValueMachine.MaxStringLength - Length)
             throw ProgramError.OutOfMemory();
         char[] outgrown = _units;
-        meter.Scan<char>(Length);
-        meter.Grow(ref _units, CapacityFor(Length + more));
+        heap.Meter.Scan<char>(Length);
+        heap.Meter.Grow(ref _units, CapacityFor(Length + more));
         if (outgrown.Length == First)
             _spare = outgrown;
     }

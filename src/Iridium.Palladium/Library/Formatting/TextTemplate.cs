@@ -49,7 +49,7 @@ internal ref struct TextTemplate
             throw ProgramErrors.Value("Max string recursion exceeded");
         // One field may be as long as the whole text, and end in an error.
         _machine.Meter.WorkInBulk(text.Length / 16);
-        var result = new PendingText(_machine.Meter);
+        var result = new PendingText(_machine.Heap);
         for (int index = 0; index < text.Length && !HasRaised; )
         {
             TemplateField field = TemplateField.Read(_machine.Meter, text, ref index);
@@ -109,7 +109,7 @@ internal ref struct TextTemplate
                 conversion == 'r'
                     ? Representation.TryAppend(ref buffer, _machine, value)
                     : Representation.TryAppendText(ref buffer, _machine, value);
-        _machine.WithdrawCall();
+        _machine.Continuation.WithdrawCall();
         if (!done)
             buffer.Truncate(start);
         return done;
@@ -150,7 +150,7 @@ internal ref struct TextTemplate
         {
             path ??= new ListObject(_machine.Meter);
             _machine.Meter.Take(TupleObject.BytesFor(5));
-            path.Add(_machine.Meter, ReadStep(_machine.Meter, name, ref index));
+            path.Add(_machine.Heap, ReadStep(_machine.Meter, name, ref index));
         }
         return value;
     }

@@ -25,7 +25,7 @@ internal static class ValueFormat
             return TryAppendResult(ref buffer, machine, native, value, specification);
         if (specification.Length == 0)
             return Representation.TryAppendText(ref buffer, machine, value);
-        buffer.Meter.Work(2 + specification.Length / 16);
+        buffer.Heap.Meter.Work(2 + specification.Length / 16);
         Value plain = PlainData.Unwrap(value);
         switch (plain.Ref)
         {
@@ -88,7 +88,7 @@ internal static class ValueFormat
         ReadOnlySpan<char> shown = text;
         if (specification.Precision >= 0 && specification.Precision < text.Length)
         {
-            CodePoints points = buffer.Meter.CodePoints;
+            CodePoints points = buffer.Heap.CodePoints;
             shown = text.AsSpan(0, points.OffsetOf(text, Math.Min(specification.Precision, points.Length(text))));
         }
         NumberText.AppendAligned(ref buffer, shown, specification);

@@ -67,11 +67,11 @@ internal static class IterationFunctions
         switch (value.Ref)
         {
             case string text:
-                return call.Meter.CodePoints.Length(text);
+                return call.Heap.CodePoints.Length(text);
             case HeapObject { PlainLength: >= 0 and var length } item when !item.Class.Has(ClassTraits.Length):
                 return length;
             case GrowingString growing:
-                return growing.Length(call.Meter);
+                return growing.Length(call.Heap);
         }
         Value method = call.Machine.Members.FindMember(value, "__len__");
         if (!method.IsBound)
@@ -84,10 +84,10 @@ internal static class IterationFunctions
     {
         if (!Iterables.TryOpen(ref call, call[0], out Value iterator))
             return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer(prelude, call[0]) : default;
-        while (call.Machine.TryNext(iterator, out Value item))
+        while (Iteration.TryNext(call.Machine, iterator, out Value item))
         {
             call.Work(1);
-            if (!ValueMachine.TryTruth(item, out bool truth))
+            if (!Conditions.TryTruth(item, out bool truth))
                 return call.Defer(prelude, new TupleObject([item]), iterator);
             if (truth == endsWith)
                 return endsWith;
@@ -129,7 +129,7 @@ internal static class IterationFunctions
                 isBetter = isMax ? key.Bits > bestKey.Bits : key.Bits < bestKey.Bits;
             else if (key.IsFloat && bestKey.IsFloat)
                 isBetter = isMax ? key.Float > bestKey.Float : key.Float < bestKey.Float;
-            else if (!PlainData.TryOrder(call.Meter, key, bestKey, symbol, out isBetter))
+            else if (!PlainData.TryOrder(call.Heap, key, bestKey, symbol, out isBetter))
                 return ChooseInPrelude(ref call, name, source);
             if (isBetter)
                 best = index;
@@ -183,7 +183,7 @@ internal static class IterationFunctions
             return call.Raise(ErrorKind.ValueError, "list modified during sort");
         if (StepwiseSort.IsNeeded(call.Meter, keys.Items))
             return call.Defer("sorted_in_steps", items, keys, isReversed);
-        return Sorting.TrySort(call.Meter, keys.Items, items.Items, isReversed)
+        return Sorting.TrySort(call.Heap, keys.Items, items.Items, isReversed)
             ? items
             : call.Defer("merge_sort", items, keys, isReversed);
     }
@@ -217,7 +217,7 @@ internal static class IterationFunctions
             return call.Machine.Outcome == NativeOutcome.Nothing
                 ? call.Defer("sum_portions", call[0], call[1])
                 : default;
-        while (call.Machine.TryNext(iterator, out Value item))
+        while (Iteration.TryNext(call.Machine, iterator, out Value item))
         {
             call.Work(1);
             if (!total.TryAdd(call.Meter, item))

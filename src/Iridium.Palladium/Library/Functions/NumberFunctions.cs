@@ -100,7 +100,7 @@ internal static class NumberFunctions
         int length;
         if (value.Ref is string text)
         {
-            length = call.Meter.CodePoints.Length(text);
+            length = call.Heap.CodePoints.Length(text);
             if (length == 1)
                 return Characters.CodeAt(text, 0);
         }

@@ -16,14 +16,14 @@ internal static class OutputFunctions
             { "print", "*args, sep=None, end=None, file=None, flush=False", Print },
             { "input", "prompt='', /", Input },
             { "_read_line", "", static (ref call) => call.RequestFromHost(HostRequestKind.Line) },
-            { "_to_ascii", "text, /", static (ref call) => Literals.ToAscii(call.Meter, call.String(0)) },
+            { "_to_ascii", "text, /", static (ref call) => Literals.ToAscii(call.Heap, call.String(0)) },
             { "_make_instance", "cls, value, /", Payloads.Wrap },
             { "_parts", "value, /", Parts },
         };
 
     private static Value Representation(ref NativeCall call)
     {
-        var buffer = new TextBuffer(call.Meter);
+        var buffer = new TextBuffer(call.Heap);
         return Formatting.Representation.TryAppend(ref buffer, call.Machine, call[0])
             ? buffer.Finish()
             : DeferRepr(ref call, ref buffer, call[0]);
@@ -67,7 +67,7 @@ internal static class OutputFunctions
     {
         if (value.Ref is string)
             return value;
-        var buffer = new TextBuffer(call.Meter);
+        var buffer = new TextBuffer(call.Heap);
         return Formatting.Representation.TryAppendText(ref buffer, call.Machine, value, isOwn)
             ? buffer.Finish()
             : DeferStr(ref call, ref buffer, value, isOwn);
@@ -101,9 +101,9 @@ internal static class OutputFunctions
 
     private static Value Ascii(ref NativeCall call)
     {
-        var buffer = new TextBuffer(call.Meter);
+        var buffer = new TextBuffer(call.Heap);
         if (Formatting.Representation.TryAppend(ref buffer, call.Machine, call[0]))
-            return Literals.ToAscii(call.Meter, buffer.Finish());
+            return Literals.ToAscii(call.Heap, buffer.Finish());
         buffer.Release();
         return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer("ascii_by_program", call[0]) : default;
     }
@@ -123,7 +123,7 @@ internal static class OutputFunctions
     {
         if (value.Ref is string && specification.Length == 0)
             return value;
-        var buffer = new TextBuffer(call.Meter);
+        var buffer = new TextBuffer(call.Heap);
         if (ValueFormat.TryAppend(ref buffer, call.Machine, value, specification, isOwn))
             return buffer.Finish();
         bool mayCallMethod = call.Machine.Outcome == NativeOutcome.Nothing && !isOwn;
@@ -146,7 +146,7 @@ internal static class OutputFunctions
         Value write = file.IsBound ? FindPlainWrite(ref call, file) : default;
         if (file.IsBound && !write.IsBound)
             return call.Defer("print_to", file, call[0], separator, end, call[4]);
-        var buffer = new TextBuffer(call.Meter);
+        var buffer = new TextBuffer(call.Heap);
         ReadOnlySpan<Value> values = ((TupleObject)call[0].Ref!).Items;
         call.Meter.WorkInBulk(values.Length);
         for (int index = 0; index < values.Length; index++)
@@ -233,19 +233,19 @@ internal static class OutputFunctions
         var parts = new ListObject(call.Meter);
         if (call.Machine.Introspection.IsInProgress("repr_by_parts", container))
         {
-            parts.Add(call.Meter, CompoundText.RecursiveRepr(container));
+            parts.Add(call.Heap, CompoundText.RecursiveRepr(container));
             return parts;
         }
-        var buffer = new TextBuffer(call.Meter);
+        var buffer = new TextBuffer(call.Heap);
         var text = new CompoundText(ref buffer, container);
         while (text.MoveNext(ref buffer, out Value value))
         {
             call.Work(1);
-            parts.Add(call.Meter, call.Meter.CopyString(buffer.Written));
-            parts.Add(call.Meter, value);
+            parts.Add(call.Heap, call.Meter.CopyString(buffer.Written));
+            parts.Add(call.Heap, value);
             buffer.Truncate(0);
         }
-        parts.Add(call.Meter, buffer.Finish());
+        parts.Add(call.Heap, buffer.Finish());
         return parts;
     }
 }

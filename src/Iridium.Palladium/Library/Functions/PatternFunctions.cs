@@ -45,7 +45,7 @@ internal static class PatternFunctions
         {
             Value key = keys[place];
             int index = dict.FindFast(ref key);
-            if (index < -1 && !dict.TryFind(call.Meter, key, out index))
+            if (index < -1 && !dict.TryFind(call.Heap, key, out index))
                 return MatchMappingInPrelude(ref call);
             if (index < 0)
                 return Value.None;

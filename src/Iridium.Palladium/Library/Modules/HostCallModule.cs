@@ -38,7 +38,7 @@ internal static class HostCallModule
     private static bool IsCalledByCoroutine(ref NativeCall call)
     {
         ProgramCode program = call.Machine.Program;
-        call.Work(call.Machine.Depth);
+        call.Work(call.Machine.Stack.Depth);
         return call
             .Machine.Introspection.CallsOf(default)
             .Select(frame => program.Functions[frame.Function].Code)

@@ -354,7 +354,7 @@ def opened(source):
     return iterator if type(getattr(type(iterator), "__next__", len)) is type(len) else _first_items(iterator, 1 << 62)
 
 
-# Native code omits the "lasting_" prefix, which lets these survive an exception. See ValueMachine.ResumablePrefix.
+# Native code omits the "lasting_" prefix, which lets these survive an exception. See Generators.ResumablePrefix.
 
 def lasting_enumerate_items(source, start):
     index = int(start)

@@ -25,7 +25,7 @@ internal static class Comparisons
     /// <summary>Adds a <c>__hash__</c> that hashes an immutable type's contents, ignoring subclass overrides.</summary>
     public static void AddHash(MemberTable table) =>
         table.Add("__hash__", "self, /", static (ref call) =>
-            PlainData.TryHash(call.Meter, PlainData.Unwrap(call[0]), call.Meter.Heap.Seed, out long hash)
+            PlainData.TryHash(call.Heap, PlainData.Unwrap(call[0]), call.Heap.Seed, out long hash)
                 ? hash
                 : call.Defer("hash_items", call[0])
         );
@@ -35,7 +35,7 @@ internal static class Comparisons
         (Value left, Value right) = (PlainData.Unwrap(call[0]), PlainData.Unwrap(call[1]));
         if (!isComparable(right))
             return SingletonObject.NotImplemented;
-        return PlainData.TryEqualsContent(call.Meter, left, right, out bool equal)
+        return PlainData.TryEqualsContent(call.Heap, left, right, out bool equal)
             ? equal != isNegated
             : call.Defer(isNegated ? "unequal_items" : "equal_items", left, right);
     }
@@ -45,7 +45,7 @@ internal static class Comparisons
         (Value left, Value right) = (PlainData.Unwrap(call[0]), PlainData.Unwrap(call[1]));
         if (!isComparable(right))
             return SingletonObject.NotImplemented;
-        return PlainData.TryOrderContent(call.Meter, left, right, symbol, out bool holds) ? holds
+        return PlainData.TryOrderContent(call.Heap, left, right, symbol, out bool holds) ? holds
             : PlainData.AreOrderedByItems(left, right) ? call.Defer("compare_items", left, right, symbol)
             : call.Raise(ErrorKind.TypeError, PlainData.DescribeUnordered(left, right, symbol));
     }

@@ -69,7 +69,7 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
                 "__call__",
                 "self, /, *args, **kwargs",
                 static (ref call) =>
-                    call.Machine.CallWith(
+                    call.Machine.Continuation.CallWith(
                         Self(ref call)._origin,
                         call.Object<DictObject>(2),
                         call.Object<TupleObject>(1).Items
@@ -116,22 +116,22 @@ internal sealed class GenericAlias(ClassObject @class, Value origin, TupleObject
         fields.Visit(ref _arguments);
     }
 
-    public override bool TryHash(Meter meter, int seed, out long hash)
+    public override bool TryHash(Heap heap, int seed, out long hash)
     {
         // If hashing the arguments needs user code, hash only the origin.
-        if (!PlainData.TryHash(meter, _arguments!, seed, out hash))
+        if (!PlainData.TryHash(heap, _arguments!, seed, out hash))
             hash = 0;
-        hash = hash * 31 + (_origin.Ref is HeapObject origin ? PlainData.HashIdentity(meter, origin) : 0);
+        hash = hash * 31 + (_origin.Ref is HeapObject origin ? PlainData.HashIdentity(heap, origin) : 0);
         return true;
     }
 
-    public override bool TryEquals(Meter meter, Value other, out bool equal)
+    public override bool TryEquals(Heap heap, Value other, out bool equal)
     {
         equal = false;
         return other.Ref is not GenericAlias alias
             || !ReferenceEquals(alias._origin.Ref, _origin.Ref)
             || alias.Class == Starred != (Class == Starred)
-            || PlainData.TryEquals(meter, alias._arguments!, _arguments!, out equal);
+            || PlainData.TryEquals(heap, alias._arguments!, _arguments!, out equal);
     }
 
     public void AddParts(Parts parts)

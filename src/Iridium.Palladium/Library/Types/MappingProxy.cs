@@ -18,11 +18,11 @@ internal sealed class MappingProxy(DictObject dict) : LibraryObject(Type), IComp
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _dict);
 
-    public override bool TryHash(Meter meter, int seed, out long hash) =>
+    public override bool TryHash(Heap heap, int seed, out long hash) =>
         throw ProgramErrors.Type("unhashable type: 'mappingproxy'");
 
-    public override bool TryEquals(Meter meter, Value other, out bool equal) =>
-        PlainData.TryEquals(meter, _dict!, other.Ref is MappingProxy proxy ? proxy._dict! : other, out equal);
+    public override bool TryEquals(Heap heap, Value other, out bool equal) =>
+        PlainData.TryEquals(heap, _dict!, other.Ref is MappingProxy proxy ? proxy._dict! : other, out equal);
 
     public void AddParts(Parts parts) => parts.Add("mappingproxy(").Add(_dict!).Add(")");
 
@@ -70,7 +70,7 @@ internal sealed class MappingProxy(DictObject dict) : LibraryObject(Type), IComp
                 // The dict of a class must never reach the program, whose changes to it would bypass the caches of
                 // attributes.
                 if (name is "__or__" or "__ror__" && call[1].Ref is MappingProxy other)
-                    arguments[1] = dict.Class.IsBuiltIn ? other.Dict : DictObject.CopyOf(call.Meter, other.Dict);
+                    arguments[1] = dict.Class.IsBuiltIn ? other.Dict : DictObject.CopyOf(call.Heap, other.Dict);
                 return call.Call(method, arguments);
             });
         }

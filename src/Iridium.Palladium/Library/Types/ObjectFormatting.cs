@@ -16,7 +16,7 @@ internal static class ObjectFormatting
 
     public static Value Representation(ref NativeCall call)
     {
-        var buffer = new TextBuffer(call.Meter);
+        var buffer = new TextBuffer(call.Heap);
         if (Formatting.Representation.TryAppend(ref buffer, call.Machine, call[0], isOwn: true))
             return buffer.Finish();
         buffer.Release();

@@ -18,12 +18,12 @@ internal static class TypeMembers
         var type = call.Object<ClassObject>(0);
         if (type.Attributes is { } own)
             return own;
-        var members = new DictObject(call.Meter);
+        var members = new DictObject(call.Heap);
         if (!call.Machine.Library.Members.TryGetValue(type, out IReadOnlyDictionary<string, Value>? known))
             return members;
         call.Meter.Loop(known.Count);
         foreach ((string name, Value member) in known)
-            members.Set(call.Meter, name, member);
+            members.Set(call.Heap, name, member);
         return members;
     }
 }

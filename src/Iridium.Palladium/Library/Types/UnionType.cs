@@ -40,14 +40,14 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
     {
         if (!IsPart(left) || !IsPart(right))
             return SingletonObject.NotImplemented;
-        Meter meter = call.Meter;
+        Heap heap = call.Heap;
         Value second = right.IsNone ? Classes.None : right;
         if (left.Ref is ClassObject && second.Ref is ClassObject && second.Ref != left.Ref)
         {
-            meter.Take(TupleObject.BytesFor(2));
+            heap.Meter.Take(TupleObject.BytesFor(2));
             return new UnionType(new TupleObject(left, second));
         }
-        var types = new MeteredList<Value>(meter);
+        var types = new MeteredList<Value>(heap.Meter);
         // The types of each side are distinct already.
         if (left.Ref is UnionType known)
             types.AddRange(known._types!.Items);
@@ -60,32 +60,32 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
                 : new[] { right.IsNone ? Classes.None : right }
         )
         {
-            meter.Work(2 + count);
-            if (!Contains(meter, types.Items[..count], type))
+            heap.Meter.Work(2 + count);
+            if (!Contains(heap, types.Items[..count], type))
                 types.Add(type);
         }
-        return types.Count == 1 ? types[0] : meter.TakeObject(new UnionType(new TupleObject(types.ToArray())));
+        return types.Count == 1 ? types[0] : heap.Meter.TakeObject(new UnionType(new TupleObject(types.ToArray())));
     }
 
     [ChargedByCaller("The number of types.")]
-    private static bool Contains(Meter meter, ReadOnlySpan<Value> types, Value wanted)
+    private static bool Contains(Heap heap, ReadOnlySpan<Value> types, Value wanted)
     {
         foreach (Value type in types)
-            if (PlainData.TryEquals(meter, type, wanted, out bool equal) && equal)
+            if (PlainData.TryEquals(heap, type, wanted, out bool equal) && equal)
                 return true;
         return false;
     }
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _types);
 
-    public override bool TryHash(Meter meter, int seed, out long hash)
+    public override bool TryHash(Heap heap, int seed, out long hash)
     {
         // Hash like a frozenset, to match an equal typing.Union.
         var all = new CompoundHash(_types!.Count, isOrdered: false);
-        meter.Work(_types.Count / 4);
+        heap.Meter.Work(_types.Count / 4);
         foreach (Value type in _types.Items)
         {
-            if (!PlainData.TryHash(meter, type, seed, out hash))
+            if (!PlainData.TryHash(heap, type, seed, out hash))
                 return false;
             all.Add(hash);
         }
@@ -94,18 +94,18 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
     }
 
     /// <summary>The order does not matter.</summary>
-    public override bool TryEquals(Meter meter, Value other, out bool equal)
+    public override bool TryEquals(Heap heap, Value other, out bool equal)
     {
         equal = other.Ref is UnionType union && union._types!.Count == _types!.Count;
         if (!equal)
             return true;
         foreach (Value type in _types!.Items)
         {
-            meter.Work(_types.Count);
+            heap.Meter.Work(_types.Count);
             bool found = false;
             foreach (Value candidate in ((UnionType)other.Ref!)._types!.Items)
             {
-                if (!PlainData.TryEquals(meter, type, candidate, out bool same))
+                if (!PlainData.TryEquals(heap, type, candidate, out bool same))
                     return false;
                 found |= same;
             }

@@ -18,7 +18,7 @@ internal sealed unsafe partial class BodyCompiler
     {
         (Label bind, Label isBound) = (NewLabel(), NewLabel());
         LoadFrameSize();
-        CallMachine(nameof(ValueMachine.HasRoomForCall));
+        CallStep(nameof(CompiledSteps.HasRoomForCall));
         Emit(OpCodes.Brfalse, decline);
         if (_body.FirstCell == _body.Positional)
         {
@@ -43,7 +43,7 @@ internal sealed unsafe partial class BodyCompiler
                 [Argument.Callee, Argument.Arguments, Argument.Call, Argument.Entry]
         )
             Load(argument);
-        CallMachine(nameof(ValueMachine.BindDirect));
+        CallStep(nameof(CompiledSteps.BindDirect));
         Store(_object, decline);
         Mark(isBound);
         for (int cell = 0; cell < _body.Code.Captures.Length; cell++)
@@ -57,7 +57,7 @@ internal sealed unsafe partial class BodyCompiler
         }
         LoadFrameSize();
         Load(Argument.Call);
-        CallMachine(nameof(ValueMachine.PushDirect));
+        CallStep(nameof(CompiledSteps.PushDirect));
         Store(_depth);
         Begin(0);
     }
@@ -89,7 +89,7 @@ internal sealed unsafe partial class BodyCompiler
             Load(_depth);
             LoadCurrentInstruction();
             Load(_value, ValueRef);
-            CallMachine(nameof(ValueMachine.TryPopDirect));
+            CallStep(nameof(CompiledSteps.TryPopDirect));
             Emit(OpCodes.Brfalse, indirect);
             Load(_value);
             Emit(OpCodes.Ret);
@@ -101,7 +101,7 @@ internal sealed unsafe partial class BodyCompiler
             Load(_depth);
             LoadCurrentInstruction();
             Load(_value);
-            CallMachine(nameof(ValueMachine.TryEndGenerator));
+            CallStep(nameof(CompiledSteps.TryEndGenerator));
             Emit(OpCodes.Brfalse, indirect);
             ReturnUnbound(DirectCall.Exhausted);
         }
@@ -109,7 +109,7 @@ internal sealed unsafe partial class BodyCompiler
         Load(Argument.Machine);
         LoadCurrentInstruction();
         Load(_value);
-        CallMachine(nameof(ValueMachine.PerformReturn));
+        CallStep(nameof(CompiledSteps.PerformReturn));
         Go(exit);
 
         void LoadCurrentInstruction()
@@ -167,17 +167,17 @@ internal sealed unsafe partial class BodyCompiler
         {
             Require<NativeFunction>(op->A, otherwise);
             WriteBuiltIn(index, op, first, count);
-            Perform(nameof(ValueMachine.PerformNative));
+            Perform(nameof(CompiledSteps.PerformNative));
         });
         WriteCase(seen, Seen.BuiltInClass, otherwise =>
         {
             Require<ClassObject>(op->A, otherwise);
-            Perform(nameof(ValueMachine.PerformClass));
+            Perform(nameof(CompiledSteps.PerformClass));
         });
         WriteCase(seen, Seen.Generator, otherwise =>
         {
             Require<FunctionObject>(op->A, otherwise);
-            Perform(nameof(ValueMachine.PerformGeneratorCall));
+            Perform(nameof(CompiledSteps.PerformGeneratorCall));
         });
 
         void CallThrough<T>(string codeOf, Label otherwise)
@@ -214,9 +214,9 @@ internal sealed unsafe partial class BodyCompiler
             Pointer(op->A);
             Pointer(first);
             Load(count);
-            if (method != nameof(ValueMachine.PerformGeneratorCall))
+            if (method != nameof(CompiledSteps.PerformGeneratorCall))
                 Load(_localCount - first / Op.Bytes);
-            CallMachine(method);
+            CallStep(method);
             ContinueIfDone(index);
         }
     }
@@ -272,7 +272,7 @@ internal sealed unsafe partial class BodyCompiler
             Load(op);
             LoadRef(self);
             LoadValue(other);
-            CallMachine(nameof(ValueMachine.SpecialMethodOf));
+            CallStep(nameof(CompiledSteps.SpecialMethodOf));
             Store(_object, otherwise);
             LoadCodeOfFunction(otherwise);
             Move(spare, self);

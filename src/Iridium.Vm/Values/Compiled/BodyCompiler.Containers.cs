@@ -227,7 +227,7 @@ internal sealed unsafe partial class BodyCompiler
             Load(Argument.Machine);
             Load(op);
             Pointer(0);
-            CallMachine(nameof(ValueMachine.PerformNext));
+            CallStep(nameof(CompiledSteps.PerformNext));
             ContinueIfDone(index);
         }
         else

@@ -143,7 +143,7 @@ internal sealed unsafe partial class BodyCompiler
                 {
                     Load(Argument.Machine);
                     LoadValue(op->B);
-                    CallMachine(nameof(ValueMachine.StringWithoutRecount));
+                    Call(typeof(Strings), nameof(Strings.StringWithoutRecount));
                     Store(_object, otherwise);
                     SetObject(op->A, () => Load(_object));
                 });

@@ -44,7 +44,7 @@ internal sealed unsafe partial class BodyCompiler
 
     private void Call(Type type, string method) => _il.Emit(OpCodes.Call, (MethodInfo)Member(type, method));
 
-    private void CallMachine(string method) => Call(typeof(ValueMachine), method);
+    private void CallStep(string method) => Call(typeof(CompiledSteps), method);
 
     private void CallFastPath(string method) => Call(typeof(FastPaths), method);
 

@@ -31,7 +31,7 @@ internal sealed unsafe partial class BodyCompiler
         LoadFrameSize();
         Load(Argument.Call);
         Load(Argument.Callee);
-        CallMachine(nameof(ValueMachine.TryPushGenerator));
+        CallStep(nameof(CompiledSteps.TryPushGenerator));
         Store(_depth, decline);
         LocateSavedRegisters();
         (Label isNew, Label elsewhere) = (NewLabel(), NewLabel());
@@ -56,7 +56,7 @@ internal sealed unsafe partial class BodyCompiler
         Mark(elsewhere);
         Load(Argument.Machine);
         Load(Argument.Callee);
-        CallMachine(nameof(ValueMachine.LoadGenerator));
+        CallStep(nameof(CompiledSteps.LoadGenerator));
         Store(_at);
         Load(Argument.Machine, Budget);
         Load(Argument.Machine, Field<ValueMachine>(nameof(ValueMachine.Next)));
@@ -117,7 +117,7 @@ internal sealed unsafe partial class BodyCompiler
             Address(0);
             Load(op);
             Load(Argument.Machine, Budget);
-            CallMachine(nameof(ValueMachine.TryYieldInPlace));
+            Call(typeof(Generators), nameof(Generators.TryYieldInPlace));
             Store(_number, suspends);
             AddToBudget(() =>
             {
@@ -140,7 +140,7 @@ internal sealed unsafe partial class BodyCompiler
         Mark(indirect);
         Load(Argument.Machine);
         Load(op);
-        CallMachine(nameof(ValueMachine.PerformYield));
+        CallStep(nameof(CompiledSteps.PerformYield));
         Go(_continue);
     }
 
@@ -176,7 +176,7 @@ internal sealed unsafe partial class BodyCompiler
         if (_body.Code.Handlers.Length == 0)
             return;
         Load(Argument.Machine);
-        CallMachine(nameof(ValueMachine.IsHandling));
+        CallStep(nameof(CompiledSteps.IsHandling));
         Emit(OpCodes.Brtrue, label);
     }
 
@@ -193,7 +193,7 @@ internal sealed unsafe partial class BodyCompiler
         Load(Argument.Callee);
         Load(_body.Start + index);
         Load(index);
-        CallMachine(nameof(ValueMachine.PopGenerator));
+        CallStep(nameof(CompiledSteps.PopGenerator));
         Load(_value);
         Emit(OpCodes.Ret);
     }

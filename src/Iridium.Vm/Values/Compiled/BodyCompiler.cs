@@ -161,9 +161,11 @@ internal sealed unsafe partial class BodyCompiler
         Load(Argument.Machine);
         Pointer(0);
         Load(_body.Registers);
-        CallMachine(nameof(ValueMachine.Adopt));
+        CallStep(nameof(CompiledSteps.AdoptFrame));
         Store(_place);
-        Load(Argument.Machine, Field<ValueMachine>(nameof(ValueMachine.Depth)));
+        Load(Argument.Machine);
+        _il.Emit(OpCodes.Ldflda, Field<ValueMachine>(nameof(ValueMachine.Stack)));
+        Load(Field<CallStack>(nameof(CallStack.Depth)));
         Store(_depth);
         // Most frames are at their first instruction, where only variables are live.
         Label resume = NewLabel();
@@ -283,10 +285,10 @@ internal sealed unsafe partial class BodyCompiler
         bool isBinary = _body.Start[index].Plain is >= Opcode.Addv and <= Opcode.Addiv;
         if (isBinary)
             Pointer(0);
-        CallMachine(
-            isBinary ? nameof(ValueMachine.PerformBinary)
-            : _body.Start[index].Plain == Opcode.Callv ? nameof(ValueMachine.PerformCall)
-            : nameof(ValueMachine.Perform)
+        CallStep(
+            isBinary ? nameof(CompiledSteps.PerformBinary)
+            : _body.Start[index].Plain == Opcode.Callv ? nameof(CompiledSteps.PerformCall)
+            : nameof(CompiledSteps.Perform)
         );
         ContinueIfDone(index);
     }

@@ -98,28 +98,29 @@ internal sealed unsafe class CompiledBody
     /// <returns>False if the thread's stack is too deep. Compiled callers then exit too.</returns>
     public bool TryEnter(ValueMachine machine)
     {
-        int depth = machine.Depth;
+        int depth = machine.Stack.Depth;
         // After an exception, an interpreter that compiled code has called can be running a frame below all compiled
         // ones.
-        machine.LowestCompiled = machine.StackLimit == 0 ? depth : Math.Min(depth, machine.LowestCompiled);
-        if (machine.StackLimit != 0)
+        machine.Stack.LowestCompiled =
+            machine.Stack.StackLimit == 0 ? depth : Math.Min(depth, machine.Stack.LowestCompiled);
+        if (machine.Stack.StackLimit != 0)
             return TryRun(machine);
-        machine.StackLimit = (nuint)(&depth) - MaxStackBytes;
+        machine.Stack.StackLimit = (nuint)(&depth) - MaxStackBytes;
         bool hasRun;
         try
         {
             hasRun = TryRun(machine);
         }
         // A filter runs before the stack is unwound, while the locals still exist.
-        catch when (machine.SpillAll())
+        catch when (machine.Stack.SpillAll())
         {
             throw;
         }
         finally
         {
-            machine.StackLimit = 0;
+            machine.Stack.StackLimit = 0;
         }
-        machine.CheckSpilled();
+        machine.Stack.CheckSpilled();
         return hasRun;
     }
 
@@ -137,9 +138,9 @@ internal sealed unsafe class CompiledBody
     private static bool HasStack(ValueMachine machine)
     {
         byte marker;
-        if ((nuint)(&marker) > machine.StackLimit)
+        if ((nuint)(&marker) > machine.Stack.StackLimit)
             return true;
-        machine.StackLimit = nuint.MaxValue;
+        machine.Stack.StackLimit = nuint.MaxValue;
         return false;
     }
 
@@ -155,7 +156,7 @@ internal sealed unsafe class CompiledBody
             if (misses == MaxMisses)
                 _tiering.Discard();
         }
-        return machine.Perform(op) ? at + 1 : Continue(machine, locals, depth);
+        return CompiledSteps.Perform(machine, op) ? at + 1 : Continue(machine, locals, depth);
     }
 
     /// <summary>Runs the machine, and any calls that it has begun, until this function can resume.</summary>
@@ -165,15 +166,15 @@ internal sealed unsafe class CompiledBody
     [MethodImpl(MethodImplOptions.NoInlining)]
     internal int Continue(ValueMachine machine, Value* locals, int depth)
     {
-        while (machine.Depth >= depth && machine.Frames[depth].Locals == locals)
+        while (machine.Stack.Depth >= depth && machine.Stack.Frames[depth].Locals == locals)
         {
             if (machine.Settle() <= (long)machine.Next || machine.Stopped != Stop.OutOfFuel)
                 return Exit(machine, depth);
-            if (machine.HasPending)
-                machine.RunPending();
-            else if (machine.Depth == depth)
+            if (machine.Continuation.HasPending)
+                machine.Continuation.RunPending(machine);
+            else if (machine.Stack.Depth == depth)
             {
-                machine.Frames[depth].FirstMoved = 0;
+                machine.Stack.Frames[depth].FirstMoved = 0;
                 machine.IsInFastPath = true;
                 return (int)(machine.Next - _start);
             }
@@ -199,7 +200,7 @@ internal sealed unsafe class CompiledBody
 
     private static int Exit(ValueMachine machine, int depth)
     {
-        machine.Spill(depth);
+        machine.Stack.Spill(depth);
         return -1;
     }
 
@@ -208,6 +209,6 @@ internal sealed unsafe class CompiledBody
     internal void Suspend(ValueMachine machine, int at)
     {
         machine.Next = _start + at;
-        machine.Spill(machine.Depth);
+        machine.Stack.Spill(machine.Stack.Depth);
     }
 }

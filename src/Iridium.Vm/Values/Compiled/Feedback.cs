@@ -184,6 +184,6 @@ internal unsafe struct Feedback
 
         bool IsDirect(FunctionObject function) =>
             function.Body.AllowsDirectCalls
-            && (function.Body.BindsFreely || !hasNames && machine.ShortcutOf(function) is null);
+            && (function.Body.BindsFreely || !hasNames && CallShortcuts.ShortcutOf(machine, function) is null);
     }
 }

@@ -24,7 +24,11 @@ internal static unsafe class HotBodies
     public static void Sample(ValueMachine machine, TieringPolicy policy, long fuel)
     {
         Op* at = machine.Next;
-        for (int depth = machine.Depth; depth > 0 && depth > machine.Depth - Callers; at = machine.Frames[depth--].Call)
+        for (
+            int depth = machine.Stack.Depth;
+            depth > 0 && depth > machine.Stack.Depth - Callers;
+            at = machine.Stack.Frames[depth--].Call
+        )
             Warm(machine, policy, at, fuel);
         // Slices can always end at the same point in a loop, and never in a short function that it calls.
         if (machine.Missed is not null)

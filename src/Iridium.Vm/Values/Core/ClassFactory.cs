@@ -23,8 +23,8 @@ internal sealed class ClassFactory(ValueMachine machine)
     [Prepaid("FuelPerClass covers the checks of at most MaxBases bases, and the rest is charged by its size.")]
     public ClassObject Make(ClassObject metaclass, string name, TupleObject bases, DictObject body)
     {
-        Meter meter = machine.Meter;
-        meter.Work(FuelPerClass);
+        Heap heap = machine.Heap;
+        heap.Meter.Work(FuelPerClass);
         CheckName(name);
         if (bases.Count > MaxBases)
             throw Invalid($"a class can have at most {MaxBases} bases");
@@ -58,26 +58,28 @@ internal sealed class ClassFactory(ValueMachine machine)
                 "a metaclass cannot define mro() in Iridium: reorder the bases"
             );
         long inherited = parents.Sum(parent => parent.Mro.Length);
-        meter.Work(body.End + (parents.Length == 1 ? inherited : inherited * inherited * (1 + parents.Length / 32)));
+        heap.Meter.Work(
+            body.End + (parents.Length == 1 ? inherited : inherited * inherited * (1 + parents.Length / 32))
+        );
         if (parents.Length > 1)
         {
-            meter.Work(parents.Sum(parent => (long)parent.Mro.Length * (parent.Slots?.Count ?? 0)));
+            heap.Meter.Work(parents.Sum(parent => (long)parent.Mro.Length * (parent.Slots?.Count ?? 0)));
             CheckLayout(parents);
         }
-        meter.Take(600 + 8 * inherited);
-        var members = new DictObject(meter);
+        heap.Meter.Take(600 + 8 * inherited);
+        var members = new DictObject(heap);
         // There is room for __doc__.
-        members.Reserve(meter, body.Count + 1);
+        members.Reserve(heap.Meter, body.Count + 1);
         for (int index = 0; index < body.End; index++)
         {
             if (!body.IsAt(index) || body.KeyAt(index).String is not { } key || key == "__classcell__")
                 continue;
-            members.Set(meter, key, Wrap(key, body.ItemAt(index)));
+            members.Set(heap, key, Wrap(key, body.ItemAt(index)));
         }
         if (!members.Contains("__doc__"))
-            members.Set(meter, "__doc__", Value.None);
+            members.Set(heap, "__doc__", Value.None);
         if (members.Contains("__eq__") && !members.Contains("__hash__"))
-            members.Set(meter, "__hash__", Value.None);
+            members.Set(heap, "__hash__", Value.None);
         if (members.Get("__qualname__") is { IsBound: true } given && PlainData.Unwrap(given).String is null)
             throw Invalid($"type __qualname__ must be a str, not {Classes.Of(given).FullName}");
         ClassObject[] order = Linearize(name, parents);
@@ -90,12 +92,12 @@ internal sealed class ClassFactory(ValueMachine machine)
         if (members.Get("__qualname__").String is { } qualified)
         {
             made.QualifiedName = CheckName(qualified);
-            members.RemoveAt(meter, members.Find("__qualname__"));
+            members.RemoveAt(heap.Meter, members.Find("__qualname__"));
         }
         // A class statement sets the module itself. For type("Name", (), {}), use the caller's module.
         made.Module = members.Get("__module__").String ?? machine.Introspection.CallerModule;
         if (!members.Contains("__module__"))
-            members.Set(meter, "__module__", made.Module);
+            members.Set(heap, "__module__", made.Module);
         if (body.Get("__classcell__").Ref is CellObject cell)
             cell.Content = made;
         return made;
@@ -227,7 +229,7 @@ internal sealed class ClassFactory(ValueMachine machine)
         Value[] given =
             slots.Ref is string
                 ? [slots]
-                : machine.TryCollect(slots)
+                : Iteration.TryCollect(machine, slots)
                     ?? throw Invalid($"__slots__ must be a tuple or list of names, not '{Classes.Of(slots).FullName}'");
         foreach (Value slot in given)
         {
@@ -251,7 +253,7 @@ internal sealed class ClassFactory(ValueMachine machine)
             }
             AddSlot(names, name);
             if (name != "__dict__")
-                members.Set(machine.Meter, name, machine.Meter.TakeObject(new MemberObject(name)));
+                members.Set(machine.Heap, name, machine.Meter.TakeObject(new MemberObject(name)));
         }
         bool isOpen = names.Contains("__dict__") || order.Any(parent => !parent.IsBuiltIn && parent.Slots is null);
         return isOpen ? null : names;

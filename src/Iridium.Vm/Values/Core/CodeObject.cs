@@ -64,13 +64,13 @@ internal sealed class CodeObject : LibraryObject
         fields.Visit(ref _name);
     }
 
-    public override bool TryHash(Meter meter, int seed, out long hash)
+    public override bool TryHash(Heap heap, int seed, out long hash)
     {
         hash = _body.Number - (_body.Code.Unit?.Place.Functions.Start ?? 0);
         return true;
     }
 
-    public override bool TryEquals(Meter meter, Value other, out bool equal)
+    public override bool TryEquals(Heap heap, Value other, out bool equal)
     {
         equal = other.Ref is CodeObject code && code._body == _body;
         return true;

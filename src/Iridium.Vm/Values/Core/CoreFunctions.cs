@@ -63,7 +63,7 @@ internal static class CoreFunctions
         // An AttributeError raised by user code also counts as missing.
         if (call.Machine.Outcome == NativeOutcome.Deferred)
             return call.Machine.TryDeferred("attribute_or", call[2]);
-        return found.IsBound || !call.Machine.IsMissing() ? found : call[2];
+        return found.IsBound || !call.Machine.Continuation.IsMissing() ? found : call[2];
     }
 
     private static Value HasAttribute(ref NativeCall call)
@@ -72,7 +72,7 @@ internal static class CoreFunctions
         if (call.Machine.Outcome == NativeOutcome.Deferred)
             return call.Machine.TryDeferred("attribute_exists");
         return found.IsBound ? true
-            : call.Machine.IsMissing() ? false
+            : call.Machine.Continuation.IsMissing() ? false
             : default(Value);
     }
 
@@ -136,7 +136,7 @@ internal static class CoreFunctions
             return call.Raise(ErrorKind.TypeError, "iter(v, w): v must be callable");
         if (call.Has(1))
             return call.Defer("iterate_calls", call[0], call[1]);
-        Value iterator = call.Machine.TryIterate(call[0]);
+        Value iterator = Iteration.TryIterate(call.Machine, call[0]);
         if (call[0].Ref is string text && iterator.Ref is IteratorObject letters)
         {
             // Only an explicit iter() call can observe the iterator's type, so loops do not pay for this.
@@ -146,7 +146,7 @@ internal static class CoreFunctions
         }
         if (iterator.IsBound)
             return iterator;
-        call.Machine.CallIterMethod(call[0]);
+        Iteration.CallIterMethod(call.Machine, call[0]);
         return call.Machine.Outcome == NativeOutcome.Deferred
             ? call.Machine.TryDeferred("iterator_by_method")
             : default;
@@ -161,8 +161,8 @@ internal static class CoreFunctions
         if (call[0].Ref is GeneratorObject generator)
             return call.Has(1)
                 ? call.Defer("next_or", call[0], call[1])
-                : call.Machine.ResumeWith(generator, Value.None);
-        if (call.Machine.TryNext(call[0], out Value item))
+                : call.Machine.Continuation.ResumeWith(generator, Value.None);
+        if (Iteration.TryNext(call.Machine, call[0], out Value item))
             return item;
         if (call.Machine.Outcome == NativeOutcome.Nothing)
             return call.Has(1) ? call[1] : call.Raise(new ExceptionObject(Classes.Of(ErrorKind.StopIteration)));
@@ -173,7 +173,7 @@ internal static class CoreFunctions
 
     private static Value Hash(ref NativeCall call)
     {
-        if (PlainData.TryHash(call.Meter, call[0], call.Meter.Heap.Seed, out long hash))
+        if (PlainData.TryHash(call.Heap, call[0], call.Heap.Seed, out long hash))
             return hash;
         if (call[0].Object is { Class.Hashing: Hashing.Unhashable } item)
             return call.Raise(ErrorKind.TypeError, PlainData.DescribeUnhashable(item));
@@ -183,13 +183,13 @@ internal static class CoreFunctions
     }
 
     private static Value Globals(ref NativeCall call) =>
-        AsMapping(ref call, call.Machine.Introspection.NamespaceOf(call.Machine.Depth));
+        AsMapping(ref call, call.Machine.Introspection.NamespaceOf(call.Machine.Stack.Depth));
 
     private static Value AsMapping(ref NativeCall call, Value space) =>
         space.Ref is ModuleObject ? call.Machine.Attributes.GetAttribute(space, "__dict__") : space;
 
     private static Value Locals(ref NativeCall call) =>
-        call.Machine.Introspection.TopLevelNamespaceOf(call.Machine.Depth) is { IsBound: true } space
+        call.Machine.Introspection.TopLevelNamespaceOf(call.Machine.Stack.Depth) is { IsBound: true } space
             ? AsMapping(ref call, space)
             : CallerVariables(call.Machine);
 
@@ -201,8 +201,8 @@ internal static class CoreFunctions
         machine.Function.Code is var code
         && machine.Program.Modules[code.Module].IsLibrary
         && (code.Kind & FunctionKind.ClassBody) == 0
-            ? new DictObject(machine.Meter)
-            : machine.Introspection.LocalsOf(machine.Depth);
+            ? new DictObject(machine.Heap)
+            : machine.Introspection.LocalsOf(machine.Stack.Depth);
 
     private static Value Variables(ref NativeCall call)
     {

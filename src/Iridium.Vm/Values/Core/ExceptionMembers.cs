@@ -232,7 +232,7 @@ internal static class ExceptionMembers
 
     private static Value SetArguments(ref NativeCall call)
     {
-        Value[]? items = call.Machine.TryCollect(call[1]);
+        Value[]? items = Iteration.TryCollect(call.Machine, call[1]);
         if (items is null)
             return call.Raise(ErrorKind.TypeError, "args must be a tuple");
         call.Meter.Take(TupleObject.BytesFor(items.Length));
@@ -265,8 +265,8 @@ internal static class ExceptionMembers
         if (attributes.Get("__notes__").Ref is not (null or ListObject))
             return call.Raise(ErrorKind.TypeError, "Cannot add note: __notes__ is not a list");
         if (attributes.Get("__notes__").Ref is not ListObject notes)
-            attributes.Set(call.Meter, "__notes__", notes = new ListObject(call.Meter));
-        notes.Add(call.Meter, call.String(1));
+            attributes.Set(call.Heap, "__notes__", notes = new ListObject(call.Meter));
+        notes.Add(call.Heap, call.String(1));
         return Value.None;
     }
 

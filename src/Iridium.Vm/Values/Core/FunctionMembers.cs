@@ -194,13 +194,13 @@ internal static class FunctionMembers
     private static FunctionObject Self(ref NativeCall call) => call.Object<FunctionObject>(0);
 
     private static Value Call(ref NativeCall call) =>
-        call.Machine.CallWith(call[0], call.Object<DictObject>(2), call.Object<TupleObject>(1).Items);
+        call.Machine.Continuation.CallWith(call[0], call.Object<DictObject>(2), call.Object<TupleObject>(1).Items);
 
     private static Value Done(string set) => Value.None;
 
     private static Value Keep(ref NativeCall call, string name)
     {
-        (Self(ref call).Details ??= new DictObject(call.Meter)).Set(call.Meter, name, call[1]);
+        (Self(ref call).Details ??= new DictObject(call.Heap)).Set(call.Heap, name, call[1]);
         return Value.None;
     }
 
@@ -229,7 +229,7 @@ internal static class FunctionMembers
     {
         FunctionObject function = Self(ref call);
         if (call.Machine.Program.Modules[function.Code.Module].IsLibrary)
-            return new DictObject(call.Meter);
+            return new DictObject(call.Heap);
         Value space = NamespaceOf(call.Machine, function);
         return space.Ref is ModuleObject ? call.Machine.Attributes.GetAttribute(space, "__dict__") : space;
     }
@@ -252,7 +252,7 @@ internal static class FunctionMembers
             return known;
         if (function.Annotate.IsBound && !function.Annotate.IsNone)
             return call.Defer("function_annotations", function);
-        var none = new DictObject(call.Meter);
+        var none = new DictObject(call.Heap);
         function.Annotate = none;
         return none;
     }
@@ -281,7 +281,7 @@ internal static class FunctionMembers
                 : kind == 3 ? function.KeywordDefaults?.Get(code.Parameters[place]) ?? default
                 : default;
             parameters.Add(
-                call.Meter,
+                call.Heap,
                 call.Meter.TakeObject(
                     new TupleObject(
                         code.Parameters[place],
@@ -344,8 +344,8 @@ internal static class FunctionMembers
             return call.Raise(ErrorKind.TypeError, "the code of the library's functions cannot be changed");
         CellObject[] cells = CellsFor(call.Machine, body, NamespaceOf(call.Machine, function), ClosureOf(function));
         // These come from the code until they are set, and must not change with it.
-        function.Details ??= new DictObject(call.Meter);
-        function.Details.Set(call.Meter, "__doc__", Documentation(ref call));
+        function.Details ??= new DictObject(call.Heap);
+        function.Details.Set(call.Heap, "__doc__", Documentation(ref call));
         function.Name = function.Name;
         function.QualifiedName = function.QualifiedName;
         function.Body = body;

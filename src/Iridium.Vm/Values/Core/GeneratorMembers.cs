@@ -84,7 +84,7 @@ internal static class GeneratorMembers
         };
 
     private static Value Resume(ref NativeCall call, Value sent) =>
-        call.Machine.ResumeWith(call.Object<GeneratorObject>(0), sent);
+        call.Machine.Continuation.ResumeWith(call.Object<GeneratorObject>(0), sent);
 
     private static Value IsSuspended(ref NativeCall call) =>
         call.Object<GeneratorObject>(0) is { HasStarted: true, IsCompleted: false, IsRunning: false };
@@ -96,7 +96,7 @@ internal static class GeneratorMembers
     private static Value Throw(ref NativeCall call) =>
         call[1].Ref is ClassObject { IsBuiltIn: false } type && !Classes.Of(call[2]).IsSubclassOf(type)
             ? call.Defer("throw_new", call[0], type, ArgumentsOf(call[2]))
-            : call.Machine.ResumeWith(call.Object<GeneratorObject>(0), Value.None, ToRaise(ref call));
+            : call.Machine.Continuation.ResumeWith(call.Object<GeneratorObject>(0), Value.None, ToRaise(ref call));
 
     private static TupleObject ArgumentsOf(Value value) =>
         value.IsNone ? TupleObject.Empty : value.Ref as TupleObject ?? new TupleObject(value);
@@ -130,7 +130,11 @@ internal static class GeneratorMembers
         var generator = call.Object<GeneratorObject>(0);
         if (generator.IsCompleted)
             return Value.None;
-        return call.Machine.ResumeWith(generator, default, new ExceptionObject(Classes.Of(ErrorKind.GeneratorExit)));
+        return call.Machine.Continuation.ResumeWith(
+            generator,
+            default,
+            new ExceptionObject(Classes.Of(ErrorKind.GeneratorExit))
+        );
     }
 
     private static Value Represent(ref NativeCall call)

@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Values;
 
-/// <summary>The natives behind imports by name: see <see cref="ValueMachine.ImportModule"/>.</summary>
+/// <summary>The natives behind imports by name: see <see cref="Imports.ImportModule"/>.</summary>
 internal static class ImportMembers
 {
     public static MemberTable Functions { get; } =

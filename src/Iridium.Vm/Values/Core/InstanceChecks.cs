@@ -24,7 +24,7 @@ internal static class InstanceChecks
         // The class keeps its earlier results.
         return
             machine.Members.FindMember(wanted, "_abc_impl").Ref is TupleObject { Items: [_, { Ref: DictObject known }] }
-            && known.TryFind(machine.Meter, actual, out int index)
+            && known.TryFind(machine.Heap, actual, out int index)
             && index >= 0
             && known.ItemAt(index) is { IsBoolean: true } result
             ? result.Bits != 0

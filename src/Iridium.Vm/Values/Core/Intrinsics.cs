@@ -11,14 +11,14 @@ internal static class Intrinsics
         {
             // Lookup of dict and set keys by hash. The prelude compares keys that have user-defined equality.
             { "_hasher", "key, /", FindHasher },
-            { "_as_hash", "value, /", static (ref call) => HashOf(call.Meter, call[0]) },
+            { "_as_hash", "value, /", static (ref call) => HashOf(call.Heap, call[0]) },
             { "_combine_hashes", "hashes, is_ordered, /", CombineHashes },
             {
                 "_cache_hash",
                 "items, hash, /",
                 static (ref call) =>
                 {
-                    (call[0].Ref as SetObject)?.CacheHash(call.Meter.Heap.Seed, call.Integer(1));
+                    (call[0].Ref as SetObject)?.CacheHash(call.Heap.Seed, call.Integer(1));
                     return call[1];
                 }
             },
@@ -67,7 +67,11 @@ internal static class Intrinsics
                         Classes.Of(call[0])
                     )
             },
-            { "_dropped", "value, /", static (ref call) => call.Machine.CloseIfDropped(ref call.Arguments[0]) },
+            {
+                "_dropped",
+                "value, /",
+                static (ref call) => Generators.CloseIfDropped(call.Machine, ref call.Arguments[0])
+            },
             {
                 "_keep_result",
                 "value, /",
@@ -109,7 +113,7 @@ internal static class Intrinsics
 
     private static Value AddHashed(ref NativeCall call)
     {
-        OwnTable(ref call).Add(call.Meter, call[1], HashOf(call.Meter, call[2]), call[3]);
+        OwnTable(ref call).Add(call.Meter, call[1], HashOf(call.Heap, call[2]), call[3]);
         return Value.None;
     }
 
@@ -120,7 +124,7 @@ internal static class Intrinsics
     private static Value FindKey(ref NativeCall call)
     {
         HashTable table = Table(ref call);
-        long hash = HashOf(call.Meter, call[2]);
+        long hash = HashOf(call.Heap, call[2]);
         // As in CPython, the search starts again if the previous comparison has removed its key.
         int previous = table.IsAt((int)call.Integer(3)) ? (int)call.Integer(3) : -1;
         for (
@@ -130,7 +134,7 @@ internal static class Intrinsics
         )
         {
             call.Work(1);
-            if (!PlainData.TryEquals(call.Meter, table.KeyAt(index), call[1], out bool equal))
+            if (!PlainData.TryEquals(call.Heap, table.KeyAt(index), call[1], out bool equal))
                 return -2L - index;
             if (equal)
                 return (long)index;
@@ -156,11 +160,11 @@ internal static class Intrinsics
         && call.Machine.Members.FindMember(call[0], "__new__").Ref is not NativeFunction;
 
     /// <summary>Converts the result of <c>__hash__</c> to a hash.</summary>
-    private static long HashOf(Meter meter, Value value) =>
+    private static long HashOf(Heap heap, Value value) =>
         PlainData.Unwrap(value) switch
         {
             { IsIntegral: true } small => small.Bits == -1 ? -2 : small.Bits,
-            { Ref: BigIntegerObject } big when PlainData.TryHash(meter, big, meter.Heap.Seed, out long hash) => hash,
+            { Ref: BigIntegerObject } big when PlainData.TryHash(heap, big, heap.Seed, out long hash) => hash,
             _ => throw new ProgramError(ErrorKind.TypeError, "__hash__ method should return an integer"),
         };
 

@@ -24,7 +24,7 @@ internal static class ModuleMembers
         var module = new ModuleObject("?", ModuleObject.Dynamic)
         {
             Shape = new Shape(type),
-            Attributes = new DictObject(call.Meter),
+            Attributes = new DictObject(call.Heap),
         };
         if (type.IsBuiltIn)
             Describe(ref call, module);
@@ -48,9 +48,9 @@ internal static class ModuleMembers
                 $"the name of a module has at most {MaxNameLength} characters"
             );
         DictObject attributes = call.Machine.Attributes.AttributesOf(module);
-        attributes.Set(call.Meter, "__name__", module.Name);
-        attributes.Set(call.Meter, "__doc__", call[2]);
+        attributes.Set(call.Heap, "__name__", module.Name);
+        attributes.Set(call.Heap, "__doc__", call[2]);
         foreach (string unset in (ReadOnlySpan<string>)["__package__", "__loader__", "__spec__"])
-            attributes.Set(call.Meter, unset, Value.None);
+            attributes.Set(call.Heap, unset, Value.None);
     }
 }

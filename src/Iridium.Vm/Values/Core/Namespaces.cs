@@ -66,8 +66,8 @@ internal static class Namespaces
     private static Value NamespaceIn(ref NativeCall call) =>
         Unwrap(
             call.Truth(1)
-                ? call.Machine.Introspection.TopLevelNamespaceOf(call.Machine.Depth)
-                : call.Machine.Introspection.NamespaceOf(call.Machine.Depth)
+                ? call.Machine.Introspection.TopLevelNamespaceOf(call.Machine.Stack.Depth)
+                : call.Machine.Introspection.NamespaceOf(call.Machine.Stack.Depth)
         );
 
     private static Value Get(ref NativeCall call)
@@ -77,7 +77,7 @@ internal static class Namespaces
         Value space = NamespaceIn(ref call);
         if (IsPlain(space) && Find(machine, space, name) is { IsBound: true } own)
             return own;
-        Value outer = FindGlobal(machine, machine.Introspection.NamespaceOf(machine.Depth), name);
+        Value outer = FindGlobal(machine, machine.Introspection.NamespaceOf(machine.Stack.Depth), name);
         if (!IsPlain(space))
             return outer.IsBound
                 ? call.Defer("name_in_class", space, name, outer)
@@ -95,7 +95,7 @@ internal static class Namespaces
         else if (!value.IsBound)
             return call.Defer("delete_name", space, name);
         else if (IsPlain(space))
-            ((DictObject)space.Ref!).Set(call.Meter, name, value);
+            ((DictObject)space.Ref!).Set(call.Heap, name, value);
         else
             return call.Defer("store_name", space, name, value);
         return Value.None;

@@ -54,17 +54,17 @@ internal static class ObjectMembers
             return SingletonObject.Ellipsis;
         if (type == Classes.NotImplemented)
             return SingletonObject.NotImplemented;
-        if (
+        bool hasOwnMaker =
             type.Layout != Classes.Object
-            && call.Machine.Members.FindMember(type.Layout, "__new__").Ref != call.Function
-        )
+            && call.Machine.Members.FindMember(type.Layout, "__new__").Ref != call.Function;
+        if (hasOwnMaker)
             return call.Raise(
                 ErrorKind.TypeError,
                 $"object.__new__({type.Name}) is not safe, use {type.Name}.__new__()"
             );
         if (type.IsBuiltIn && type != Classes.Object)
             return call.Raise(ErrorKind.TypeError, $"cannot create '{type.FullName}' instances");
-        if (!type.IsConcrete && call.Machine.FindAbstract(type) is { } missing)
+        if (!type.IsConcrete && Constructors.FindAbstract(call.Machine, type) is { } missing)
             return call.Raise(ErrorKind.TypeError, missing);
         if (hasArguments && call.Machine.Members.FindOverride(type, "__new__").IsBound)
             return call.Raise(
@@ -120,7 +120,7 @@ internal static class ObjectMembers
         // Library objects of one type, and numbers, can be definitely unequal.
         return
             call[0].Ref is LibraryObject item
-            && item.TryEquals(call.Meter, call[1], out bool equal)
+            && item.TryEquals(call.Heap, call[1], out bool equal)
             && (
                 equal
                 || item.GetType() == call[1].Ref?.GetType()
@@ -144,7 +144,7 @@ internal static class ObjectMembers
 
     /// <summary>Library objects define their own ordering. Other objects have none.</summary>
     private static Value Order(ref NativeCall call, string symbol) =>
-        call[0].Ref is LibraryObject item && item.TryCompare(call.Meter, PlainData.Unwrap(call[1]), out int order)
+        call[0].Ref is LibraryObject item && item.TryCompare(call.Heap, PlainData.Unwrap(call[1]), out int order)
             ? PlainData.Holds(order, symbol)
             : SingletonObject.NotImplemented;
 
@@ -154,12 +154,12 @@ internal static class ObjectMembers
             call[0].Object is { Class.Hashing: not (Hashing.UserDefined or Hashing.ByName) } item
             && item is not InstanceObject
         )
-            return PlainData.TryHash(call.Meter, call[0], call.Meter.Heap.Seed, out long hash)
+            return PlainData.TryHash(call.Heap, call[0], call.Heap.Seed, out long hash)
                 ? hash
                 : call.Raise(ErrorKind.TypeError, PlainData.DescribeUnhashable(item));
-        if (call[0].Ref is LibraryObject own && own.TryHash(call.Meter, call.Meter.Heap.Seed, out long content))
+        if (call[0].Ref is LibraryObject own && own.TryHash(call.Heap, call.Heap.Seed, out long content))
             return content;
-        return call[0].Ref is HeapObject one ? PlainData.HashIdentity(call.Meter, one) : 0;
+        return call[0].Ref is HeapObject one ? PlainData.HashIdentity(call.Heap, one) : 0;
     }
 
     private static Value Represent(ref NativeCall call)

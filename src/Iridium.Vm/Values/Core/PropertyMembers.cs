@@ -72,7 +72,7 @@ internal static class PropertyMembers
 
     private static bool IsAbstract(Value function) =>
         (function.Ref as HeapObject)?.Attributes?.Get("__isabstractmethod__") is { IsBound: true } mark
-        && (!ValueMachine.TryTruth(mark, out bool truth) || truth);
+        && (!Conditions.TryTruth(mark, out bool truth) || truth);
 
     private static Value Documentation(ref NativeCall call)
     {

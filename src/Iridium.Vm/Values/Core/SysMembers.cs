@@ -66,7 +66,7 @@ internal static class SysMembers
             { "suggestion", "name, owner, /", Suggest },
             { "arithmetic_context", "replacement=, /", ArithmeticContext },
             { "caller", "", static (ref call) => call.Machine.Introspection.CallerModule },
-            { "recursion_limit", "", static (ref call) => (long)call.Machine.RecursionLimit },
+            { "recursion_limit", "", static (ref call) => (long)call.Machine.Stack.RecursionLimit },
             { "set_recursion_limit", "limit, /", SetRecursionLimit },
         };
 
@@ -75,9 +75,9 @@ internal static class SysMembers
     /// </summary>
     private static Value ArithmeticContext(ref NativeCall call)
     {
-        HeapObject? current = call.Meter.Heap.ArithmeticContext;
+        HeapObject? current = call.Heap.ArithmeticContext;
         if (call.Has(0))
-            call.Meter.Heap.ArithmeticContext = call[0].Ref as LibraryObject;
+            call.Heap.ArithmeticContext = call[0].Ref as LibraryObject;
         return current ?? Value.None;
     }
 
@@ -97,15 +97,15 @@ internal static class SysMembers
     private static Value Modules(ref NativeCall call)
     {
         call.Meter.Loop(call.Machine.Program.Modules.Length);
-        var modules = new DictObject(call.Meter);
+        var modules = new DictObject(call.Heap);
         foreach (ModuleObject module in call.Machine.Modules.Imported)
-            modules.Set(call.Meter, module.Name, module);
+            modules.Set(call.Heap, module.Name, module);
         return modules;
     }
 
     private static Value Stack(ref NativeCall call)
     {
-        call.Work(call.Machine.Depth);
+        call.Work(call.Machine.Stack.Depth);
         return Lines(ref call, call.Machine.Introspection.TraceCalls());
     }
 
@@ -143,7 +143,7 @@ internal static class SysMembers
             CodePosition position = line.Position;
             long end = position.EndLine == position.Line ? position.EndColumn - 1 : line.Source.Length;
             lines.Add(
-                call.Meter,
+                call.Heap,
                 new TupleObject(
                     line.File,
                     (long)position.Line,
@@ -177,7 +177,7 @@ internal static class SysMembers
     private static Value Calls(ref NativeCall call)
     {
         if (call[0].Ref is not (TracebackObject or GeneratorObject))
-            call.Meter.Loop(call.Machine.Depth);
+            call.Meter.Loop(call.Machine.Stack.Depth);
         var calls = new ListObject(call.Meter);
         foreach ((int function, int instruction) in call.Machine.Introspection.CallsOf(call[0]))
         {
@@ -189,7 +189,7 @@ internal static class SysMembers
             int line = body.PositionOf(instruction).Line;
             call.Meter.Take(TupleObject.BytesFor(3) + ValueMachine.IteratorBytes);
             calls.Add(
-                call.Meter,
+                call.Heap,
                 new TupleObject(new CodeObject(body), line, call.Meter.CopyString(module.LineOf(line)))
             );
         }
@@ -203,8 +203,8 @@ internal static class SysMembers
     {
         ValueMachine machine = call.Machine;
         long left = call.Integer(0);
-        call.Meter.Loop(machine.Depth);
-        for (int depth = machine.Depth; depth > 0; depth--)
+        call.Meter.Loop(machine.Stack.Depth);
+        for (int depth = machine.Stack.Depth; depth > 0; depth--)
         {
             if (machine.Program.SourceOf(machine.FrameAt(depth).Body.Code).IsLibrary)
                 continue;
@@ -229,8 +229,8 @@ internal static class SysMembers
         long limit = call.Integer(0);
         if (limit < 1)
             return call.Raise(ErrorKind.ValueError, "recursion limit must be greater or equal than 1");
-        call.Work(call.Machine.Depth / 4);
-        call.Machine.LimitRecursion((int)Math.Min(limit, ValueMachine.MaxRecursion));
+        call.Work(call.Machine.Stack.Depth / 4);
+        Recursion.SetLimit(call.Machine, (int)Math.Min(limit, CallStack.MaxRecursion));
         return Value.None;
     }
 }

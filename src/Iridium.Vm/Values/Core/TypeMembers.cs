@@ -65,7 +65,7 @@ internal static class TypeMembers
                 "__prepare__",
                 new MethodWrapper(
                     new NativeFunction("__prepare__", "cls, name=, bases=, /, **kwargs", static (ref call) =>
-                        new DictObject(call.Meter)
+                        new DictObject(call.Heap)
                     ),
                     true
                 )
@@ -122,7 +122,7 @@ internal static class TypeMembers
     {
         ReadOnlySpan<Value> arguments = call.Object<TupleObject>(1).Items;
         call.Meter.Scan<Value>(arguments.Length);
-        return call.Machine.CallWith(
+        return call.Machine.Continuation.CallWith(
             call.Machine.Prelude.Get("construct"),
             call.Object<DictObject>(2),
             [call[0], .. arguments]
@@ -154,7 +154,7 @@ internal static class TypeMembers
             );
         if (members.Get("__annotations__") is { IsBound: true } known)
             return known;
-        var none = new DictObject(call.Meter);
+        var none = new DictObject(call.Heap);
         call.Machine.Attributes.SetOwn(type, "__annotations__", none);
         return none;
     }

@@ -84,7 +84,7 @@ internal static unsafe partial class FastPaths
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static int LengthOfOther(ValueMachine machine, Value source) =>
         source.Ref is string text
-            ? machine.Meter.CodePoints.IsSimple(text)
+            ? machine.Heap.CodePoints.IsSimple(text)
                 ? text.Length
                 : -1
             : source.Object is { } item && !item.Class.Has(ClassTraits.Length)

@@ -76,7 +76,7 @@ internal static unsafe partial class FastPaths
             return default;
         if (index < 0)
             index += text.Length;
-        if ((ulong)index >= (ulong)text.Length || !machine.Meter.CodePoints.IsSimple(text))
+        if ((ulong)index >= (ulong)text.Length || !machine.Heap.CodePoints.IsSimple(text))
             return default;
         char unit = text[(int)index];
         return unit <= '\xFF' || machine.Meter.TryTakeFreely(ValueMachine.StringBytes(1))
@@ -158,7 +158,7 @@ internal static unsafe partial class FastPaths
             items = list.Items;
         else if (source.Ref is TupleObject tuple && tuple.Shape == machine.TupleShape)
             items = tuple.Items;
-        else if (text is null || !machine.Meter.CodePoints.IsSimple(text))
+        else if (text is null || !machine.Heap.CodePoints.IsSimple(text))
             return default;
         int length = text?.Length ?? items.Length;
         // The same items in their own order: from `start` on, and before `end`.

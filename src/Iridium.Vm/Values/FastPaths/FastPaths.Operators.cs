@@ -308,7 +308,7 @@ internal static unsafe partial class FastPaths
         x.Ref is InstanceObject { Payload.IsBound: false } item
         && !item.Class.Has(ClassTraits.Truth | ClassTraits.Length)
             ? 1
-        : !ValueMachine.TryTruth(x, out bool truth) ? -1
+        : !Conditions.TryTruth(x, out bool truth) ? -1
         : truth ? 1
         : 0;
 

@@ -4,7 +4,7 @@ namespace Iridium.Vm.Values;
 
 /// <summary>
 /// The fast paths of both engines: common cases of common instructions, with the same result, fuel and memory as
-/// <see cref="ValueMachine.Execute"/>. A method that returns false, null or an unbound value has changed nothing, and
+/// <see cref="Dispatcher.Execute"/>. A method that returns false, null or an unbound value has changed nothing, and
 /// none throws.
 /// </summary>
 internal static unsafe partial class FastPaths
@@ -13,7 +13,7 @@ internal static unsafe partial class FastPaths
 
     /// <summary>Returns a register by its byte offset from the first one, as in <see cref="Op"/>.</summary>
     /// <remarks>
-    /// It checks no bounds. The verifier has checked the operands, and <see cref="ValueMachine.WindowFor"/> the
+    /// It checks no bounds. The verifier has checked the operands, and <see cref="CallStack.WindowFor"/> the
     /// registers.
     /// </remarks>
     [MethodImpl(Inlined)]

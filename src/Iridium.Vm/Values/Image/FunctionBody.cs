@@ -115,8 +115,8 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
 
     public readonly bool MakesGenerator = code.IsGenerator || code.IsCoroutine;
 
-    /// <summary>Whether the function has a name with the <see cref="ValueMachine.ResumablePrefix"/>.</summary>
-    public readonly bool MayRewind = code.Name.StartsWith(ValueMachine.ResumablePrefix, StringComparison.Ordinal);
+    /// <summary>Whether the function has a name with the <see cref="Generators.ResumablePrefix"/>.</summary>
+    public readonly bool MayRewind = code.Name.StartsWith(Generators.ResumablePrefix, StringComparison.Ordinal);
 
     /// <summary>
     /// Whether this is a generator whose saved registers matter only once it is suspended. See <see cref="LoopBody"/>.

@@ -10,8 +10,8 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
     /// <summary>The maximum nesting of tuple constants.</summary>
     private const int MaxDepth = 100;
 
-    /// <summary>One meter for all sets of the image, with work in proportion to its size.</summary>
-    private readonly Meter _meter = new(long.MaxValue / 4, seed: 0, maxWork: 100_000 + bytes.Length);
+    /// <summary>One heap for all sets of the image, with work in proportion to its size.</summary>
+    private readonly Heap _heap = new(new Meter(long.MaxValue / 4, maxWork: 100_000 + bytes.Length));
 
     private int _itemsLeft = bytes.Length;
 
@@ -60,7 +60,7 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
             case ConstantKind.Tuple:
                 return new TupleObject(Constants(depth));
             case ConstantKind.FrozenSet:
-                var set = new SetObject(_meter, isFrozen: true);
+                var set = new SetObject(_heap, isFrozen: true);
                 foreach (Value item in Constants(depth))
                     if (item.Ref is SetObject || !TryAdd(set, item))
                         throw Invalid("a member that cannot be hashed");
@@ -145,7 +145,7 @@ internal sealed class ImageReader(ReadOnlyMemory<byte> bytes) : ByteReader(bytes
     {
         try
         {
-            return set.TryAdd(_meter, item);
+            return set.TryAdd(_heap, item);
         }
         catch (WorkLimitException)
         {

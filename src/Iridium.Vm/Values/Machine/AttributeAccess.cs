@@ -7,19 +7,21 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
 {
     private Meter Meter => machine.Meter;
 
+    private Heap Heap => machine.Heap;
+
     private ProgramCode Program => machine.Program;
 
     /// <summary>
-    /// Evaluates <c>value.name</c>. If the result is unbound, see <see cref="ValueMachine.Outcome"/>, which is Nothing
+    /// Evaluates <c>value.name</c>. If the result is unbound, see <see cref="Continuation.Outcome"/>, which is Nothing
     /// for a missing attribute.
     /// </summary>
     public Value FindAttribute(Value target, string name)
     {
         ClassObject type = Classes.Of(target);
-        if (
+        bool interceptsAll =
             !type.IsBuiltIn
-            && machine.Members.FindMember(type, "__getattribute__") is { Ref: FunctionObject or InstanceObject }
-        )
+            && machine.Members.FindMember(type, "__getattribute__") is { Ref: FunctionObject or InstanceObject };
+        if (interceptsAll)
         {
             Value asked = machine.Call(machine.Members.FindSpecial(type, "__getattribute__"), target, name);
             return machine.Members.FindMember(type, "__getattr__") is { IsBound: true } last
@@ -36,7 +38,7 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
             return found;
         if (
             machine.Outcome == NativeOutcome.Raised
-            && !(machine.Members.FindMember(type, "__getattr__").IsBound && machine.IsMissing())
+            && !(machine.Members.FindMember(type, "__getattr__").IsBound && machine.Continuation.IsMissing())
         )
             return default;
         // A module can create attributes on first access.
@@ -94,10 +96,10 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
                 ErrorKind.AttributeError,
                 $"property '{name}' of '{type.QualifiedName}' object has no getter"
             );
-        if (
+        bool takesPrecedence =
             machine.Members.IsData(member)
-            && (member.Ref is not InstanceObject || machine.Members.FindMember(member, "__get__").IsBound)
-        )
+            && (member.Ref is not InstanceObject || machine.Members.FindMember(member, "__get__").IsBound);
+        if (takesPrecedence)
             return Bind(member, target, type);
         Value own = target.Ref switch
         {
@@ -264,7 +266,7 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
                 return ReplaceAttributes(
                     item,
                     value.IsBound ? value
-                        : item is InstanceObject ? new DictObject(Meter)
+                        : item is InstanceObject ? new DictObject(Heap)
                         : Value.None
                 );
         }
@@ -317,10 +319,10 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
             );
         ClassObject before = instance.Class;
         Meter.Work(WorkToCompare(type.Slots));
-        if (
+        bool hasOtherLayout =
             type.Layout != before.Layout
-            || !(type.Slots is null ? before.Slots is null : before.Slots?.SetEquals(type.Slots) == true)
-        )
+            || !(type.Slots is null ? before.Slots is null : before.Slots?.SetEquals(type.Slots) == true);
+        if (hasOtherLayout)
             return machine.Raise(
                 ErrorKind.TypeError,
                 $"__class__ assignment: '{type.Name}' object layout differs from '{before.Name}'"
@@ -329,7 +331,7 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
         Shape shape = instance.Shape.IsOpen ? type.OpenShape : type.EmptyShape;
         if (!instance.Shape.IsOpen)
             foreach (string name in instance.Shape.Names)
-                shape = shape.With(name, Meter);
+                shape = shape.With(name, Heap);
         (bool, bool) role = RoleOf(target);
         instance.Shape = shape;
         // The target might be a class member that has become a descriptor, or has ceased to be one.
@@ -363,11 +365,11 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
                 machine.Modules.SetVariable(module, name, value);
                 return Value.None;
             case DictObject record when type == Classes.Record:
-                record.Set(Meter, name, value);
+                record.Set(Heap, name, value);
                 return Value.None;
             case FunctionObject or ExceptionObject or MethodWrapper { Mark: not HeapObject.Shared }:
             case HeapObject when !type.IsBuiltIn && type.Allows(name):
-                AttributesOf((HeapObject)target.Ref!).Set(Meter, name, value);
+                AttributesOf((HeapObject)target.Ref!).Set(Heap, name, value);
                 return Value.None;
             default:
                 return machine.Raise(
@@ -383,7 +385,7 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
     {
         switch (target.Ref)
         {
-            case InstanceObject instance when instance.RemoveAttribute(Meter, name):
+            case InstanceObject instance when instance.RemoveAttribute(Heap, name):
                 return Value.None;
             case ClassObject { IsBuiltIn: false } type when type.Attributes!.Find(name) is >= 0 and var index:
                 type.Attributes.RemoveAt(Meter, index);
@@ -421,7 +423,7 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
     private void SetMember(ClassObject type, string name, Value value)
     {
         Value before = type.Attributes!.Get(name);
-        type.Attributes.Set(Meter, name, value);
+        type.Attributes.Set(Heap, name, value);
         if (name == "__module__")
             type.Module = value.String ?? "";
         type.OnMembersChanged(Meter, name, isResized: !before.IsBound);
@@ -441,7 +443,7 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
         switch (item)
         {
             case InstanceObject { Class.IsBuiltIn: false } instance:
-                return instance.ToDictionaryWithoutSlots(Meter);
+                return instance.ToDictionaryWithoutSlots(Heap);
             case ClassObject { IsBuiltIn: false } type:
                 return machine.Modules.Copy(type.Attributes!);
             case ClassObject type:
@@ -462,12 +464,12 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
     [Bounded("The library declares the members of a built-in type, and the dict charges for itself.")]
     private DictObject CopyMembers(ClassObject type)
     {
-        var members = new DictObject(Meter);
+        var members = new DictObject(Heap);
         foreach (
             (string name, Value member) in machine.Library.Members.GetValueOrDefault(type)
                 ?? new Dictionary<string, Value>()
         )
-            members.Set(Meter, name, member);
+            members.Set(Heap, name, member);
         return members;
     }
 
@@ -475,7 +477,7 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
     {
         if (item.Attributes is { } known)
             return known;
-        item.Attributes = new DictObject(Meter);
+        item.Attributes = new DictObject(Heap);
         // Instance attributes can hide methods from now on.
         if (!item.Class.IsBuiltIn)
             item.Shape = item.Class.OpenShape;

@@ -31,7 +31,7 @@ internal sealed unsafe class CodeLoader(ValueMachine machine)
         if (_addedCodeBytes < Meter.Limit / ReleasesInLimit)
             return;
         _addedCodeBytes = 0;
-        Meter.Recount!();
+        machine.CountLiveBytes();
         Program.Loaded!.ReleaseUnmarked(machine.Marks.Last);
     }
 
@@ -134,7 +134,7 @@ internal sealed unsafe class CodeLoader(ValueMachine machine)
             CodeUnit? unit = fields.IsReading ? null : loaded.Modules[index];
             fields.Visit(ref unit, isModule: true);
             if (unit is not { IsModule: true })
-                throw ValueMachine.Corrupt("A unit of code is not a module.");
+                throw MachineFields.Corrupt("A unit of code is not a module.");
         }
     }
 

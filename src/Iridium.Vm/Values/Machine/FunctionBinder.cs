@@ -12,6 +12,8 @@ internal sealed class FunctionBinder(ValueMachine machine)
 
     private Meter Meter => machine.Meter;
 
+    private Heap Heap => machine.Heap;
+
     /// <summary>Whether <see cref="ReleaseArguments"/> has anything to clear.</summary>
     public bool HoldsArguments => _givenCount != 0;
 
@@ -32,7 +34,7 @@ internal sealed class FunctionBinder(ValueMachine machine)
         if (function.Body.KeywordFuel is > 0 and var fuel)
             Meter.Work(fuel * (names.Count + (function.KeywordDefaults is null ? 0L : 16)));
         Span<Value> given = CopyArguments(window, count, code.Parameters.Length);
-        Span<Value> parameters = machine.Stack.AsSpan(window, code.Parameters.Length);
+        Span<Value> parameters = machine.Stack.Values.AsSpan(window, code.Parameters.Length);
         parameters.Clear();
         int positional = count - names.Count;
         FastPaths.CopyAll(given[..Math.Min(positional, code.Positional)], parameters);
@@ -44,7 +46,7 @@ internal sealed class FunctionBinder(ValueMachine machine)
         }
         DictObject? keywords = null;
         if (code.TakesKeywords)
-            parameters[^1] = keywords = new DictObject(Meter);
+            parameters[^1] = keywords = new DictObject(Heap);
         for (int index = 0; index < names.Count; index++)
         {
             string name = names[index].String!;
@@ -53,7 +55,7 @@ internal sealed class FunctionBinder(ValueMachine machine)
             {
                 if (keywords is null)
                     return Unexpected(function, name, names);
-                keywords.Set(Meter, name, given[positional + index]);
+                keywords.Set(Heap, name, given[positional + index]);
                 continue;
             }
             if (parameters[place].IsBound)
@@ -71,12 +73,12 @@ internal sealed class FunctionBinder(ValueMachine machine)
     /// </summary>
     private bool CollectRest(FunctionCode code, int window, int count)
     {
-        machine.HoldArguments(window, Math.Max(count, code.Parameters.Length));
-        ReadOnlySpan<Value> rest = machine.Stack.AsSpan(window + code.Positional, count - code.Positional);
+        machine.DeadRegisters.HoldArguments(machine, window, Math.Max(count, code.Parameters.Length));
+        ReadOnlySpan<Value> rest = machine.Stack.Values.AsSpan(window + code.Positional, count - code.Positional);
         Meter.Take(TupleObject.BytesFor(rest.Length));
-        machine.Stack[window + code.Positional] = rest.IsEmpty ? TupleObject.Empty : new TupleObject(rest);
+        machine.Stack.Values[window + code.Positional] = rest.IsEmpty ? TupleObject.Empty : new TupleObject(rest);
         if (code.TakesKeywords)
-            machine.Stack[window + code.Positional + 1] = new DictObject(Meter);
+            machine.Stack.Values[window + code.Positional + 1] = new DictObject(Heap);
         return true;
     }
 
@@ -89,12 +91,12 @@ internal sealed class FunctionBinder(ValueMachine machine)
     /// <param name="parameters">The number of parameters.</param>
     public Span<Value> CopyArguments(int window, int count, int parameters)
     {
-        machine.HoldArguments(window, parameters);
-        if (_given.Length < count && count <= ValueMachine.Margin)
-            _given = new Value[ValueMachine.Margin];
-        Span<Value> given = count > ValueMachine.Margin ? Meter.Scratch<Value>(count) : _given.AsSpan(0, count);
-        _givenCount = count > ValueMachine.Margin ? 0 : count;
-        FastPaths.CopyAll(machine.Stack.AsSpan(window, count), given);
+        machine.DeadRegisters.HoldArguments(machine, window, parameters);
+        if (_given.Length < count && count <= CallStack.Margin)
+            _given = new Value[CallStack.Margin];
+        Span<Value> given = count > CallStack.Margin ? Meter.Scratch<Value>(count) : _given.AsSpan(0, count);
+        _givenCount = count > CallStack.Margin ? 0 : count;
+        FastPaths.CopyAll(machine.Stack.Values.AsSpan(window, count), given);
         return given;
     }
 
@@ -138,7 +140,7 @@ internal sealed class FunctionBinder(ValueMachine machine)
         bool isWhole = true;
         for (int place = 0; place < code.Positional; place++)
         {
-            ref Value parameter = ref machine.Stack[window + place];
+            ref Value parameter = ref machine.Stack.Values[window + place];
             if (place < given && parameter.IsBound)
                 continue;
             parameter = place >= first ? function.Defaults[place - first] : default;
@@ -175,7 +177,7 @@ internal sealed class FunctionBinder(ValueMachine machine)
     {
         var names = new List<string>();
         for (int place = first; place < end; place++)
-            if (!machine.Stack[window + place].IsBound)
+            if (!machine.Stack.Values[window + place].IsBound)
                 names.Add(function.Body.Code.Parameters[place]);
         return Missing(function, kind, names);
     }

@@ -13,6 +13,8 @@ internal sealed unsafe class InlineCacheFiller(ValueMachine machine)
 
     private Meter Meter => machine.Meter;
 
+    private Heap Heap => machine.Heap;
+
     private ProgramCode Program => machine.Program;
 
     /// <summary>Returns an instruction's cache for a receiver, and creates it if necessary.</summary>
@@ -71,10 +73,10 @@ internal sealed unsafe class InlineCacheFiller(ValueMachine machine)
             }
             return;
         }
-        if (
+        bool needsGeneralLookup =
             !IsCheapToBind(member)
-            || machine.Members.FindMember(type, "__getattribute__").Ref is FunctionObject or InstanceObject
-        )
+            || machine.Members.FindMember(type, "__getattribute__").Ref is FunctionObject or InstanceObject;
+        if (needsGeneralLookup)
             return;
         switch (target.Ref)
         {
@@ -238,7 +240,7 @@ internal sealed unsafe class InlineCacheFiller(ValueMachine machine)
         if (mayBeOfUnit && Program.NumberOf(name) == -1)
             return null;
         InlineCache cache = NewCache(op, shape);
-        (cache.Slot, cache.After) = slot >= 0 ? (slot, shape) : (shape.Count, shape.With(name, Meter));
+        (cache.Slot, cache.After) = slot >= 0 ? (slot, shape) : (shape.Count, shape.With(name, Heap));
         return cache;
     }
 }

@@ -10,6 +10,8 @@ internal sealed unsafe class Introspector(ValueMachine machine)
 
     private Meter Meter => machine.Meter;
 
+    private Heap Heap => machine.Heap;
+
     private ProgramCode Program => machine.Program;
 
     /// <summary>The depth of the innermost frame that is not the library's, or 0.</summary>
@@ -17,7 +19,7 @@ internal sealed unsafe class Introspector(ValueMachine machine)
     {
         get
         {
-            int depth = machine.Depth;
+            int depth = machine.Stack.Depth;
             while (depth > 0 && Program.Modules[machine.FrameAt(depth).Body.Code.Module].IsLibrary)
             {
                 Meter.Work(1);
@@ -55,7 +57,7 @@ internal sealed unsafe class Introspector(ValueMachine machine)
             return machine.Modules.At(body.Code.Module);
         int register = body.Code.IsTopLevel ? 0 : body.FirstCell;
         // Before its first instruction, top-level code has not put its parameter into a cell.
-        return machine.RegisterOf(depth, register) is var variable && variable.Ref is CellObject cell
+        return machine.Stack.RegisterOf(depth, register) is var variable && variable.Ref is CellObject cell
             ? cell.Content
             : variable;
     }
@@ -64,7 +66,7 @@ internal sealed unsafe class Introspector(ValueMachine machine)
     public Value TopLevelNamespaceOf(int depth) =>
         depth == 0 ? machine.Modules.Main
         : machine.FrameAt(depth).Body.Code is not { IsTopLevel: true } code ? default
-        : code.FindsGlobalsByName ? machine.RegisterOf(depth, 1)
+        : code.FindsGlobalsByName ? machine.Stack.RegisterOf(depth, 1)
         : machine.Modules.At(code.Module);
 
     /// <summary>Returns the <c>__name__</c> in a global namespace.</summary>
@@ -82,10 +84,10 @@ internal sealed unsafe class Introspector(ValueMachine machine)
         if (IsInspected)
             return 0;
         if (value.Ref is HeapObject item and not (TupleObject { IsPlainEmpty: true } or BytesObject { Count: 0 }))
-            return (PlainData.HashIdentity(Meter, item) << 4) + (1L << 32);
+            return (PlainData.HashIdentity(Heap, item) << 4) + (1L << 32);
         long content = value.Ref is HeapObject ? 0 : value.Bits;
         if (value.Ref is string)
-            PlainData.TryHash(Meter, value, Meter.Heap.Seed, out content);
+            PlainData.TryHash(Heap, value, Heap.Seed, out content);
         // 1, 1.0 and True have the same hash but are distinct objects.
         return PlainData.Combine(PlainData.HashString(Classes.Of(value).Name, 0), content, isOrdered: true)
             & long.MaxValue;
@@ -116,7 +118,7 @@ internal sealed unsafe class Introspector(ValueMachine machine)
     /// <summary>Returns the sorted names for <c>dir()</c>.</summary>
     public ListObject ListNames(Value value)
     {
-        Value[] names = CollectNames(value, Meter);
+        Value[] names = CollectNames(value, Heap);
         Meter.Work(4L * names.Length);
         return new ListObject(Meter, names);
     }
@@ -147,10 +149,10 @@ internal sealed unsafe class Introspector(ValueMachine machine)
         "It charges for each class and each table of names. "
             + "Without a payer, it takes at most MaxCandidates from tables."
     )]
-    private Value[] CollectNames(Value value, Meter? payer)
+    private Value[] CollectNames(Value value, Heap? payer)
     {
         ClassObject[] order = value.Ref is ModuleObject ? [] : (value.Ref as ClassObject ?? Classes.Of(value)).Mro;
-        payer?.Work(4 * order.Length);
+        payer?.Meter.Work(4 * order.Length);
         var names = new SortedSet<string>(StringComparer.Ordinal);
         if (value.Ref is InstanceObject { Attributes: null } instance)
             names.UnionWith(instance.Shape.Names);
@@ -159,13 +161,13 @@ internal sealed unsafe class Introspector(ValueMachine machine)
         else if (payer is null && value.Ref is ModuleObject native)
             AddNativeNames(names, native);
         else if (value.Ref is ModuleObject module)
-            AddKeys(names, payer, machine.Modules.GlobalsOf(module, payer));
+            AddKeys(names, payer?.Meter, machine.Modules.GlobalsOf(module, payer));
         else if (value.Ref is DictObject record && record.Class == Classes.Record)
-            AddKeys(names, payer, record);
+            AddKeys(names, payer?.Meter, record);
         else if (value.Ref is HeapObject { Attributes: { } attributes })
-            AddKeys(names, payer, attributes);
+            AddKeys(names, payer?.Meter, attributes);
         else if (value.Ref is BoundMethod { Function.Ref: FunctionObject { Attributes: { } marks } })
-            AddKeys(names, payer, marks);
+            AddKeys(names, payer?.Meter, marks);
         bool listsAll = Array.TrueForAll(OptionalAttributes.OfAllObjects, machine.Attributes.HasOptional);
         foreach (ClassObject type in order)
         {
@@ -178,11 +180,11 @@ internal sealed unsafe class Introspector(ValueMachine machine)
             if (type is { IsBuiltIn: false, Slots: null } || type == Classes.Function)
                 names.Add("__dict__");
             if (type.IsBuiltIn)
-                payer?.Work(machine.LibraryIndex.Of(type).Count);
+                payer?.Meter.Work(machine.LibraryIndex.Of(type).Count);
             if (type.IsBuiltIn)
                 names.UnionWith(machine.LibraryIndex.Of(type).Keys);
             else
-                AddKeys(names, payer, type.Attributes!);
+                AddKeys(names, payer?.Meter, type.Attributes!);
         }
         return [.. names.Select(name => (Value)name)];
     }
@@ -236,9 +238,9 @@ internal sealed unsafe class Introspector(ValueMachine machine)
     public List<TraceLine> TraceCalls()
     {
         var lines = new List<TraceLine>();
-        for (int depth = 1; depth <= machine.Depth; depth++)
+        for (int depth = 1; depth <= machine.Stack.Depth; depth++)
         {
-            Op* at = depth == machine.Depth ? machine.Next : machine.Frames[depth + 1].Call;
+            Op* at = depth == machine.Stack.Depth ? machine.Next : machine.Stack.Frames[depth + 1].Call;
             FunctionBody body = Program.FunctionAt(at);
             if (LineAt(body, (int)(at - body.Start)) is { } line)
                 lines.Add(line);
@@ -256,7 +258,7 @@ internal sealed unsafe class Introspector(ValueMachine machine)
             return generator.IsCompleted ? [] : [new TracebackEntry(generator.Body.Number, generator.Instruction)];
         var calls = new List<TracebackEntry>();
         Op* at = machine.Next;
-        for (int depth = machine.Depth; depth > 0; at = machine.Frames[depth--].Call)
+        for (int depth = machine.Stack.Depth; depth > 0; at = machine.Stack.Frames[depth--].Call)
         {
             FunctionBody body = Program.FunctionAt(at);
             calls.Add(new TracebackEntry(body.Number, (int)(at - body.Start)));
@@ -275,9 +277,9 @@ internal sealed unsafe class Introspector(ValueMachine machine)
     }
 
     /// <summary>Returns the bound variables of an active frame by name.</summary>
-    public DictObject LocalsOf(int depth, Meter? payer = null)
+    public DictObject LocalsOf(int depth, Heap? payer = null)
     {
-        Op* at = depth == machine.Depth ? machine.Next : machine.Frames[depth + 1].Call;
+        Op* at = depth == machine.Stack.Depth ? machine.Next : machine.Stack.Frames[depth + 1].Call;
         FunctionBody body = Program.FunctionAt(at);
         if ((body.Code.Kind & FunctionKind.Module) != 0)
         {
@@ -285,20 +287,23 @@ internal sealed unsafe class Introspector(ValueMachine machine)
             {
                 ModuleObject module => machine.Modules.GlobalsOf(module, payer),
                 DictObject names => names,
-                _ => new DictObject(payer ?? Meter),
+                _ => new DictObject(payer ?? Heap),
             };
         }
-        if ((body.Code.Kind & FunctionKind.ClassBody) != 0 && machine.RegisterOf(depth, 0).Ref is DictObject space)
+        if (
+            (body.Code.Kind & FunctionKind.ClassBody) != 0
+            && machine.Stack.RegisterOf(depth, 0).Ref is DictObject space
+        )
             return space;
-        (payer ?? Meter).Work(body.Code.Variables.Length / 16);
-        var locals = new DictObject(payer ?? Meter);
+        (payer?.Meter ?? Meter).Work(body.Code.Variables.Length / 16);
+        var locals = new DictObject(payer ?? Heap);
         foreach ((string name, byte register) in body.Code.Variables)
         {
-            Value value = machine.Modules.Read(ref machine.RegisterOf(depth, register), payer ?? Meter);
+            Value value = machine.Modules.Read(ref machine.Stack.RegisterOf(depth, register), payer?.Meter ?? Meter);
             if (value.Ref is CellObject cell)
                 value = cell.Content;
             if (value.IsBound && name != ValueMachine.GlobalsVariable)
-                locals.Set(payer ?? Meter, name, value);
+                locals.Set(payer ?? Heap, name, value);
         }
         return locals;
     }
@@ -311,12 +316,12 @@ internal sealed unsafe class Introspector(ValueMachine machine)
     {
         if (Program.FindPrelude(prelude) is not { } body)
             return false;
-        Meter.Work(machine.Depth / 4);
-        for (int depth = machine.Depth; depth > 0; depth--)
+        Meter.Work(machine.Stack.Depth / 4);
+        for (int depth = machine.Stack.Depth; depth > 0; depth--)
         {
             if (
-                Program.FunctionAt(machine.Frames[depth].Call) == body
-                && ReferenceEquals(machine.RegisterOf(depth - 1, 0).Ref, first)
+                Program.FunctionAt(machine.Stack.Frames[depth].Call) == body
+                && ReferenceEquals(machine.Stack.RegisterOf(depth - 1, 0).Ref, first)
             )
                 return true;
         }

@@ -16,6 +16,8 @@ internal sealed unsafe class MemberLookup(ValueMachine machine)
 
     private Meter Meter => machine.Meter;
 
+    private Heap Heap => machine.Heap;
+
     /// <summary>
     /// Looks up a member on a value's type, as for special methods. Returns an unbound value if there is none.
     /// </summary>
@@ -91,12 +93,12 @@ internal sealed unsafe class MemberLookup(ValueMachine machine)
         if (type.IsBuiltIn && place == 0)
             return new(machine.LibraryIndex.Find(type, name));
         // A program can make every cache miss, and then pays one unit of fuel for this whole search.
-        long hash = PlainData.HashString(name, Meter.Heap.Seed);
+        long hash = PlainData.HashString(name, Heap.Seed);
         foreach (ClassObject one in type.Mro.AsSpan(place))
         {
             if (!one.IsBuiltIn && one.Attributes is { } own)
             {
-                if ((own.Seed == Meter.Heap.Seed ? own.Find(name, hash) : own.Find(name)) is >= 0 and var index)
+                if ((own.Seed == Heap.Seed ? own.Find(name, hash) : own.Find(name)) is >= 0 and var index)
                     return new(own.ItemAt(index), one, index);
             }
             else if (machine.LibraryIndex.Find(one, name).IsBound)

@@ -16,6 +16,8 @@ internal sealed class ModuleTable(ValueMachine machine)
 
     private Meter Meter => machine.Meter;
 
+    private Heap Heap => machine.Heap;
+
     private ProgramCode Program => machine.Program;
 
     /// <summary>The imported modules, in image order.</summary>
@@ -152,9 +154,9 @@ internal sealed class ModuleTable(ValueMachine machine)
         }
         if (module is { Name: "builtins", Number: not ModuleObject.Dynamic })
             ReplaceBuiltIn(name, GetVariable(module, name), value);
-        module.Attributes ??= new DictObject(Meter);
+        module.Attributes ??= new DictObject(Heap);
         if (value.IsBound)
-            module.Attributes.Set(Meter, name, value);
+            module.Attributes.Set(Heap, name, value);
         else if (module.Attributes.Find(name) is >= 0 and var index)
             module.Attributes.RemoveAt(Meter, index);
     }
@@ -178,42 +180,44 @@ internal sealed class ModuleTable(ValueMachine machine)
 
     /// <summary>Returns a copy of a module's variables, for <c>globals()</c> and <c>vars(module)</c>.</summary>
     /// <param name="module">The module.</param>
-    /// <param name="payer">The meter to charge when the host inspects the program.</param>
-    public DictObject GlobalsOf(ModuleObject module, Meter? payer = null)
+    /// <param name="payer">The heap to charge when the host inspects the program.</param>
+    public DictObject GlobalsOf(ModuleObject module, Heap? payer = null)
     {
-        Meter meter = payer ?? Meter;
+        Heap heap = payer ?? Heap;
         // The dict charges for growing, but a module can mention many variables that are not bound.
-        meter.Work((module.IsLibrary ? MembersOf(module).Count : Program.Modules[module.Number].Globals.Length) / 16);
-        var globals = new DictObject(meter);
-        globals.Set(meter, "__name__", module.Name);
+        heap.Meter.Work(
+            (module.IsLibrary ? MembersOf(module).Count : Program.Modules[module.Number].Globals.Length) / 16
+        );
+        var globals = new DictObject(heap);
+        globals.Set(heap, "__name__", module.Name);
         if (module.IsLibrary)
             foreach ((string name, Value member) in MembersOf(module))
                 if (!IsIntrinsic(module, name))
-                    globals.Set(meter, name, payer is null ? OwnCopyOf(member) : member);
+                    globals.Set(heap, name, payer is null ? OwnCopyOf(member) : member);
         if (!module.IsLibrary)
             foreach ((string name, int slot) in Program.Modules[module.Number].Globals)
                 if (machine.Globals[slot].IsBound)
-                    globals.Set(meter, name, Read(ref machine.Globals[slot], meter));
+                    globals.Set(heap, name, Read(ref machine.Globals[slot], heap.Meter));
         if (module.Attributes is { } attributes)
-            CopyInto(globals, attributes, meter);
+            CopyInto(globals, attributes, heap);
         return globals;
     }
 
     public DictObject Copy(DictObject from)
     {
-        var copy = new DictObject(Meter);
-        CopyInto(copy, from, Meter);
+        var copy = new DictObject(Heap);
+        CopyInto(copy, from, Heap);
         return copy;
     }
 
     /// <summary>For dicts with string keys.</summary>
-    public static void CopyInto(DictObject to, DictObject from, Meter meter)
+    public static void CopyInto(DictObject to, DictObject from, Heap heap)
     {
-        meter.Work(from.Count);
-        from.ChargeForDeletedEntries(meter);
+        heap.Meter.Work(from.Count);
+        from.ChargeForDeletedEntries(heap.Meter);
         for (int index = 0; index < from.End; index++)
             if (from.IsAt(index))
-                to.TrySet(meter, from.KeyAt(index), from.ItemAt(index));
+                to.TrySet(heap, from.KeyAt(index), from.ItemAt(index));
     }
 
     /// <summary>Returns a module that is already imported or is native.</summary>
@@ -290,16 +294,17 @@ internal sealed class ModuleTable(ValueMachine machine)
     /// Gives this machine each module that the other has imported and the image has, and records which object replaces
     /// which.
     /// </summary>
+    /// <param name="numbers">For each module of the other machine, its number in this image, or -1.</param>
     [Bounded("Only the host calls it, for an upgrade, and the memory limit bounds what it copies.")]
-    public void TakeFrom(ValueMachine other, Relocation relocation, Dictionary<HeapObject, HeapObject> replacements)
+    public void TakeFrom(ValueMachine other, int[] numbers, Dictionary<HeapObject, HeapObject> replacements)
     {
         foreach (
             ModuleObject module in other.Modules.All.OfType<ModuleObject>().Concat(other.Modules.LibraryModules.Values)
         )
         {
-            if (!module.IsLibrary && relocation.Modules[module.Number] < 0)
+            if (!module.IsLibrary && numbers[module.Number] < 0)
                 continue;
-            if ((module.IsLibrary ? Find(module.Name) : At(relocation.Modules[module.Number])) is not { } own)
+            if ((module.IsLibrary ? Find(module.Name) : At(numbers[module.Number])) is not { } own)
                 continue;
             own.Identity = module.Identity;
             for (int index = 0; module.Attributes is { } attributes && index < attributes.End; index++)
@@ -307,7 +312,7 @@ internal sealed class ModuleTable(ValueMachine machine)
                 if (!attributes.IsAt(index) || attributes.KeyAt(index).String is not { } name)
                     continue;
                 if (Program.SlotOf(own.Number, name) < 0)
-                    (own.Attributes ??= new DictObject(Meter)).Set(Meter, name, attributes.ItemAt(index));
+                    (own.Attributes ??= new DictObject(Heap)).Set(Heap, name, attributes.ItemAt(index));
             }
             replacements[module] = own;
         }

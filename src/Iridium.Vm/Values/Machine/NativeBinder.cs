@@ -17,9 +17,9 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
 
     private bool CollectRest(int window, int count)
     {
-        machine.HoldArguments(window, Math.Max(count, _parameters.Count));
-        Span<Value> bound = machine.Stack.AsSpan(window, _parameters.Count);
-        ReadOnlySpan<Value> rest = machine.Stack.AsSpan(
+        machine.DeadRegisters.HoldArguments(machine, window, Math.Max(count, _parameters.Count));
+        Span<Value> bound = machine.Stack.Values.AsSpan(window, _parameters.Count);
+        ReadOnlySpan<Value> rest = machine.Stack.Values.AsSpan(
             window + _parameters.Positional,
             count - _parameters.Positional
         );
@@ -28,7 +28,7 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
         for (int place = _parameters.Positional + 1; place < bound.Length; place++)
             bound[place] = default;
         if (_parameters.TakesKeywords)
-            bound[^1] = new DictObject(machine.Meter);
+            bound[^1] = new DictObject(machine.Heap);
         return FillDefaults(bound, bound.Length);
     }
 
@@ -43,8 +43,8 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
         if (_parameters.Collects || positional > _parameters.Positional || count > _parameters.Count)
             return false;
         // The caller has made room for the parameters behind the arguments.
-        Span<Value> given = machine.Stack.AsSpan(window, count),
-            sorted = machine.Stack.AsSpan(window + count, _parameters.Count - positional);
+        Span<Value> given = machine.Stack.Values.AsSpan(window, count),
+            sorted = machine.Stack.Values.AsSpan(window + count, _parameters.Count - positional);
         for (int place = positional; place < _parameters.Count; place++)
         {
             int name = place < _parameters.PositionalOnly ? -1 : names.Length - 1;
@@ -59,14 +59,14 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
         if (found < names.Length)
             return false;
         for (int index = 0; index < sorted.Length; index++)
-            machine.Stack[window + positional + index] = sorted[index];
+            machine.Stack.Values[window + positional + index] = sorted[index];
         return true;
     }
 
     private bool BindAny(int window, int count, TupleObject names)
     {
         if (names.Count == 0 && !_parameters.Collects && count <= _parameters.Positional)
-            return FillDefaults(machine.Stack.AsSpan(window, _parameters.Count), count);
+            return FillDefaults(machine.Stack.Values.AsSpan(window, _parameters.Count), count);
 
         Span<Value> given = machine.Binder.CopyArguments(window, count, _parameters.Count);
         int positional = count - names.Count;
@@ -87,7 +87,7 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
             return InvalidArgumentCount(positional);
         DictObject? keywords = null;
         if (_parameters.TakesKeywords)
-            bound[^1] = keywords = new DictObject(machine.Meter);
+            bound[^1] = keywords = new DictObject(machine.Heap);
         for (int index = 0; index < names.Count; index++)
         {
             string name = names[index].String!;
@@ -99,7 +99,7 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
                 bound[place] = given[positional + index];
             }
             else if (keywords is not null)
-                keywords.Set(machine.Meter, name, given[positional + index]);
+                keywords.Set(machine.Heap, name, given[positional + index]);
             else if (machine.Library.NoteOnKeyword(FullName, name) is { } note)
                 return Fail($"{Name}() got an unexpected keyword argument '{name}'{note}");
             else if (_parameters.Names.Length == _parameters.PositionalOnly)
@@ -118,7 +118,7 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
     [Bounded("The library declares the parameters.")]
     private Span<Value> BindPositional(int window, ReadOnlySpan<Value> given)
     {
-        Span<Value> bound = machine.Stack.AsSpan(window, _parameters.Count);
+        Span<Value> bound = machine.Stack.Values.AsSpan(window, _parameters.Count);
         bound.Clear();
         FastPaths.CopyAll(given[..Math.Min(given.Length, _parameters.Positional)], bound);
         return bound;

@@ -22,7 +22,7 @@ internal sealed class PreludeFunctions(ValueMachine machine)
     {
         if (_functions.TryGetValue(name, out FunctionObject? function))
             return function;
-        if ((Program.FindPrelude(name) ?? Program.FindPrelude(ValueMachine.ResumablePrefix + name)) is not { } body)
+        if ((Program.FindPrelude(name) ?? Program.FindPrelude(Generators.ResumablePrefix + name)) is not { } body)
             throw new ProgramError(ErrorKind.SystemError, $"the image has no prelude function '{name}'");
         function = new FunctionObject(body, []);
         _functions[name] = function;

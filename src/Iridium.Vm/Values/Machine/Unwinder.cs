@@ -34,14 +34,14 @@ internal sealed unsafe class Unwinder(ValueMachine machine)
         {
             if (HandlingFrames == 0)
                 return null;
-            int depth = machine.Depth;
-            while (machine.Frames[depth].Handled is null)
+            int depth = machine.Stack.Depth;
+            while (machine.Stack.Frames[depth].Handled is null)
             {
                 depth--;
-                if ((machine.Depth - depth) % 16 == 0)
+                if ((machine.Stack.Depth - depth) % 16 == 0)
                     Meter.Work(1);
             }
-            return machine.Frames[depth].Handled;
+            return machine.Stack.Frames[depth].Handled;
         }
     }
 
@@ -53,7 +53,9 @@ internal sealed unsafe class Unwinder(ValueMachine machine)
 
     [Bounded("Only the host asks, and the depth is at most twice MaxRecursion.")]
     public bool IsReporting =>
-        Array.FindIndex(machine.Frames, 0, machine.Depth + 1, static frame => frame.Kind == ReturnKind.Report) >= 0;
+        Array.FindIndex(machine.Stack.Frames, 0, machine.Stack.Depth + 1, static frame =>
+            frame.Kind == ReturnKind.Report
+        ) >= 0;
 
     /// <summary>
     /// The class name of the latest exception that was raised for the first time. It is for debuggers, and is not part
@@ -95,7 +97,7 @@ internal sealed unsafe class Unwinder(ValueMachine machine)
             machine.Binder.ReleaseArguments();
         if (!MayBeCaught(exception))
             return EndWithUncaught(exception, isAgain);
-        while (machine.Depth > 0)
+        while (machine.Stack.Depth > 0)
         {
             Meter.Work(1);
             FunctionBody body = machine.Function;
@@ -105,17 +107,17 @@ internal sealed unsafe class Unwinder(ValueMachine machine)
             isAgain = false;
             if (HandlerAt(body, instruction) is { } range)
             {
-                machine.Frames[machine.Depth].FirstMoved = 0;
-                machine.RegisterOf(machine.Depth, range.Register) = exception;
+                machine.Stack.Current.FirstMoved = 0;
+                machine.Stack.RegisterOf(machine.Stack.Depth, range.Register) = exception;
                 machine.GoTo(body.Start + range.Handler);
                 return false;
             }
-            if (machine.Frames[machine.Depth].Generator is { } lasting && machine.IsResumable(lasting))
+            if (machine.Stack.Current.Generator is { } lasting && Generators.IsResumable(machine, lasting))
             {
                 lasting.IsRunning = false;
                 lasting.HasStarted = lasting.Instruction > 0;
             }
-            else if (machine.Frames[machine.Depth].Generator is { } generator)
+            else if (machine.Stack.Current.Generator is { } generator)
             {
                 generator.End();
                 ErrorKind end =
@@ -133,15 +135,15 @@ internal sealed unsafe class Unwinder(ValueMachine machine)
                     };
                 }
             }
-            if (IsEnding(machine.Depth))
+            if (IsEnding(machine.Stack.Depth))
                 return EndWithUncaught(exception, isAgain: true);
             // A failed import can be retried.
-            if (
-                machine.Frames[machine.Depth].Kind == ReturnKind.Module
-                && Program.Modules[body.Code.Module].Main == body.Number
-            )
+            bool isImporting =
+                machine.Stack.Current.Kind == ReturnKind.Module
+                && Program.Modules[body.Code.Module].Main == body.Number;
+            if (isImporting)
                 machine.Modules.All[body.Code.Module] = null;
-            if (IsExpected(machine.Pop(), exception, out bool done))
+            if (IsExpected(Calls.Pop(machine), exception, out bool done))
                 return machine.Continue(done);
         }
         return EndWithUncaught(exception);
@@ -177,7 +179,7 @@ internal sealed unsafe class Unwinder(ValueMachine machine)
         bool isEnd =
             exception.Class.IsSubclassOf(Classes.Of(ErrorKind.StopIteration))
             || exception.Class == Classes.Of(ErrorKind.GeneratorExit);
-        for (int depth = machine.Depth; depth > 0; at = machine.Frames[depth--].Call)
+        for (int depth = machine.Stack.Depth; depth > 0; at = machine.Stack.Frames[depth--].Call)
         {
             Meter.Work(1);
             FunctionBody body = Program.FunctionAt(at);
@@ -185,9 +187,9 @@ internal sealed unsafe class Unwinder(ValueMachine machine)
                 return true;
             if (IsEnding(depth))
                 return false;
-            ReturnKind kind = machine.Frames[depth].Kind;
+            ReturnKind kind = machine.Stack.Frames[depth].Kind;
             bool endsIteration = isEnd && kind is ReturnKind.Next or ReturnKind.Delegate or ReturnKind.Close;
-            if (endsIteration || machine.Frames[depth].Generator is not null || kind == ReturnKind.Module)
+            if (endsIteration || machine.Stack.Frames[depth].Generator is not null || kind == ReturnKind.Module)
                 return true;
         }
         return false;
@@ -197,14 +199,14 @@ internal sealed unsafe class Unwinder(ValueMachine machine)
     /// Whether a frame describes the program's end. The frames below it are kept only for their values, and catch
     /// nothing.
     /// </summary>
-    public bool IsEnding(int depth) => machine.Frames[depth].Kind is ReturnKind.Report or ReturnKind.Exit;
+    public bool IsEnding(int depth) => machine.Stack.Frames[depth].Kind is ReturnKind.Report or ReturnKind.Exit;
 
     /// <summary>Ends the program with an uncaught exception, after letting the program describe it.</summary>
     private bool EndWithUncaught(ExceptionObject exception, bool isAgain = false)
     {
-        Meter.Work(machine.Depth);
+        Meter.Work(machine.Stack.Depth);
         Op* at = machine.Next;
-        for (int depth = machine.Depth; depth > 0; at = machine.Frames[depth--].Call)
+        for (int depth = machine.Stack.Depth; depth > 0; at = machine.Stack.Frames[depth--].Call)
         {
             FunctionBody body = Program.FunctionAt(at);
             if (!isAgain)
@@ -216,8 +218,8 @@ internal sealed unsafe class Unwinder(ValueMachine machine)
         if (Uncaught is null && machine.Prelude.Has(ReportFunction))
         {
             Uncaught = exception;
-            machine.LimitRecursion(machine.RecursionLimit + ReportDepth);
-            return machine.Invoke(ReturnKind.Report, machine.Prelude.Get(ReportFunction), [exception]);
+            Recursion.SetLimit(machine, machine.Stack.RecursionLimit + ReportDepth);
+            return Calls.Invoke(machine, ReturnKind.Report, machine.Prelude.Get(ReportFunction), [exception]);
         }
         Uncaught ??= exception;
         return FinishReport(default);
@@ -226,7 +228,7 @@ internal sealed unsafe class Unwinder(ValueMachine machine)
     public bool FinishReport(Value report)
     {
         if (machine.Prelude.Has(ReportFunction))
-            machine.LimitRecursion(machine.RecursionLimit - ReportDepth);
+            Recursion.SetLimit(machine, machine.Stack.RecursionLimit - ReportDepth);
         Report = report;
         machine.Stopped = Execution.Stop.Raised;
         return false;
@@ -241,7 +243,7 @@ internal sealed unsafe class Unwinder(ValueMachine machine)
         machine.Result = default;
         Value code = exception.Arguments.Count > 0 ? PlainData.Unwrap(exception.Arguments[0]) : Value.None;
         if (!code.IsNone && !code.IsIntegral)
-            return machine.Invoke(ReturnKind.Exit, machine.BuiltIn("str"), [code]);
+            return Calls.Invoke(machine, ReturnKind.Exit, machine.BuiltIn("str"), [code]);
         ExitCode = (int)code.Bits;
         machine.Stopped = Execution.Stop.Halted;
         return false;
@@ -264,7 +266,8 @@ internal sealed unsafe class Unwinder(ValueMachine machine)
             case ReturnKind.Close
                 when exception.Class == Classes.Of(ErrorKind.GeneratorExit)
                     || exception.Class == Classes.Of(ErrorKind.StopIteration):
-                done = machine.Finish(
+                done = Results.Finish(
+                    machine,
                     ReturnKind.Store,
                     exception.Arguments.Count > 0 ? exception.Arguments[0] : Value.None
                 );
@@ -279,7 +282,7 @@ internal sealed unsafe class Unwinder(ValueMachine machine)
     {
         Value what = machine.Register(op->A);
         return what.Ref is ClassObject type && type.IsSubclassOf(Classes.Of(ErrorKind.BaseException))
-            ? machine.Invoke(ReturnKind.Raise, what, [])
+            ? Calls.Invoke(machine, ReturnKind.Raise, what, [])
             : ThrowFrom(op, what);
     }
 
@@ -300,7 +303,12 @@ internal sealed unsafe class Unwinder(ValueMachine machine)
         if (cause.Ref is ClassObject type && type.IsSubclassOf(Classes.Of(ErrorKind.BaseException)))
         {
             if (!type.IsBuiltIn && machine.Prelude.Has("raise_from_new"))
-                return machine.Invoke(ReturnKind.Discard, machine.Prelude.Get("raise_from_new"), [exception, type]);
+                return Calls.Invoke(
+                    machine,
+                    ReturnKind.Discard,
+                    machine.Prelude.Get("raise_from_new"),
+                    [exception, type]
+                );
             cause = Meter.TakeObject(new ExceptionObject(type));
         }
         if (!cause.IsNone && cause.Ref is not ExceptionObject)
@@ -337,11 +345,11 @@ internal sealed unsafe class Unwinder(ValueMachine machine)
                     + ValueMachine.StringBytes(length)
             );
             Meter.TakeWithoutFuel(
-                TupleObject.BytesFor(Math.Min(caught.Arguments.Count, ValueMachine.FreeArguments))
+                TupleObject.BytesFor(Math.Min(caught.Arguments.Count, Calls.FreeArguments))
                     + (caught.Details?.Size ?? 0)
             );
         }
-        ref Frame frame = ref machine.Frames[machine.Depth];
+        ref Frame frame = ref machine.Stack.Current;
         machine.Register(op->B) = frame.Handled is { } before ? before : Value.None;
         if (machine.Register(op->A).Ref is ExceptionObject exception)
             SetHandled(ref frame, exception);

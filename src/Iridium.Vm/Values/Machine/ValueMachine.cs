@@ -6,41 +6,50 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Values;
 
 /// <summary>
-/// The state of a running version 2 image: frames, registers and globals. Between instructions, no state is held
-/// anywhere else. <see cref="ValueInterpreter"/> executes common instructions inline and calls this class for the rest.
+/// A running version 2 image: its position, fuel and globals, and the parts that hold the rest of its state. Between
+/// instructions, no state is held anywhere else. <see cref="ValueInterpreter"/> executes common instructions inline,
+/// and calls <see cref="Dispatcher"/> for the rest.
 /// </summary>
-public sealed unsafe partial class ValueMachine
+public sealed unsafe class ValueMachine
 {
-    /// <summary>
-    /// Spare registers above each frame, for the defaults of native functions and the arguments of slow-path calls.
-    /// </summary>
-    internal const int Margin = 300;
+    /// <summary>Sizes of objects that do not report their own, calibrated against the garbage collector.</summary>
+    internal const long IteratorBytes = 72,
+        FunctionBytes = 120;
+
+    /// <summary>The maximum length of a string in UTF-16 code units.</summary>
+    internal const int MaxStringLength = (1 << 30) - 64;
 
     /// <summary>
-    /// The registers of a new machine. Most programs are small and many are in memory at once (benchmark `million`).
+    /// A call from native code to native code uses as much stack as several levels of a nested structure.
     /// </summary>
-    private const int InitialStack = 32;
+    internal const int LevelsOfCall = 5;
 
-    /// <summary>The maximum number of registers across all frames.</summary>
-    internal const int MaxStack = 256 * MaxRecursion;
+    /// <summary>
+    /// The one of the <see cref="Singletons"/> that is dropped whenever memory is counted. Unlike other caches it is
+    /// part of the program's state, so a price may depend on it.
+    /// </summary>
+    internal const string CacheName = "<cache>";
 
+    /// <summary>
+    /// The parameter of compiled top-level code that holds its global namespace. Every function of the unit captures it
+    /// as its first cell.
+    /// </summary>
+    internal const string GlobalsVariable = ".globals";
+
+    /// <summary>The second parameter of compiled top-level code, which holds its local namespace.</summary>
+    internal const string LocalsVariable = ".locals";
+
+    /// <summary>The current instruction.</summary>
     internal Op* Next;
-    internal long Budget;
-    internal int Base;
-    internal int Depth;
-    internal Value[] Stack;
 
-    /// <summary>
-    /// Below this depth, pushing a frame needs no checks: there is room and the recursion limit allows it.
-    /// </summary>
-    internal int PlainFrames = 32;
+    /// <summary>The address at which the slice's fuel would run out, if no instruction jumped.</summary>
+    internal long Budget;
 
     /// <summary>
     /// The iterator of a loop that has ended, for the next loop. Iterators are among the most frequent allocations.
     /// </summary>
     internal IteratorObject? SpareIterator;
 
-    internal Frame[] Frames;
     internal Value[] Globals;
     internal Value[] Constants;
     internal Value[] BuiltIns;
@@ -54,6 +63,9 @@ public sealed unsafe partial class ValueMachine
     internal readonly Shape RecordShape = Classes.Record.EmptyShape;
 
     // The parts that have state and rules of their own.
+    internal CallStack Stack;
+    internal Continuation Continuation = new();
+    internal DeadRegisters DeadRegisters;
     internal readonly MemberLookup Members;
     internal readonly AttributeAccess Attributes;
     internal readonly FunctionBinder Binder;
@@ -67,7 +79,31 @@ public sealed unsafe partial class ValueMachine
 
     private readonly Limits _limits;
     internal readonly LibraryIndex LibraryIndex;
-    private ReturnKind _replyKind;
+
+    /// <summary>The part of the backstop that looks for memory which is kept without a charge.</summary>
+    internal RetentionAudit Audit;
+
+    /// <summary>The library's per-program objects by name, or null if there are none.</summary>
+    internal DictObject? Singletons;
+
+    /// <summary>The function that compiled code has most recently had to interpret, or null.</summary>
+    internal Op* Missed;
+
+    /// <summary>
+    /// The fuel of calls that have ended since <see cref="HotBodies"/> took a sample. Only the choice of engine depends
+    /// on it.
+    /// </summary>
+    internal long UnsampledFuel;
+
+    /// <summary>
+    /// Whether an engine is running its own code. It then enters and leaves functions without updating
+    /// <see cref="Next"/>, so an exception could not be matched with a handler, or with the registers of the current
+    /// frame. No fast path may throw.
+    /// </summary>
+    internal bool IsInFastPath;
+
+    /// <summary>The calls of native functions so far. It is not part of a snapshot.</summary>
+    internal uint NativeCallCount;
 
     [Bounded("The image decides the lengths of the arrays.")]
     internal ValueMachine(ProgramCode program, Limits limits, int seed = 0)
@@ -84,9 +120,9 @@ public sealed unsafe partial class ValueMachine
         Marks = new HeapMarks(this);
         Program = program;
         _limits = limits;
-        Meter = new Meter(limits.HeapBytes, seed, limits.InstructionFuel);
-        Stack = new Value[InitialStack + Margin];
-        Frames = new Frame[PlainFrames];
+        Meter = new Meter(limits.HeapBytes, limits.InstructionFuel);
+        Heap = new Heap(Meter, seed);
+        Stack = new CallStack(limits.HeapBytes);
         Globals = new Value[program.Globals.Length];
         Constants = program.Constants;
         BuiltIns = program.BuiltIns;
@@ -97,28 +133,36 @@ public sealed unsafe partial class ValueMachine
         Meter.Recount = Recount;
         Next = program.End;
         Modules.NameModule(0);
-        BeginTopLevelCode();
+        HostControl.BeginTopLevelCode(this);
     }
 
     internal ILibrary Library => Program.Library;
 
     /// <summary>The meter that tracks the program's memory.</summary>
-    public Meter Meter { get; private set; }
+    public Meter Meter { get; internal set; }
+
+    /// <summary>What the program's objects share. Its meter is <see cref="Meter"/>.</summary>
+    internal Heap Heap { get; set; }
 
     internal ProgramCode Program { get; set; }
 
-    /// <summary>The library's per-program objects by name, or null if there are none.</summary>
-    internal DictObject? Singletons;
+    /// <inheritdoc cref="Continuation.Outcome"/>
+    internal NativeOutcome Outcome => Continuation.Outcome;
 
-    /// <summary>
-    /// The one of the <see cref="Singletons"/> that is dropped whenever memory is counted. Unlike other caches it is
-    /// part of the program's state, so a price may depend on it.
-    /// </summary>
-    internal const string CacheName = "<cache>";
+    /// <inheritdoc cref="Continuation.Request"/>
+    internal HostRequest Request => Continuation.Request;
+
+    /// <inheritdoc cref="CallStack.Register"/>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal ref Value Register(ushort distance) => ref Stack.Register(distance);
+
+    /// <inheritdoc cref="CallStack.Registers"/>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal Span<Value> Registers(ushort distance, int count) => Stack.Registers(distance, count);
 
     internal Value AddSingleton(string name, Value item)
     {
-        (Singletons ??= new DictObject(Meter)).Set(Meter, name, item);
+        (Singletons ??= new DictObject(Heap)).Set(Heap, name, item);
         return item;
     }
 
@@ -128,14 +172,14 @@ public sealed unsafe partial class ValueMachine
     internal Execution.Stop Stopped { get; set; }
 
     /// <summary>Which limit ended the program.</summary>
-    internal Fault Fault { get; private set; }
+    internal Fault Fault { get; set; }
 
     internal void End(Fault fault)
     {
         Fault = fault;
         Stopped = Execution.Stop.Crashed;
         // The limit might have aborted a native function that had already set its outcome.
-        Outcome = NativeOutcome.Nothing;
+        Continuation.Outcome = NativeOutcome.Nothing;
         Binder.ReleaseArguments();
     }
 
@@ -161,15 +205,24 @@ public sealed unsafe partial class ValueMachine
         Exceptions.Report = default;
         Exceptions.ExitCode = 0;
         Stopped = Execution.Stop.OutOfFuel;
-        Invoke(ReturnKind.End, callee, arguments, keywords);
+        Calls.Invoke(this, ReturnKind.End, callee, arguments, keywords);
     }
 
-    /// <summary>Drops what keeps uncounted objects alive, and returns the bytes of the live ones.</summary>
+    /// <summary>Returns the count with which the meter replaces its charges.</summary>
     private long Recount()
     {
+        Heap.Caches.Drop();
+        long live = CountLiveBytes();
+        Audit.Reset();
+        return live;
+    }
+
+    /// <summary>Drops what keeps uncounted objects alive, marks the live ones, and returns their bytes.</summary>
+    internal long CountLiveBytes()
+    {
         ChargeForFrames();
-        ClearDeadSlots();
-        ReleaseOutcome();
+        DeadRegisters.Clear(this);
+        Continuation.Release();
         Members.InvalidateLookups();
         // The caches hold shapes and methods, and through them classes that the count does not reach.
         CacheFiller.DropInlineCaches();
@@ -183,53 +236,18 @@ public sealed unsafe partial class ValueMachine
 
     /// <summary>Pops the frames that an uncaught exception left in place.</summary>
     [Amortized("Pushing each frame has cost a call.")]
-    private void LeaveFrames()
+    internal void LeaveFrames()
     {
-        while (Depth > 0)
+        while (Stack.Depth > 0)
         {
-            Frames[Depth].Generator?.End();
+            Stack.Current.Generator?.End();
             // An aborted import must run again, because its module is incomplete.
             if (Function.Code.Module > 1 && Program.Functions[Program.Modules[Function.Code.Module].Main] == Function)
                 Modules.All[Function.Code.Module] = null;
-            Pop();
+            Calls.Pop(this);
         }
-        HasPending = false;
+        Continuation.HasPending = false;
     }
-
-    /// <exception cref="InvalidOperationException">The reply does not match the pending request.</exception>
-    internal void CheckReply(HostReply reply)
-    {
-        if (!(reply is FunctionReply.Failure && Request.Kind == HostRequestKind.Function))
-            ValueOf(reply);
-    }
-
-    /// <summary>Delivers the host's reply to the waiting call.</summary>
-    internal void Reply(HostReply reply)
-    {
-        Value value = reply is FunctionReply.Failure ? default : ValueOf(reply);
-        Request = default;
-        Stopped = Execution.Stop.OutOfFuel;
-        if (reply is HostReply.Text line)
-            Meter.Receive(StringBytes(line.Value.Length));
-        if (reply is FunctionReply.Failure failure)
-            Exceptions.Throw(failure.Exception);
-        else
-            Continue(Finish(_replyKind, value));
-    }
-
-    [Bounded("The host supplies the reply, and Reply counts its text.")]
-    private Value ValueOf(HostReply reply) =>
-        (Request.Kind, reply) switch
-        {
-            (HostRequestKind.Line, HostReply.Text { IsUnterminated: false } text) when Request.Index == 1 => text.Value
-                + "\n",
-            (HostRequestKind.Line or HostRequestKind.Argument, HostReply.Text text) => text.Value,
-            (HostRequestKind.Line or HostRequestKind.Argument, HostReply.End) => Value.None,
-            (HostRequestKind.Clock, HostReply.Milliseconds time) => time.Value,
-            (HostRequestKind.Random, HostReply.Number number) => (long)number.Value,
-            (HostRequestKind.Function, FunctionReply.Result result) => result.Value,
-            _ => throw new InvalidOperationException($"{reply} is not a valid reply to {Request}."),
-        };
 
     /// <summary>Deducts the extra fuel that native code charged.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -251,18 +269,13 @@ public sealed unsafe partial class ValueMachine
     {
         // An engine must never continue one function on the frame of another.
         if (Next != op)
-            ThrowFrameChanged();
+            CallStack.ThrowFrameChanged();
         IsInFastPath = true;
         if (Meter.Debt == 0 || Settle() > (long)(op + 1))
             return true;
         Next = op + 1;
         return false;
     }
-
-    private static void ThrowFrameChanged() =>
-        throw new Execution.HostFailureException(
-            "An instruction does not match the current frame. This is a bug in Iridium; please report it."
-        );
 
     /// <summary>Exceeding the output limit aborts the program, and none of the last string is written.</summary>
     [Amortized("The text was charged for when it was built, and the output limit bounds its repetition.")]
@@ -305,4 +318,216 @@ public sealed unsafe partial class ValueMachine
 
     /// <summary>The fuel that the current slice has used.</summary>
     internal long SliceFuelUsed => Granted - (Budget + Withheld - (long)Next) / Op.Bytes + Meter.Debt;
+
+    internal Value Raise(ErrorKind kind, ErrorText message) => Raise(NewError(kind, message.ToString()));
+
+    /// <summary>A message may quote the program's data, so making it is charged here, for every caller.</summary>
+    private ExceptionObject NewError(ErrorKind kind, string message)
+    {
+        Meter.Debt += 2 + message.Length / 8;
+        return new ExceptionObject(Classes.Of(kind), message);
+    }
+
+    /// <summary>Ends a native function with an exception.</summary>
+    internal Value Raise(ExceptionObject exception) => Continuation.Raise(exception);
+
+    /// <summary>Ends a native function with a call, whose result becomes the function's own.</summary>
+    internal Value Call(Value callee, params ReadOnlySpan<Value> arguments) =>
+        Continuation.CallWith(callee, null, arguments);
+
+    /// <summary>Like <see cref="Call"/>, for a function of the prelude. Unbound arguments become None.</summary>
+    internal Value Defer(string prelude, params ReadOnlySpan<Value> arguments) =>
+        Continuation.CallPrelude(Prelude.Get(prelude), arguments);
+
+    /// <summary>
+    /// Routes a deferred call through a prelude function, so that the function can catch the call's exceptions.
+    /// </summary>
+    internal Value TryDeferred(string prelude, params ReadOnlySpan<Value> more) =>
+        Continuation.WrapCall(Prelude.Get(prelude), more);
+
+    /// <summary>Ends a native function with a request to the host, whose reply becomes the result.</summary>
+    internal Value Ask(HostRequest request)
+    {
+        // The slice ends, and the host has to start another.
+        Meter.Work(16);
+        return Continuation.Ask(request);
+    }
+
+    /// <summary>
+    /// The last unexpected .NET exception from native code, for diagnostics. The program sees a SystemError.
+    /// </summary>
+    internal Exception? NativeFault { get; set; }
+
+    internal bool Throw(ErrorKind kind, ErrorText message) => Exceptions.Throw(NewError(kind, message.ToString()));
+
+    internal bool ThrowMemory() => Exceptions.Throw(ExceptionObject.OutOfMemory());
+
+    /// <summary>Whether the program has ended with a MemoryError that came from its memory limit.</summary>
+    public bool IsOutOfMemory => Exceptions.Uncaught is { IsMemoryLimit: true };
+
+    /// <summary>Whether an uncaught KeyboardInterrupt ended the program.</summary>
+    public bool WasInterrupted => Exceptions.Uncaught?.Class == Classes.Of(ErrorKind.KeyboardInterrupt);
+
+    /// <summary>
+    /// Whether the program's own <c>sys.excepthook</c> has already reported the exception that ended it.
+    /// </summary>
+    public bool WasReportedByExceptHook =>
+        Exceptions.Report.IsBound
+        && Modules.Find("sys") is { } sys
+        && Modules.GetVariable(sys, "excepthook") is { IsBound: true, IsNone: false } hook
+        && !(hook.Ref is FunctionObject function && Program.Modules[function.Code.Module].IsLibrary);
+
+    internal void Interrupt()
+    {
+        Continuation.Request = default;
+        Continuation.HasPending = false;
+        Stopped = Execution.Stop.OutOfFuel;
+        Exceptions.Throw(new ExceptionObject(Classes.Of(ErrorKind.KeyboardInterrupt)));
+    }
+
+    /// <summary>
+    /// Charges for a pass over the registers of all frames, which a count of objects misses if they hold none. A
+    /// shallow stack is free.
+    /// </summary>
+    internal void ChargeForFrames()
+    {
+        const int FuelPerFrame = 2,
+            RegistersPerFuel = 8,
+            Step = 4096;
+        Meter.Work((FuelPerFrame * Stack.Depth + SumOfRegisters() / RegistersPerFuel) / Step * Step);
+
+        [Amortized("The charge that it computes covers it.")]
+        long SumOfRegisters()
+        {
+            long sum = 0;
+            for (int depth = 1; depth <= Stack.Depth; depth++)
+                sum += Stack.Frames[depth].Top - Stack.BaseOf(depth);
+            return sum;
+        }
+    }
+
+    /// <summary>
+    /// Returns the function that an active frame runs, the index in it of its current instruction, and its generator if
+    /// it has one.
+    /// </summary>
+    internal (FunctionBody Body, int Instruction, GeneratorObject? Generator) FrameAt(int depth)
+    {
+        Op* at = depth == Stack.Depth ? Next : Stack.Frames[depth + 1].Call;
+        FunctionBody body = Program.FunctionAt(at);
+        return (body, (int)(at - body.Start), Stack.Frames[depth].Generator);
+    }
+
+    /// <summary>The index in the image of the next instruction. Code that was loaded later counts as its end.</summary>
+    internal int Instruction => Function.Code.Unit is null ? Program.IndexOf(Next) : Program.Length;
+
+    internal static long StringBytes(long length) => 32 + 2 * length;
+
+    internal Value BuiltIn(string name) =>
+        LibraryIndex.FindBuiltIn(name) is { IsBound: true } value ? value : throw NoBuiltIn(name);
+
+    private static ProgramError NoBuiltIn(string name) =>
+        new(ErrorKind.SystemError, $"the library has no built-in '{name}'");
+
+    /// <summary>Continues after the calling instruction rather than after the RETURN.</summary>
+    internal bool Continue(bool done)
+    {
+        if (!done)
+            return false;
+        if (Stack.Depth == 0)
+            CallStack.ThrowFrameChanged();
+        Stack.Current.FirstMoved = 0;
+        Next++;
+        return false;
+    }
+
+    internal string NameOf(Op* op) => (string)Constants[op->D].Ref!;
+
+    /// <summary>Jumps from <see cref="Next"/> to another instruction, charging only for the current one.</summary>
+    internal void GoTo(Op* target)
+    {
+        Budget += (byte*)target - (byte*)Next - Op.Bytes;
+        Next = target;
+    }
+
+    /// <summary>Returns a variable of the main module, or an unbound value.</summary>
+    internal Value FindVariable(string name) => Modules.GetVariable(Modules.Main, name);
+
+    internal void SetVariable(string name, Value value) => Modules.SetVariable(Modules.Main, name, value);
+
+    /// <summary>
+    /// Until the result is disposed, native code is charged to another heap, its outcome is dropped, and every
+    /// identity reads as 0.
+    /// </summary>
+    internal Inspection Inspect(Heap payer) => new(this, payer);
+
+    /// <summary>Attaches a detail field to an exception for its handler.</summary>
+    internal ExceptionObject With(ExceptionObject exception, string name, Value detail)
+    {
+        (exception.Details ??= new DictObject(Heap)).Set(Heap, name, detail);
+        return exception;
+    }
+
+    /// <summary>Whether the current function is user code.</summary>
+    internal bool IsInUserCode => Stack.Depth > 0 && !Program.Modules[Function.Code.Module].IsLibrary;
+
+    internal bool JumpFrom(Op* op)
+    {
+        GoTo((Op*)((byte*)op + op->D));
+        return false;
+    }
+
+    /// <summary>
+    /// Whether a value is the library's Python function of that qualified name, so that native code can do its work.
+    /// </summary>
+    internal bool IsLibraryFunction(Value value, string name) =>
+        value.Ref is FunctionObject { Code: var code }
+        && code.QualifiedName == name
+        && Program.Modules[code.Module].IsLibrary;
+
+    /// <summary>
+    /// Looks for references to a deleted generator. Its allowance covers every search of a heap of several thousand
+    /// objects.
+    /// </summary>
+    internal ReferenceSearch GeneratorSearch { get; } = new(allowance: 20_000);
+
+    /// <summary>
+    /// Looks for views of a buffer that is resized. Only a faulty program has one, so its allowance is small.
+    /// </summary>
+    internal ReferenceSearch ViewSearch { get; } = new(allowance: 50);
+
+    internal bool IsLive(FunctionBody body, int depth, int instruction, int register) =>
+        depth == Stack.Depth
+            ? body.IsLive(instruction, register)
+            : body.IsLive(instruction, register, Stack.Frames[depth + 1].Kind);
+
+    /// <summary>The image that a snapshot was taken from, if this image extends it, as a query's image does.</summary>
+    internal ProgramCode? Continues { get; set; }
+
+    /// <summary>The image by whose numbers a snapshot refers to functions, instructions and variables.</summary>
+    internal ProgramCode Numbering => (Continues ?? Program).Base;
+
+    /// <summary>
+    /// Whether the machine runs top-level code or a migration for an upgrade. It is not part of a snapshot.
+    /// </summary>
+    internal bool IsUpgrading { get; set; }
+
+    /// <summary>
+    /// Lets an upgrade see where code draws from a random generator, which needs no request to the host once it is
+    /// seeded.
+    /// </summary>
+    internal Action<ValueMachine>? DrawingRandom { get; set; }
+
+    /// <summary>Whether a call or top-level code has started and not ended.</summary>
+    internal bool IsSuspended => Stack.Depth > 0 && Stopped is Execution.Stop.Waiting or Execution.Stop.OutOfFuel;
+
+    /// <summary>
+    /// Like <see cref="FindVariable"/>, but does not create the main module's object, which would change the next
+    /// snapshot.
+    /// </summary>
+    internal Value PeekVariable(string name) =>
+        Modules.GetVariable(
+            Modules.All[Modules.MainNumber]
+                ?? new ModuleObject(Program.Modules[Modules.MainNumber].Name, Modules.MainNumber),
+            name
+        );
 }

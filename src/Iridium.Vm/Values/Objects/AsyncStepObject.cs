@@ -79,12 +79,16 @@ internal sealed class AsyncStepObject(GeneratorObject generator, Value sent, Exc
     private static Value Throw(ref NativeCall call)
     {
         Self(ref call).TakeFirst(Value.None);
-        return call.Machine.ResumeWith(Self(ref call).Generator, Value.None, GeneratorMembers.ToRaise(ref call));
+        return call.Machine.Continuation.ResumeWith(
+            Self(ref call).Generator,
+            Value.None,
+            GeneratorMembers.ToRaise(ref call)
+        );
     }
 
     private static Value Resume(ref NativeCall call, Value sent)
     {
         (Value first, ExceptionObject? exception) = Self(ref call).TakeFirst(sent);
-        return call.Machine.ResumeWith(Self(ref call).Generator, first, exception);
+        return call.Machine.Continuation.ResumeWith(Self(ref call).Generator, first, exception);
     }
 }

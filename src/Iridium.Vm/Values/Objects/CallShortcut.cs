@@ -21,7 +21,7 @@ internal abstract class CallShortcut(ClassObject @class, bool isFunction = false
     /// <param name="arguments">The positional arguments, followed by the keyword arguments.</param>
     /// <param name="keywords">The names of the keyword arguments.</param>
     /// <returns>
-    /// The result, as a native function returns it. An unbound value with no <see cref="ValueMachine.Outcome"/>
+    /// The result, as a native function returns it. An unbound value with no <see cref="Continuation.Outcome"/>
     /// declines the call, which must then have had no effect. Invalid calls are declined, so that only the function's
     /// code reports errors.
     /// </returns>

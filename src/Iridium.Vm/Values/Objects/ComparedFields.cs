@@ -8,17 +8,17 @@ namespace Iridium.Vm.Values;
 /// <remarks>The methods return false if user code is needed. Both instances are of the same class.</remarks>
 internal abstract class ComparedFields(ClassObject @class) : LibraryObject(@class)
 {
-    public abstract bool TryEqual(Meter meter, InstanceObject left, InstanceObject right, out bool equal);
+    public abstract bool TryEqual(Heap heap, InstanceObject left, InstanceObject right, out bool equal);
 
     public abstract bool TryOrder(
-        Meter meter,
+        Heap heap,
         InstanceObject left,
         InstanceObject right,
         string comparison,
         out bool holds
     );
 
-    public abstract bool TryHash(Meter meter, InstanceObject instance, out long hash);
+    public abstract bool TryHash(Heap heap, InstanceObject instance, out long hash);
 
     /// <summary>The generated methods of a class. Each is null if the class has another implementation.</summary>
     internal sealed class Methods(ClassObject type)

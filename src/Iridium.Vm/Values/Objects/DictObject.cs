@@ -1,13 +1,13 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>A <c>dict</c> or an instance of a <c>dict</c> subclass.</summary>
-internal sealed class DictObject(Meter meter, ClassObject? @class = null) : HashTable(meter, @class ?? Classes.Dict)
+internal sealed class DictObject(Heap heap, ClassObject? @class = null) : HashTable(heap, @class ?? Classes.Dict)
 {
     /// <summary>Copies to a plain dict.</summary>
-    internal static DictObject CopyOf(Meter meter, DictObject dict)
+    internal static DictObject CopyOf(Heap heap, DictObject dict)
     {
-        var copy = new DictObject(meter);
-        copy.CopyFrom(meter, dict);
+        var copy = new DictObject(heap);
+        copy.CopyFrom(heap.Meter, dict);
         return copy;
     }
 
@@ -20,7 +20,7 @@ internal sealed class DictObject(Meter meter, ClassObject? @class = null) : Hash
     /// <summary>Adds a key or replaces its value.</summary>
     /// <returns>False, with no change, if user code is needed to find the key.</returns>
     /// <exception cref="ProgramError">A part of the key is unhashable.</exception>
-    public bool TrySet(Meter meter, Value key, Value item) => TryPut(meter, key, item, replace: true);
+    public bool TrySet(Heap heap, Value key, Value item) => TryPut(heap, key, item, replace: true);
 
-    public void Set(Meter meter, string key, Value item) => TryPut(meter, key, item, replace: true);
+    public void Set(Heap heap, string key, Value item) => TryPut(heap, key, item, replace: true);
 }

@@ -28,7 +28,7 @@ internal sealed class DictViewObject : LibraryObject
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _dict);
 
     /// <summary>Key and item views are equal to sets with the same members.</summary>
-    public override bool TryEquals(Meter meter, Value other, out bool equal)
+    public override bool TryEquals(Heap heap, Value other, out bool equal)
     {
         equal = ReferenceEquals(this, other.Ref);
         if (equal || Class == Values)
@@ -36,12 +36,12 @@ internal sealed class DictViewObject : LibraryObject
         if (!IsSet(other, out int count) || count != Dict.Count)
             return true;
         if (other.Ref is DictViewObject view)
-            return view.TryContainAll(meter, this, out equal);
+            return view.TryContainAll(heap, this, out equal);
         // Look up in the set, as CPython does, so an unhashable pair is an error.
-        for (IteratorObject members = Iterate(); members.TryNext(meter, out Value member); )
+        for (IteratorObject members = Iterate(); members.TryNext(heap.Meter, out Value member); )
         {
-            meter.Work(1 + HashTable.LookupFuel);
-            if (!((SetObject)other.Ref!).TryFind(meter, member, out int index))
+            heap.Meter.Work(1 + HashTable.LookupFuel);
+            if (!((SetObject)other.Ref!).TryFind(heap, member, out int index))
                 return false;
             if (index < 0)
                 return true;
@@ -50,14 +50,14 @@ internal sealed class DictViewObject : LibraryObject
     }
 
     /// <summary>Compares as sets do: a subset is less than its superset.</summary>
-    public override bool TryCompare(Meter meter, Value other, out int order)
+    public override bool TryCompare(Heap heap, Value other, out int order)
     {
         order = 2;
         if (Class == Values || !IsSet(other, out int count))
             return false;
         if (count <= Dict.Count)
         {
-            if (!TryContainAll(meter, other, out bool contains))
+            if (!TryContainAll(heap, other, out bool contains))
                 return false;
             if (contains)
                 order = count == Dict.Count ? 0 : 1;
@@ -66,21 +66,21 @@ internal sealed class DictViewObject : LibraryObject
         if (other.Ref is DictViewObject larger)
         {
             // Avoid building a set, because the values in the pairs need not be hashable.
-            if (!larger.TryContainAll(meter, this, out bool isContained))
+            if (!larger.TryContainAll(heap, this, out bool isContained))
                 return false;
             if (isContained)
                 order = -1;
             return true;
         }
-        var members = new SetObject(meter);
+        var members = new SetObject(heap);
         IteratorObject iterator = Iterate();
-        while (iterator.TryNext(meter, out Value member))
+        while (iterator.TryNext(heap.Meter, out Value member))
         {
-            meter.Work(1 + HashTable.LookupFuel);
-            if (!members.TryAdd(meter, member))
+            heap.Meter.Work(1 + HashTable.LookupFuel);
+            if (!members.TryAdd(heap, member))
                 return false;
         }
-        if (!PlainData.TryOrder(meter, members, other, "<", out bool isPart))
+        if (!PlainData.TryOrder(heap, members, other, "<", out bool isPart))
             return false;
         if (isPart)
             order = -1;
@@ -96,13 +96,13 @@ internal sealed class DictViewObject : LibraryObject
         return count >= 0 && value.Ref is not DictViewObject { Class.Name: "dict_values" };
     }
 
-    private bool TryContainAll(Meter meter, Value others, out bool contains)
+    private bool TryContainAll(Heap heap, Value others, out bool contains)
     {
         contains = false;
         IteratorObject iterator = IteratorObject.Over(others)!;
-        while (iterator.TryNext(meter, out Value other))
+        while (iterator.TryNext(heap.Meter, out Value other))
         {
-            meter.Work(1 + HashTable.LookupFuel);
+            heap.Meter.Work(1 + HashTable.LookupFuel);
             Value key = other;
             if (Class == Pairs)
             {
@@ -110,13 +110,13 @@ internal sealed class DictViewObject : LibraryObject
                     return true;
                 key = pair[0];
             }
-            if (!Dict.TryFind(meter, key, out int index))
+            if (!Dict.TryFind(heap, key, out int index))
                 return false;
             if (index < 0)
                 return true;
             if (Class == Keys)
                 continue;
-            if (!PlainData.TryEquals(meter, Dict.ItemAt(index), ((TupleObject)other.Ref!)[1], out bool equal))
+            if (!PlainData.TryEquals(heap, Dict.ItemAt(index), ((TupleObject)other.Ref!)[1], out bool equal))
                 return false;
             if (!equal)
                 return true;

@@ -42,9 +42,9 @@ internal sealed class ExceptionObject : HeapObject
     /// </summary>
     public static ExceptionObject OutOfMemory()
     {
-        var meter = Meter.Unlimited();
-        var error = new ExceptionObject(Classes.Of(ErrorKind.MemoryError)) { Details = new DictObject(meter) };
-        error.Details.Set(meter, LimitDetail, true);
+        var heap = Heap.Unlimited();
+        var error = new ExceptionObject(Classes.Of(ErrorKind.MemoryError)) { Details = new DictObject(heap) };
+        error.Details.Set(heap, LimitDetail, true);
         return error;
     }
 

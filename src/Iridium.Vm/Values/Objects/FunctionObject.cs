@@ -70,10 +70,10 @@ internal sealed class FunctionObject : HeapObject
         Defaults = new TupleObject(defaults[..^count]);
         if (count == 0)
             return;
-        Meter meter = Meter.Unlimited();
-        KeywordDefaults = new DictObject(meter);
+        Heap heap = Heap.Unlimited();
+        KeywordDefaults = new DictObject(heap);
         for (int i = 0; i < count; i++)
-            KeywordDefaults.Set(meter, Code.Parameters[named + i], defaults[^(count - i)]);
+            KeywordDefaults.Set(heap, Code.Parameters[named + i], defaults[^(count - i)]);
     }
 
     internal override long Size => 144 + 8 * Cells.Length;

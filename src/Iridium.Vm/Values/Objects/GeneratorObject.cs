@@ -95,7 +95,7 @@ internal sealed class GeneratorObject : HeapObject
         // While the generator runs, its registers are in a frame.
         if (!fields.IsReading && !IsCompleted)
         {
-            if (IsRunning && !((ObjectVisitor)fields).Machine.IsResumable(this))
+            if (IsRunning && !Generators.IsResumable(((ObjectVisitor)fields).Machine, this))
                 Registers = new Value[Registers.Length];
             else
                 Body.ClearDead(Registers, Instruction);

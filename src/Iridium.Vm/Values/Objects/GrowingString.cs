@@ -45,14 +45,14 @@ internal sealed class GrowingString(string head) : HeapObject(Classes.Object)
 
     /// <summary>Returns the number of code points.</summary>
     [Amortized("Each code unit is scanned once, and appending it has paid for that.")]
-    public int Length(Meter meter)
+    public int Length(Heap heap)
     {
         ReadOnlySpan<char> tail = Tail;
         for (int offset = _counted.Units; offset < tail.Length; offset++)
             if (char.IsLowSurrogate(tail[offset]) && char.IsHighSurrogate(offset > 0 ? tail[offset - 1] : _head[^1]))
                 _counted.Pairs++;
         _counted.Units = tail.Length;
-        return meter.CodePoints.Length(_head) + tail.Length - _counted.Pairs;
+        return heap.CodePoints.Length(_head) + tail.Length - _counted.Pairs;
     }
 
     public GrowingString Append(Meter meter, string part)

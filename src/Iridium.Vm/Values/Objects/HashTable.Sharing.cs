@@ -90,13 +90,13 @@ internal abstract partial class HashTable
     /// Drops the keys of a new dict if a recent one has the very same strings. That saves real memory before the next
     /// recount, and changes nothing else.
     /// </summary>
-    internal void ShareRecentKeys(Meter meter)
+    internal void ShareRecentKeys(Heap heap)
     {
         const int RecentLayouts = 16;
         if (!IsSmallDict)
             return;
-        meter.Caches.RecentLayouts ??= new Layout?[RecentLayouts];
-        ref Layout? recent = ref meter.Caches.RecentLayouts[SampleOfKeys & (RecentLayouts - 1)];
+        heap.Caches.RecentLayouts ??= new Layout?[RecentLayouts];
+        ref Layout? recent = ref heap.Caches.RecentLayouts[SampleOfKeys & (RecentLayouts - 1)];
         if (recent?.TryShareWith(this) != true && CanShareKeys)
             recent = new Layout(this);
     }

@@ -8,7 +8,7 @@ namespace Iridium.Vm.Values;
 /// order.
 /// </summary>
 /// <remarks>
-/// If a key's hash or equality is user-defined, <see cref="TryFind(Meter, Value, out int)"/> returns false and the
+/// If a key's hash or equality is user-defined, <see cref="TryFind(Heap, Value, out int)"/> returns false and the
 /// prelude performs the lookup with <see cref="FindHash"/>.
 /// </remarks>
 internal abstract partial class HashTable : HeapObject
@@ -42,11 +42,11 @@ internal abstract partial class HashTable : HeapObject
     private int _used;
     private int _seed;
 
-    private protected HashTable(Meter meter, ClassObject @class)
+    private protected HashTable(Heap heap, ClassObject @class)
         : base(@class)
     {
-        meter.Take(EmptyBytes);
-        _seed = meter.Heap.Seed;
+        heap.Meter.Take(EmptyBytes);
+        _seed = heap.Seed;
     }
 
     /// <summary>The bytes charged for an empty table.</summary>
@@ -97,38 +97,38 @@ internal abstract partial class HashTable : HeapObject
     public Value KeyAt(int index) => _entries[index].Key;
 
     /// <summary>Finds a key without running user code.</summary>
-    /// <param name="meter">The meter to charge for long comparisons.</param>
+    /// <param name="heap">The heap to charge for long comparisons.</param>
     /// <param name="key">The key to find.</param>
     /// <param name="index">The key's index, or -1 if it is absent.</param>
     /// <returns>False if user code is needed to decide.</returns>
     /// <exception cref="ProgramError">A part of the key is unhashable.</exception>
-    public bool TryFind(Meter meter, Value key, out int index)
+    public bool TryFind(Heap heap, Value key, out int index)
     {
-        index = Probe(key, meter, needsHash: false, out _);
+        index = Probe(key, heap.Meter, needsHash: false, out _);
         if (index != Undecided)
             return true;
         index = -1;
-        if (!PlainData.TryHash(meter, key, _seed, out long hash))
+        if (!PlainData.TryHash(heap, key, _seed, out long hash))
             return false;
-        return TryFind(meter, key, Fold(hash), out index);
+        return TryFind(heap, key, Fold(hash), out index);
     }
 
     /// <summary>
-    /// Like <see cref="TryFind(Meter, Value, out int)"/>, for a key of another table, whose hash is known.
+    /// Like <see cref="TryFind(Heap, Value, out int)"/>, for a key of another table, whose hash is known.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal bool TryFindFrom(Meter meter, HashTable other, int place, out int index)
+    internal bool TryFindFrom(Heap heap, HashTable other, int place, out int index)
     {
         ref Entry entry = ref other._entries[place];
         if (other._seed != _seed)
-            return TryFind(meter, entry.Key, out index);
+            return TryFind(heap, entry.Key, out index);
         index = FirstNearby(entry.Hash);
         return index == -1
             || index >= 0
                 && entry.Key.Ref is string { Length: <= FreeLength } text
                 && _entries[index].Key.Ref is string found
                 && FastPaths.AreEqual(text, found)
-            || TryFind(meter, entry.Key, entry.Hash, out index);
+            || TryFind(heap, entry.Key, entry.Hash, out index);
     }
 
     public bool Contains(string key) => Find(key) >= 0;
@@ -441,19 +441,19 @@ internal abstract partial class HashTable : HeapObject
     internal void AddFrom(Meter meter, HashTable other, int index, Value item = default) =>
         AddFolded(meter, other._entries[index].Key, other._entries[index].Hash, item);
 
-    private protected bool TryPut(Meter meter, Value key, Value item, bool replace)
+    private protected bool TryPut(Heap heap, Value key, Value item, bool replace)
     {
-        int index = Probe(key, meter, needsHash: true, out int hash);
+        int index = Probe(key, heap.Meter, needsHash: true, out int hash);
         if (index == Undecided)
         {
-            if (!PlainData.TryHash(meter, key, _seed, out long full))
+            if (!PlainData.TryHash(heap, key, _seed, out long full))
                 return false;
             hash = Fold(full);
-            if (!TryFind(meter, key, hash, out index))
+            if (!TryFind(heap, key, hash, out index))
                 return false;
         }
         if (index < 0)
-            AddFolded(meter, key, hash, item);
+            AddFolded(heap.Meter, key, hash, item);
         else if (replace)
             FastPaths.Put(ref _items[index], item);
         return true;
@@ -519,7 +519,7 @@ internal abstract partial class HashTable : HeapObject
         return true;
     }
 
-    private bool TryFind(Meter meter, Value key, int hash, out int index)
+    private bool TryFind(Heap heap, Value key, int hash, out int index)
     {
         Entry[] entries = _entries;
         int[]? buckets = _buckets;
@@ -527,17 +527,17 @@ internal abstract partial class HashTable : HeapObject
         for (int steps = 1; at >= 0; steps++, at = buckets is null ? Scan(at + 1, hash) : entries[at].Next - 1)
         {
             if (steps > FreeChain)
-                meter.Work(1);
+                heap.Meter.Work(1);
             if (entries[at].Hash != hash)
                 continue;
             index = at;
-            if (!PlainData.TryEquals(meter, entries[at].Key, key, out bool equal))
+            if (!PlainData.TryEquals(heap, entries[at].Key, key, out bool equal))
                 return false;
             if (equal)
                 return true;
             // Only crafted keys often have equal hashes, and comparing short ones is otherwise free.
             if (_used > FreeSteps || key.Ref is not string)
-                meter.Work(2);
+                heap.Meter.Work(2);
         }
         index = -1;
         return true;

@@ -96,8 +96,8 @@ internal sealed class InstanceObject : HeapObject
     internal void SetComputedAttribute(ValueMachine machine, string name, Value value)
     {
         if (!CodePoints.IsShared(name) && Shape.Find(name) < 0 && machine.Program.NumberOf(name) == -1)
-            ToDictionary(machine.Meter);
-        SetAttribute(machine.Meter, name, value);
+            ToDictionary(machine.Heap);
+        SetAttribute(machine.Heap, name, value);
     }
 
     /// <summary>
@@ -105,15 +105,15 @@ internal sealed class InstanceObject : HeapObject
     /// strings.
     /// </summary>
     [Prepaid("It takes the size of the new slots.")]
-    public void SetAttribute(Meter meter, string name, Value value)
+    public void SetAttribute(Heap heap, string name, Value value)
     {
         if (Shape.IsOpen || !Shape.HasRoomFor(name))
         {
-            DictObject table = TableFor(ToDictionary(meter), ref name);
+            DictObject table = TableFor(ToDictionary(heap), ref name);
             // A slot's key is a new string.
             if (table != Attributes)
-                meter.Take(ValueMachine.StringBytes(name.Length));
-            table.Set(meter, name, value);
+                heap.Meter.Take(ValueMachine.StringBytes(name.Length));
+            table.Set(heap, name, value);
             return;
         }
         int slot = Shape.Find(name);
@@ -123,33 +123,33 @@ internal sealed class InstanceObject : HeapObject
             if (slot == Capacity)
             {
                 int capacity = slot < 16 ? slot + 1 : 2 * slot;
-                meter.Take(ArrayBytes + 16 * (capacity - InlineCount));
+                heap.Meter.Take(ArrayBytes + 16 * (capacity - InlineCount));
                 Class.SlotCount = Math.Max(Class.SlotCount, capacity);
                 Array.Resize(ref _more, capacity - InlineCount);
             }
-            Shape = Shape.With(name, meter);
+            Shape = Shape.With(name, heap);
         }
         SlotAt(slot) = value;
     }
 
     /// <returns>False if the attribute does not exist.</returns>
-    internal bool RemoveAttribute(Meter meter, string name)
+    internal bool RemoveAttribute(Heap heap, string name)
     {
         if (!GetAttribute(name).IsBound)
             return false;
-        DictObject attributes = TableFor(ToDictionary(meter), ref name);
-        attributes.RemoveAt(meter, attributes.Find(name));
+        DictObject attributes = TableFor(ToDictionary(heap), ref name);
+        attributes.RemoveAt(heap.Meter, attributes.Find(name));
         return true;
     }
 
-    internal DictObject ToDictionary(Meter meter)
+    internal DictObject ToDictionary(Heap heap)
     {
         if (Attributes is { } known)
             return known;
-        var attributes = new DictObject(meter);
+        var attributes = new DictObject(heap);
         string[] names = Shape.Names;
         for (int slot = 0; slot < names.Length; slot++)
-            attributes.Set(meter, names[slot], SlotAt(slot));
+            attributes.Set(heap, names[slot], SlotAt(slot));
         Attributes = attributes;
         return attributes;
     }
@@ -159,20 +159,20 @@ internal sealed class InstanceObject : HeapObject
     /// prefixed with a dot so that they cannot hide its methods.
     /// </summary>
     [Prepaid("It takes the size of each new key.")]
-    internal DictObject ToDictionaryWithoutSlots(Meter meter)
+    internal DictObject ToDictionaryWithoutSlots(Heap heap)
     {
-        DictObject attributes = ToDictionary(meter);
+        DictObject attributes = ToDictionary(heap);
         if (attributes.Attributes is not null || !Class.HasSlots)
             return attributes;
-        attributes.Attributes = new DictObject(meter);
-        meter.Work((long)attributes.End * Class.Mro.Length);
+        attributes.Attributes = new DictObject(heap);
+        heap.Meter.Work((long)attributes.End * Class.Mro.Length);
         for (int index = 0; index < attributes.End; index++)
         {
             if (!attributes.IsAt(index) || attributes.KeyAt(index).String is not { } name || !IsSlot(name))
                 continue;
-            meter.Take(ValueMachine.StringBytes(name.Length + 1));
-            attributes.Attributes.Set(meter, $".{name}", attributes.ItemAt(index));
-            attributes.RemoveAt(meter, index);
+            heap.Meter.Take(ValueMachine.StringBytes(name.Length + 1));
+            attributes.Attributes.Set(heap, $".{name}", attributes.ItemAt(index));
+            attributes.RemoveAt(heap.Meter, index);
         }
         return attributes;
     }

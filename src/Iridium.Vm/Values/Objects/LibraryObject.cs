@@ -24,7 +24,7 @@ internal abstract class LibraryObject(ClassObject @class) : HeapObject(@class)
     /// Lets a context manager undo its effect when a limit aborts the call that is inside its block. It must not
     /// allocate.
     /// </summary>
-    internal virtual void OnCallAborted(Meter meter) { }
+    internal virtual void OnCallAborted(Heap heap) { }
 
     /// <summary>Copies the object as an instance of a user-defined subclass of its type.</summary>
     internal LibraryObject CopyAs(ClassObject type)
@@ -49,15 +49,15 @@ internal abstract class LibraryObject(ClassObject @class) : HeapObject(@class)
 
     /// <summary>Computes the hash. By default, an object is hashed by identity.</summary>
     /// <returns>False if user code is needed to decide.</returns>
-    public virtual bool TryHash(Meter meter, int seed, out long hash)
+    public virtual bool TryHash(Heap heap, int seed, out long hash)
     {
-        hash = PlainData.HashIdentity(meter, this);
+        hash = PlainData.HashIdentity(heap, this);
         return true;
     }
 
     /// <summary>Compares for equality. By default, an object equals only itself.</summary>
     /// <returns>False if user code is needed to decide.</returns>
-    public virtual bool TryEquals(Meter meter, Value other, out bool equal)
+    public virtual bool TryEquals(Heap heap, Value other, out bool equal)
     {
         equal = ReferenceEquals(this, other.Ref);
         return true;
@@ -68,7 +68,7 @@ internal abstract class LibraryObject(ClassObject @class) : HeapObject(@class)
     /// as with NaN.
     /// </summary>
     /// <returns>False if the values cannot be ordered.</returns>
-    public virtual bool TryCompare(Meter meter, Value other, out int order)
+    public virtual bool TryCompare(Heap heap, Value other, out int order)
     {
         order = 0;
         return false;

@@ -64,29 +64,29 @@ internal sealed class ListObject : HeapObject
 
     /// <summary>Appends an item.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public void Add(Meter meter, Value item)
+    public void Add(Heap heap, Value item)
     {
         int length = Length;
         if ((uint)length >= (uint)Array.Length)
-            Grow(meter, length + 1);
+            Grow(heap, length + 1);
         FastPaths.Initialize(ref Array[length], item);
         Length = length + 1;
     }
 
     [Amortized("It fills room that was charged for when the list grew, or when items were removed.")]
-    public void AddRange(Meter meter, ReadOnlySpan<Value> items)
+    public void AddRange(Heap heap, ReadOnlySpan<Value> items)
     {
         int length = Length;
         if (length + items.Length > Array.Length)
-            Grow(meter, length + items.Length);
+            Grow(heap, length + items.Length);
         items.CopyTo(Array.AsSpan(length));
         Length = length + items.Length;
     }
 
-    public void Insert(Meter meter, int index, Value item)
+    public void Insert(Heap heap, int index, Value item)
     {
-        meter.Scan<long>(Length - index);
-        Add(meter, item);
+        heap.Meter.Scan<long>(Length - index);
+        Add(heap, item);
         Span<Value> items = Items;
         items[index..^1].CopyTo(items[(index + 1)..]);
         items[index] = item;
@@ -101,12 +101,12 @@ internal sealed class ListObject : HeapObject
     }
 
     /// <summary>Replaces a range with any number of items, which must not alias this list.</summary>
-    public void Replace(Meter meter, int index, int count, ReadOnlySpan<Value> items)
+    public void Replace(Heap heap, int index, int count, ReadOnlySpan<Value> items)
     {
         int length = Length - count + items.Length;
-        meter.Scan<Value>(items.Length + (length == Length ? 0L : Length - index));
+        heap.Meter.Scan<Value>(items.Length + (length == Length ? 0L : Length - index));
         if (length > Array.Length)
-            Grow(meter, length);
+            Grow(heap, length);
         if (length != Length)
             Array.AsSpan((index + count)..Length).CopyTo(Array.AsSpan(index + items.Length));
         items.CopyTo(Array.AsSpan(index));
@@ -121,18 +121,18 @@ internal sealed class ListObject : HeapObject
         Length = 0;
     }
 
-    private void Grow(Meter meter, int needed)
+    private void Grow(Heap heap, int needed)
     {
         int capacity = (int)Math.Min(Math.Max(needed, Math.Max(4, 2L * Array.Length)), System.Array.MaxLength);
-        meter.Take(BytesFor(capacity));
+        heap.Meter.Take(BytesFor(capacity));
         if (capacity <= 16)
         {
             Reallocate(capacity);
             return;
         }
-        Value[] larger = meter.Caches.RentArray(capacity);
+        Value[] larger = heap.Caches.RentArray(capacity);
         Items.CopyTo(larger);
-        meter.Caches.ReturnArray(Array, Length);
+        heap.Caches.ReturnArray(Array, Length);
         Array = larger;
     }
 

@@ -28,7 +28,7 @@ internal sealed class MemberObject(string name) : LibraryObject(Type)
                 "__delete__",
                 "self, instance, /",
                 static (ref call) =>
-                    call.Object<InstanceObject>(1).RemoveAttribute(call.Meter, NameOf(ref call))
+                    call.Object<InstanceObject>(1).RemoveAttribute(call.Heap, NameOf(ref call))
                         ? Value.None
                         : call.Raise(ErrorKind.AttributeError, NameOf(ref call))
             },

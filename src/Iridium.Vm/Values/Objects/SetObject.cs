@@ -1,8 +1,8 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>A <c>set</c>, a <c>frozenset</c>, or an instance of a subclass. It keeps insertion order.</summary>
-internal sealed class SetObject(Meter meter, bool isFrozen = false, ClassObject? @class = null)
-    : HashTable(meter, @class ?? (isFrozen ? Classes.FrozenSet : Classes.Set))
+internal sealed class SetObject(Heap heap, bool isFrozen = false, ClassObject? @class = null)
+    : HashTable(heap, @class ?? (isFrozen ? Classes.FrozenSet : Classes.Set))
 {
     private bool _isFrozen = isFrozen;
 
@@ -12,10 +12,10 @@ internal sealed class SetObject(Meter meter, bool isFrozen = false, ClassObject?
     public bool IsFrozen => _isFrozen;
 
     /// <summary>Copies the keys of a table to a plain set or frozenset.</summary>
-    internal static SetObject CopyOf(Meter meter, HashTable table, bool isFrozen = false)
+    internal static SetObject CopyOf(Heap heap, HashTable table, bool isFrozen = false)
     {
-        var copy = new SetObject(meter, isFrozen);
-        copy.CopyFrom(meter, table);
+        var copy = new SetObject(heap, isFrozen);
+        copy.CopyFrom(heap.Meter, table);
         return copy;
     }
 
@@ -32,7 +32,7 @@ internal sealed class SetObject(Meter meter, bool isFrozen = false, ClassObject?
     /// <summary>Adds a key if it is absent.</summary>
     /// <returns>False, with no change, if user code is needed to find the key.</returns>
     /// <exception cref="ProgramError">A part of the key is unhashable.</exception>
-    public bool TryAdd(Meter meter, Value key) => TryPut(meter, key, default, replace: false);
+    public bool TryAdd(Heap heap, Value key) => TryPut(heap, key, default, replace: false);
 
     internal override void Visit(IFieldVisitor fields)
     {

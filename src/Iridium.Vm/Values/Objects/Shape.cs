@@ -102,17 +102,17 @@ internal sealed class Shape
     public bool HasAt(int slot, string name) => (uint)slot < (uint)Count && _names[slot] == name;
 
     /// <summary>Returns the shape that results from adding an attribute.</summary>
-    public Shape With(string name, Meter meter)
+    public Shape With(string name, Heap heap)
     {
         if (_next is Shape only && only._names[Count] == name)
             return only;
         if (_next is Dictionary<string, Shape> several && several.TryGetValue(name, out Shape? known))
             return known;
         var next = new Shape(this, name);
-        if (Class.EmptyShape.SharedCount == MaxShared || meter.Caches.SharedShapes >= MaxSharedInProgram)
+        if (Class.EmptyShape.SharedCount == MaxShared || heap.Caches.SharedShapes >= MaxSharedInProgram)
             return next;
         Class.EmptyShape.SharedCount++;
-        meter.Caches.SharedShapes++;
+        heap.Caches.SharedShapes++;
         if (_next is Shape first)
             _next = new Dictionary<string, Shape> { [first._names[Count]!] = first };
         if (_next is Dictionary<string, Shape> successors)

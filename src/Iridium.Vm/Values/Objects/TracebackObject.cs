@@ -14,15 +14,15 @@ internal sealed class TracebackObject(ExceptionObject exception) : LibraryObject
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _exception);
 
-    public override bool TryHash(Meter meter, int seed, out long hash)
+    public override bool TryHash(Heap heap, int seed, out long hash)
     {
         hash = 0;
         return true;
     }
 
-    public override bool TryEquals(Meter meter, Value other, out bool equal)
+    public override bool TryEquals(Heap heap, Value other, out bool equal)
     {
-        meter.Work(Exception.Traceback.Count / 8);
+        heap.Meter.Work(Exception.Traceback.Count / 8);
         equal =
             other.Ref is TracebackObject traceback && traceback.Exception.Traceback.SequenceEqual(Exception.Traceback);
         return true;

@@ -73,7 +73,7 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     /// <returns>The number of objects.</returns>
     private long Walk()
     {
-        Machine.Visit(this);
+        MachineFields.Visit(Machine, this);
         long objects = 0;
         var classes = new List<ClassObject>();
         while (_waiting.TryPop(out ValueTuple<HeapObject> next))
@@ -98,7 +98,7 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
                 type.KeepSubclasses(_mark);
                 type.DropCaches();
             }
-            Machine.Meter.Caches.SharedShapes = classes.Sum(type => type.EmptyShape.SharedCount);
+            Machine.Heap.Caches.SharedShapes = classes.Sum(type => type.EmptyShape.SharedCount);
         }
         _bytes += _strings.Bytes;
         // Every reference to a string is looked up by its identity.

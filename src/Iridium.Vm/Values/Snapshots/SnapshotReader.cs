@@ -35,9 +35,9 @@ internal sealed class SnapshotReader : ObjectVisitor
     public static IReadOnlyList<HeapObject> Fill(ValueMachine machine, ByteReader from)
     {
         var reader = new SnapshotReader(machine, from) { IsSnapshot = true };
-        machine.Visit(reader);
+        MachineFields.Visit(machine, reader);
         reader.ReadObjects();
-        if (!machine.GeneratorsFitFrames())
+        if (!MachineFields.GeneratorsFitFrames(machine))
             throw from.Invalid("a generator in the frame of another function");
         if (!from.IsAtEnd)
             throw from.Invalid("trailing bytes");
@@ -292,7 +292,7 @@ internal sealed class SnapshotReader : ObjectVisitor
         int names = _from.Count() - 1;
         Shape shape = names < 0 ? type.OpenShape : type.EmptyShape;
         for (; names > 0; names--)
-            shape = shape.With((string)ReadValue().Ref!, Machine.Meter);
+            shape = shape.With((string)ReadValue().Ref!, Machine.Heap);
         return _shapes[number] = shape;
     }
 }

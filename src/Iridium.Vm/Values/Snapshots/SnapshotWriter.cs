@@ -32,7 +32,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
     /// <summary>An object with a higher mark has been written, and the difference is its number.</summary>
     private readonly int _firstMark;
 
-    private HeapTransfer? _transfer;
+    private ISnapshotMapping? _mapping;
     private HeapObject? _current;
     private bool _hasNativeFunctions;
 
@@ -52,21 +52,21 @@ internal sealed class SnapshotWriter : ObjectVisitor
     /// Determines which strings are shared. The default is reference equality, so that a restored machine counts the
     /// same memory.
     /// </param>
-    /// <param name="transfer">
+    /// <param name="mapping">
     /// Replaces objects and relocates functions, if the heap has objects of another image.
     /// </param>
     public static void Write(
         ValueMachine machine,
         ByteWriter to,
         IEqualityComparer<string>? comparer = null,
-        HeapTransfer? transfer = null
+        ISnapshotMapping? mapping = null
     )
     {
         var writer = new SnapshotWriter(machine, to, comparer ?? ReferenceEqualityComparer.Instance)
         {
-            _transfer = transfer,
+            _mapping = mapping,
         };
-        machine.Visit(writer);
+        MachineFields.Visit(machine, writer);
         writer.TryWriteObjects(static _ => true);
     }
 
@@ -173,18 +173,14 @@ internal sealed class SnapshotWriter : ObjectVisitor
     /// </summary>
     public override void Visit(ref FunctionBody field)
     {
-        _to.Number(
-            StaysInUnit(field) ? Machine.Numbering.Functions.Length : _transfer?.NumberOf(field) ?? field.Number
-        );
+        _to.Number(StaysInUnit(field) ? Machine.Numbering.Functions.Length : _mapping?.NumberOf(field) ?? field.Number);
         WriteUnitOf(field);
     }
 
     public override void VisitTracedFunction(ref int number)
     {
-        FunctionBody function = _transfer?.FunctionInTraceback(_current!, number) ?? Machine.Program.Functions[number];
-        _to.Signed(
-            StaysInUnit(function) ? Machine.Numbering.Functions.Length : _transfer?.NumberOf(function) ?? number
-        );
+        FunctionBody function = _mapping?.FunctionInTraceback(_current!, number) ?? Machine.Program.Functions[number];
+        _to.Signed(StaysInUnit(function) ? Machine.Numbering.Functions.Length : _mapping?.NumberOf(function) ?? number);
         WriteUnitOf(function);
     }
 
@@ -202,7 +198,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
 
     /// <summary>The target of a transfer has the modules in its image.</summary>
     private bool StaysInUnit(FunctionBody function) =>
-        function.Code.Unit is { } unit && (_transfer is null || !unit.IsModule);
+        function.Code.Unit is { } unit && (_mapping is null || !unit.IsModule);
 
     private void WriteUnitOf(FunctionBody function)
     {
@@ -274,9 +270,9 @@ internal sealed class SnapshotWriter : ObjectVisitor
             return;
         }
         int number = Machine.Program.NumberOf(text);
-        if (_transfer is null && number == ProgramCode.Unnumbered && text.Length <= MaxRehashedLength)
+        if (_mapping is null && number == ProgramCode.Unnumbered && text.Length <= MaxRehashedLength)
             text = Machine.Program.OwnString(text);
-        else if (_transfer is not null || number == ProgramCode.Unnumbered)
+        else if (_mapping is not null || number == ProgramCode.Unnumbered)
             (text, number) = Resolve(text);
         if (number >= 0)
             Tag(ObjectTag.ConstantString);
@@ -306,7 +302,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
         bool isLong = given.Length > MaxRehashedLength;
         if (isLong && _resolved.TryGetValue(given, out (string, int) known))
             return known;
-        string text = _transfer?.Replace(given) ?? given;
+        string text = _mapping?.Replace(given) ?? given;
         int number = Machine.Program.NumberOf(text);
         // The reader finds a name by its content, so equal names of the image are written as one.
         if (number == ProgramCode.Unnumbered)
@@ -318,8 +314,8 @@ internal sealed class SnapshotWriter : ObjectVisitor
 
     private void Object(HeapObject item)
     {
-        if (_transfer is not null)
-            item = _transfer.Replace(item);
+        if (_mapping is not null)
+            item = _mapping.Replace(item);
         if (item.Mark > _firstMark)
         {
             Tag(ObjectTag.KnownObject);
@@ -340,7 +336,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
             Object(item.Class);
         else
             WriteShape(item.Shape);
-        _transfer?.CheckLayout(item);
+        _mapping?.CheckLayout(item);
         // The reader must create the object before it knows the bases of a user-defined class.
         if (item is LibraryObject { Class.IsBuiltIn: false })
             Object(item.Class.Mro.First(type => type.IsBuiltIn));

@@ -30,12 +30,12 @@ internal static class HashModule
             { "_continue_key", Pbkdf2.Continue },
             { "_continue_hash", HashObject.Continue },
         };
-        Meter meter = Meter.Unlimited();
+        Heap heap = Heap.Unlimited();
         // Frozen, unlike CPython's set, because all programs share it.
-        var names = new SetObject(meter, isFrozen: true);
+        var names = new SetObject(heap, isFrozen: true);
         foreach (Digest digest in Digest.All.Values)
         {
-            names.TryAdd(meter, digest.Name);
+            names.TryAdd(heap, digest.Name);
             if (digest.Name != "blake2b")
             {
                 members.Add(digest.Name, "string=, *, usedforsecurity=True", (ref NativeCall call) =>

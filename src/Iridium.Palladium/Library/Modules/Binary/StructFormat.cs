@@ -124,7 +124,7 @@ internal sealed class StructFormat
             return;
         }
         if (letter == '?')
-            room[0] = (byte)(ValueMachine.TryTruth(value, out bool truth) && truth ? 1 : 0);
+            room[0] = (byte)(Conditions.TryTruth(value, out bool truth) && truth ? 1 : 0);
         else if (letter is 'f' or 'd' or 'e')
             WriteFloat(room, letter, plain);
         else

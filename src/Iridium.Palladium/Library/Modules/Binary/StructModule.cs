@@ -86,7 +86,7 @@ internal static class StructModule
     private static ClassObject? ConversionOf(ValueMachine machine, char letter, Value value) =>
         letter switch
         {
-            '?' => ValueMachine.TryTruth(value, out _) ? null : Classes.Bool,
+            '?' => Conditions.TryTruth(value, out _) ? null : Classes.Bool,
             _ when letter is 's' or 'p' or 'c' || value.IsFloat || PlainData.IsNumber(PlainData.Unwrap(value)) => null,
             'f' or 'd' or 'e' when machine.Members.FindMember(value, "__float__").IsBound => Classes.Float,
             _ => machine.Members.FindMember(value, "__index__").IsBound ? Classes.Int : null,
@@ -168,7 +168,7 @@ internal static class StructModule
         call.Meter.Loop(bytes.Length / format.Size);
         var items = new ListObject(call.Meter);
         for (int start = 0; start < bytes.Length; start += (int)format.Size)
-            items.Add(call.Meter, Read(call.Meter, format, bytes.Slice(start, (int)format.Size)));
+            items.Add(call.Heap, Read(call.Meter, format, bytes.Slice(start, (int)format.Size)));
         return new IteratorObject(IteratorKind.List, items);
     }
 }

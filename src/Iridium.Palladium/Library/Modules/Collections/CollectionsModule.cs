@@ -50,7 +50,7 @@ internal static class CollectionsModule
         call.Meter.Reserve(length * TupleObject.BytesFor(2));
         var pairs = new ListObject(call.Meter, length);
         foreach (long entry in order.AsSpan(0, length))
-            pairs.Add(call.Meter, new TupleObject(counts.KeyAt((int)entry), counts.ItemAt((int)entry)));
+            pairs.Add(call.Heap, new TupleObject(counts.KeyAt((int)entry), counts.ItemAt((int)entry)));
         return pairs;
     }
 
@@ -58,7 +58,7 @@ internal static class CollectionsModule
     private static Value MoveToEnd(ref NativeCall call)
     {
         var table = call.Object<DictObject>(0);
-        if (!table.TryFind(call.Meter, call[1], out int index) || index < 0)
+        if (!table.TryFind(call.Heap, call[1], out int index) || index < 0)
             return false;
         table.MoveToEnd(call.Meter, index);
         return true;
@@ -83,10 +83,10 @@ internal static class CollectionsModule
         {
             Value item = items[index];
             int place = counts.FindFast(ref item);
-            if (place < -1 && !counts.TryFind(call.Meter, item, out place))
+            if (place < -1 && !counts.TryFind(call.Heap, item, out place))
                 return new TupleObject(call.Meter.Copy(items[index..]));
             if (place < 0)
-                counts.TrySet(call.Meter, items[index], 1);
+                counts.TrySet(call.Heap, items[index], 1);
             else if (counts.ItemAt(place) is { IsInteger: true } count && count.Bits < long.MaxValue)
                 counts.ItemAt(place) = count.Bits + 1;
             else

@@ -125,7 +125,7 @@ internal static class DequeMembers
         for (found = start; found < end; found++)
         {
             call.Work(1);
-            if (!PlainData.TryEquals(call.Meter, deque[found], call[1], out bool equal))
+            if (!PlainData.TryEquals(call.Heap, deque[found], call[1], out bool equal))
                 return false;
             if (equal)
                 return true;

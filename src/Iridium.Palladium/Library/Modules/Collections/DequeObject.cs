@@ -59,18 +59,18 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
         Changes = 0;
     }
 
-    public override bool TryHash(Meter meter, int seed, out long hash) =>
+    public override bool TryHash(Heap heap, int seed, out long hash) =>
         throw ProgramErrors.Type("unhashable type: 'collections.deque'");
 
-    public override bool TryEquals(Meter meter, Value other, out bool equal)
+    public override bool TryEquals(Heap heap, Value other, out bool equal)
     {
         equal = false;
         if (other.Ref is not DequeObject deque || deque.Count != Count)
             return true;
         for (int index = 0; index < Count; index++)
         {
-            meter.Work(1);
-            if (!PlainData.TryEquals(meter, this[index], deque[index], out bool same))
+            heap.Meter.Work(1);
+            if (!PlainData.TryEquals(heap, this[index], deque[index], out bool same))
                 return false;
             if (!same)
                 return true;
@@ -81,19 +81,19 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
 
     internal override bool IsOrderedByItems => true;
 
-    public override bool TryCompare(Meter meter, Value other, out int order)
+    public override bool TryCompare(Heap heap, Value other, out int order)
     {
         order = 0;
         if (other.Ref is not DequeObject deque)
             return false;
         for (int index = 0; index < Math.Min(Count, deque.Count); index++)
         {
-            meter.Work(1);
-            if (!PlainData.TryEquals(meter, this[index], deque[index], out bool same))
+            heap.Meter.Work(1);
+            if (!PlainData.TryEquals(heap, this[index], deque[index], out bool same))
                 return false;
             if (same)
                 continue;
-            if (!PlainData.TryLess(meter, this[index], deque[index], out bool less))
+            if (!PlainData.TryLess(heap, this[index], deque[index], out bool less))
                 return false;
             order = less ? -1 : 1;
             return true;

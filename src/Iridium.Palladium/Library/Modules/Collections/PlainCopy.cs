@@ -6,7 +6,7 @@ namespace Iridium.Palladium.Library.Modules.Collections;
 
 /// <summary><c>copy.deepcopy</c> for nested lists and dicts of immutable values, such as parsed JSON.</summary>
 [Bounded("Admit limits a copy to MaxItems items, and charges for them.")]
-internal sealed class PlainCopy(Meter meter)
+internal sealed class PlainCopy(Heap heap)
 {
     /// <summary>Deeper structures are left to Python code, which needs no native stack.</summary>
     private const int MaxDepth = 50;
@@ -22,7 +22,7 @@ internal sealed class PlainCopy(Meter meter)
     /// </summary>
     public static Value Copy(ref NativeCall call) =>
         IsImmutable(call[0]) ? call[0]
-        : new PlainCopy(call.Meter).Copy(call[0], 0) is { IsBound: true } copy ? copy
+        : new PlainCopy(call.Heap).Copy(call[0], 0) is { IsBound: true } copy ? copy
         : call[1];
 
     private static bool IsImmutable(Value value) =>
@@ -63,13 +63,13 @@ internal sealed class PlainCopy(Meter meter)
         _items += 4 + count;
         if (_items > MaxItems)
             return false;
-        meter.Work(4 + count);
+        heap.Meter.Work(4 + count);
         return true;
     }
 
     private Value CopyList(ListObject list, int depth)
     {
-        var copy = new ListObject(meter, list.Items);
+        var copy = new ListObject(heap.Meter, list.Items);
         _copies[list] = copy;
         foreach (ref Value item in copy.Items)
         {
@@ -82,7 +82,7 @@ internal sealed class PlainCopy(Meter meter)
 
     private Value CopyDict(DictObject dict, int depth)
     {
-        var copy = new DictObject(meter);
+        var copy = new DictObject(heap);
         _copies[dict] = copy;
         for (int index = dict.Start; index < dict.End; index++)
         {
@@ -90,7 +90,7 @@ internal sealed class PlainCopy(Meter meter)
                 continue;
             if (!IsImmutable(dict.KeyAt(index)) || Copy(dict.ItemAt(index), depth) is not { IsBound: true } item)
                 return default;
-            copy.AddFrom(meter, dict, index, item);
+            copy.AddFrom(heap.Meter, dict, index, item);
         }
         return copy;
     }

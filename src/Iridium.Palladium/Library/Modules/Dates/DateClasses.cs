@@ -30,15 +30,15 @@ internal static class DateClasses
         if (type.IsBuiltIn)
             return Complete(ref call, made);
         List<Value> parts = made is DayObject { Date: var date } ? [date.Year, date.Month, date.Day] : [];
-        var named = new DictObject(call.Meter);
+        var named = new DictObject(call.Heap);
         if ((made is DateTimeObject moment ? moment.Clock : made) is TimeObject clock)
         {
             (long second, long fraction) = Math.DivRem(clock.Microseconds, TimeDeltaObject.Second);
             parts.AddRange([second / 3600, second / 60 % 60, second % 60, fraction, ZoneMembers.Of(clock.Zone)]);
             if (clock.IsSecond)
-                named.Set(call.Meter, "fold", 1);
+                named.Set(call.Heap, "fold", 1);
         }
-        return call.Machine.CallWith(type, named, [.. parts]);
+        return call.Machine.Continuation.CallWith(type, named, [.. parts]);
     }
 
     /// <summary>Completes a call with an instant converted to a time zone.</summary>

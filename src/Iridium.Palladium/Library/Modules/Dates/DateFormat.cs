@@ -33,14 +33,14 @@ internal static class DateFormat
         "Sunday",
     ];
 
-    /// <param name="meter">The meter to charge.</param>
+    /// <param name="heap">The heap to charge.</param>
     /// <param name="format">The format. A <c>-</c> after the percent sign omits zero padding.</param>
     /// <param name="moment">The value to format.</param>
     /// <param name="clock">A time of day, whose zone is formatted without a date.</param>
-    public static string Write(Meter meter, string format, DateTimeObject moment, TimeObject? clock = null)
+    public static string Write(Heap heap, string format, DateTimeObject moment, TimeObject? clock = null)
     {
-        meter.Work(format.Length);
-        var result = new Formatting.TextBuffer(meter);
+        heap.Meter.Work(format.Length);
+        var result = new Formatting.TextBuffer(heap);
         for (int index = 0; index < format.Length; index++)
         {
             if (format[index] != '%' || index + 1 == format.Length)
@@ -49,7 +49,7 @@ internal static class DateFormat
                 continue;
             }
             int start = index++;
-            meter.Work(
+            heap.Meter.Work(
                 format[index] is 'c' or 'D' or 'x' or 'F' or 'r' or 'R' or 'T' or 'X'
                 || !char.IsAsciiLetter(format[index])
                     ? 16
@@ -65,7 +65,7 @@ internal static class DateFormat
             if (hasColon)
                 index++;
             if (format[index] == 'z')
-                meter.Work(4);
+                heap.Meter.Work(4);
             string? part = format[index] switch
             {
                 'z' => (clock is null ? moment.Offset : clock.Offset) is { } offset
@@ -92,7 +92,7 @@ internal static class DateFormat
             else if (flag == '^' || flag == '#' && "aAbB".Contains(format[index]))
             {
                 // The name of a zone can have any length.
-                meter.Loop(part.Length);
+                heap.Meter.Loop(part.Length);
                 part.AsSpan().ToUpperInvariant(result.Reserve(part.Length));
             }
             else
@@ -156,7 +156,7 @@ internal static class DateFormat
         };
     }
 
-    private static string Several(string format, DateTimeObject moment) => Write(Meter.Unlimited(), format, moment);
+    private static string Several(string format, DateTimeObject moment) => Write(Heap.Unlimited(), format, moment);
 
     private static string Number(long number, int width, char flag)
     {

@@ -26,7 +26,7 @@ internal static class DateMembers
             {
                 "ctime",
                 "self, /",
-                (ref NativeCall call) => DateFormat.Write(call.Meter, "%a %b %e %H:%M:%S %Y", Moment(ref call))
+                (ref NativeCall call) => DateFormat.Write(call.Heap, "%a %b %e %H:%M:%S %Y", Moment(ref call))
             },
             { "timetuple", "self, /", (ref NativeCall call) => FieldTuple.Of(call.Meter, Moment(ref call), -1) },
             { "strftime", "self, format", Format },
@@ -103,7 +103,7 @@ internal static class DateMembers
     {
         string format = PlainData.Unwrap(call[1]).String
             ?? throw ProgramErrors.Type($"strftime() argument 1 must be str, not {call.TypeNameAt(1)}");
-        return DateFormat.Write(call.Meter, format, Moment(ref call));
+        return DateFormat.Write(call.Heap, format, Moment(ref call));
     }
 
     private static Value Describe(ref NativeCall call)

@@ -99,13 +99,13 @@ internal sealed class DateObject : DayObject
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _day);
 
-    public override bool TryHash(Meter meter, int seed, out long hash)
+    public override bool TryHash(Heap heap, int seed, out long hash)
     {
         hash = _day * 7919L;
         return true;
     }
 
-    public override bool TryEquals(Meter meter, Value other, out bool equal)
+    public override bool TryEquals(Heap heap, Value other, out bool equal)
     {
         equal = other.Ref is DateObject date && date._day == _day;
         return true;
@@ -114,7 +114,7 @@ internal sealed class DateObject : DayObject
     internal override int CompareFreely(HeapObject other) =>
         other is DateObject date ? _day.CompareTo(date._day) : Unordered;
 
-    public override bool TryCompare(Meter meter, Value other, out int order)
+    public override bool TryCompare(Heap heap, Value other, out int order)
     {
         order = other.Ref is DateObject date ? _day.CompareTo(date._day) : 0;
         return other.Ref is DateObject;

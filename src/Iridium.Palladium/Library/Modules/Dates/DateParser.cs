@@ -49,9 +49,9 @@ internal sealed class DateParser
 
     private DateParser(ValueMachine machine, string text, string format)
     {
-        Meter meter = machine.Meter;
-        meter.Work(format.Length + text.Length / 8);
-        RegexProgram program = PatternObject.Compile(meter, MakePattern(meter, format), RegexFlags.IgnoreCase);
+        Heap heap = machine.Heap;
+        heap.Meter.Work(format.Length + text.Length / 8);
+        RegexProgram program = PatternObject.Compile(heap.Meter, MakePattern(heap, format), RegexFlags.IgnoreCase);
         RegexSubject subject = RegexSubject.Of(text);
         MatchState state = MatchState.Rent();
         state.Begin(program, 0);
@@ -61,18 +61,18 @@ internal sealed class DateParser
             state,
             MatchKind.Prefix,
             subject.Decode(machine),
-            subject.Length(meter),
-            meter,
+            subject.Length(heap),
+            heap.Meter,
             ref steps
         );
-        meter.Work(20 + Steps - steps);
+        heap.Meter.Work(20 + Steps - steps);
         if (outcome != MatchOutcome.Matched)
             _mismatch = ProgramErrors.Value(
                 $"time data {Literals.Of(text)} does not match format {Literals.Of(format)}"
             );
-        else if (state.Registers[1] != subject.Length(meter))
+        else if (state.Registers[1] != subject.Length(heap))
             _mismatch = ProgramErrors.Value(
-                $"unconverted data remains: {subject.Slice(meter, state.Registers[1], subject.Length(meter)).String}"
+                $"unconverted data remains: {subject.Slice(heap, state.Registers[1], subject.Length(heap)).String}"
             );
         if (_mismatch is not null)
         {
@@ -84,7 +84,7 @@ internal sealed class DateParser
             // Among equivalent directives, the last one wins.
             foreach (char same in Array.Find(EquivalentDirectives, letters => letters.Contains(name[0])) ?? "")
                 _found.Remove(same);
-            _found[name[0]] = subject.Slice(meter, state.Registers[2 * group], state.Registers[2 * group + 1]).String!;
+            _found[name[0]] = subject.Slice(heap, state.Registers[2 * group], state.Registers[2 * group + 1]).String!;
         }
         if (_found.TryGetValue('z', out string? zone) && !Ascii.IsValid(zone))
             _found['z'] = WithAsciiDigits(zone);
@@ -127,10 +127,10 @@ internal sealed class DateParser
         );
 
     [Prepaid("Expanding the directives makes the format at most ten times as long.")]
-    private static string MakePattern(Meter meter, string format)
+    private static string MakePattern(Heap heap, string format)
     {
-        meter.TakeScratch(32L * format.Length);
-        var pattern = new Formatting.TextBuffer(meter);
+        heap.Meter.TakeScratch(32L * format.Length);
+        var pattern = new Formatting.TextBuffer(heap);
         string expanded = format
             .Replace("%c", "%a %b %d %H:%M:%S %Y")
             .Replace("%x", "%m/%d/%y")

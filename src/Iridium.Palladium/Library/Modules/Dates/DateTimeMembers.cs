@@ -135,7 +135,7 @@ internal static class DateTimeMembers
     private static DateTimeObject Self(ref NativeCall call) => call.Object<DateTimeObject>(0);
 
     private static string Separator(ref NativeCall call) =>
-        call.Meter.CodePoints.Length(call.String(1)) == 1
+        call.Heap.CodePoints.Length(call.String(1)) == 1
             ? call.String(1)
             : throw ProgramErrors.Type("isoformat() argument 1 must be a unicode character, not str");
 

@@ -74,14 +74,14 @@ internal sealed class DateTimeObject : DayObject
         fields.Visit(ref _isSecond);
     }
 
-    public override bool TryHash(Meter meter, int seed, out long hash)
+    public override bool TryHash(Heap heap, int seed, out long hash)
     {
-        ChargeForOffsets(meter, 1);
+        ChargeForOffsets(heap.Meter, 1);
         hash = _microseconds - ((_isSecond ? _zone?.OffsetOfOtherFold(_microseconds, true) : Offset) ?? 0);
         return true;
     }
 
-    public override bool TryEquals(Meter meter, Value other, out bool equal)
+    public override bool TryEquals(Heap heap, Value other, out bool equal)
     {
         equal = false;
         if (other.Ref is not DateTimeObject moment)
@@ -90,8 +90,8 @@ internal sealed class DateTimeObject : DayObject
             equal = moment._microseconds == _microseconds;
         else
         {
-            ChargeForOffsets(meter, 2);
-            moment.ChargeForOffsets(meter, 2);
+            ChargeForOffsets(heap.Meter, 2);
+            moment.ChargeForOffsets(heap.Meter, 2);
             equal =
                 moment.Offset.HasValue == Offset.HasValue && moment.Utc == Utc && !IsAmbiguous && !moment.IsAmbiguous;
         }
@@ -103,14 +103,14 @@ internal sealed class DateTimeObject : DayObject
             ? _microseconds.CompareTo(moment._microseconds)
             : Unordered;
 
-    public override bool TryCompare(Meter meter, Value other, out int order)
+    public override bool TryCompare(Heap heap, Value other, out int order)
     {
         order = 0;
         if (other.Ref is not DateTimeObject moment)
             return false;
         bool isSameZone = ZoneObject.AreSame(_zone, moment._zone);
-        ChargeForOffsets(meter, isSameZone ? 0 : 1);
-        moment.ChargeForOffsets(meter, isSameZone ? 0 : 1);
+        ChargeForOffsets(heap.Meter, isSameZone ? 0 : 1);
+        moment.ChargeForOffsets(heap.Meter, isSameZone ? 0 : 1);
         if (!isSameZone && moment.Offset.HasValue != Offset.HasValue)
             throw ProgramErrors.Type("can't compare offset-naive and offset-aware datetimes");
         order = isSameZone ? _microseconds.CompareTo(moment._microseconds) : Utc.CompareTo(moment.Utc);

@@ -77,7 +77,7 @@ internal static class FieldTuple
         text.Append(prefix);
         text.Append(
             item.Ref is BigIntegerObject { Size: <= MaxShownBytes } big
-                ? NumberText.Of(text.Meter, big.Number)
+                ? NumberText.Of(text.Heap.Meter, big.Number)
                 : item.ToString()
         );
     }
@@ -111,7 +111,7 @@ internal static class FieldTuple
                 (ref NativeCall call) =>
                 {
                     ReadOnlySpan<Value> items = call.Object<TupleObject>(0).Items;
-                    var text = new TextBuffer(call.Meter);
+                    var text = new TextBuffer(call.Heap);
                     text.Append(fullName);
                     for (int index = 0; index < names.Length; index++)
                     {

@@ -74,7 +74,7 @@ internal sealed class TimeDeltaObject : LibraryObject
         fields.Visit(ref _microseconds);
     }
 
-    public override bool TryHash(Meter meter, int seed, out long hash)
+    public override bool TryHash(Heap heap, int seed, out long hash)
     {
         hash = HashCode(Total);
         return true;
@@ -87,7 +87,7 @@ internal sealed class TimeDeltaObject : LibraryObject
         ) * 31
         + 17;
 
-    public override bool TryEquals(Meter meter, Value other, out bool equal)
+    public override bool TryEquals(Heap heap, Value other, out bool equal)
     {
         equal =
             other.Ref is TimeDeltaObject duration && duration._days == _days && duration._microseconds == _microseconds;
@@ -99,7 +99,7 @@ internal sealed class TimeDeltaObject : LibraryObject
         : _days != duration._days ? _days.CompareTo(duration._days)
         : _microseconds.CompareTo(duration._microseconds);
 
-    public override bool TryCompare(Meter meter, Value other, out int order)
+    public override bool TryCompare(Heap heap, Value other, out int order)
     {
         order = other.Ref is TimeDeltaObject duration ? CompareFreely(duration) : 0;
         return other.Ref is TimeDeltaObject;

@@ -84,7 +84,7 @@ internal static class TimeMembers
         string format = call.String(1);
         // The date that CPython uses for a time without one.
         var moment = new DateTimeObject(DayObject.DayOf(1900, 1, 1) * TimeDeltaObject.Day + clock.Microseconds);
-        return DateFormat.Write(call.Meter, format, moment, clock);
+        return DateFormat.Write(call.Heap, format, moment, clock);
     }
 
     private static Value Replace(ref NativeCall call)

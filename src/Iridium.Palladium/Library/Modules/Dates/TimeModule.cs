@@ -44,7 +44,7 @@ internal static class TimeModule
                     (ref NativeCall call) =>
                         call[0].IsNone
                             ? call.Defer("time_with_now", call.Function!, Clock)
-                            : DateFormat.Write(call.Meter, "%a %b %e %H:%M:%S %Y", Read(ref call, 0))
+                            : DateFormat.Write(call.Heap, "%a %b %e %H:%M:%S %Y", Read(ref call, 0))
                 },
                 {
                     "ctime",
@@ -52,7 +52,7 @@ internal static class TimeModule
                     (ref NativeCall call) =>
                         call[0].IsNone
                             ? call.Defer("time_with_clock", call.Function!, Clock)
-                            : DateFormat.Write(call.Meter, "%a %b %e %H:%M:%S %Y", WholeSeconds(call[0]))
+                            : DateFormat.Write(call.Heap, "%a %b %e %H:%M:%S %Y", WholeSeconds(call[0]))
                 },
                 { "struct_time", FieldTuple.TimeType },
                 { "timezone", 0 },
@@ -84,7 +84,7 @@ internal static class TimeModule
     private static Value Split(ref NativeCall call, string zone) =>
         call[0].IsNone
             ? call.Defer("time_with_clock", call.Function!, Clock)
-            : InZone(call.Meter, FieldTuple.Of(call.Meter, WholeSeconds(call[0]), 0), zone, 0);
+            : InZone(call.Heap, FieldTuple.Of(call.Meter, WholeSeconds(call[0]), 0), zone, 0);
 
     private static DateTimeObject WholeSeconds(Value timestamp) =>
         new(DateTimeMembers.FromTimestamp(timestamp.IsFloat ? Math.Floor(timestamp.Float) : timestamp));
@@ -94,7 +94,7 @@ internal static class TimeModule
         if (DateParser.Parse(ref call, 0, out string? zone) is not { } moment)
             return default;
         return InZone(
-            call.Meter,
+            call.Heap,
             FieldTuple.Of(call.Meter, moment, zone is null ? -1 : 0),
             zone,
             moment.Offset / TimeDeltaObject.Second
@@ -102,13 +102,13 @@ internal static class TimeModule
     }
 
     /// <summary>Two fields of a <c>struct_time</c> are not among its items.</summary>
-    private static TupleObject InZone(Meter meter, TupleObject parts, string? zone, long? offset)
+    private static TupleObject InZone(Heap heap, TupleObject parts, string? zone, long? offset)
     {
-        parts.Attributes = new DictObject(meter);
+        parts.Attributes = new DictObject(heap);
         if (zone is not null)
-            parts.Attributes.Set(meter, "tm_zone", zone);
+            parts.Attributes.Set(heap, "tm_zone", zone);
         if (offset is not null)
-            parts.Attributes.Set(meter, "tm_gmtoff", offset.Value);
+            parts.Attributes.Set(heap, "tm_gmtoff", offset.Value);
         return parts;
     }
 
@@ -144,5 +144,5 @@ internal static class TimeModule
     private static Value Format(ref NativeCall call) =>
         call[1].IsNone
             ? call.Defer("time_format_now", call.Function!, Clock, call[0])
-            : DateFormat.Write(call.Meter, call.String(0), Read(ref call, 1));
+            : DateFormat.Write(call.Heap, call.String(0), Read(ref call, 1));
 }

@@ -53,13 +53,13 @@ internal sealed class TimeObject : LibraryObject
         fields.Visit(ref _isSecond);
     }
 
-    public override bool TryHash(Meter meter, int seed, out long hash)
+    public override bool TryHash(Heap heap, int seed, out long hash)
     {
         hash = _microseconds - (Offset ?? 0);
         return true;
     }
 
-    public override bool TryEquals(Meter meter, Value other, out bool equal)
+    public override bool TryEquals(Heap heap, Value other, out bool equal)
     {
         equal =
             other.Ref is TimeObject clock
@@ -72,7 +72,7 @@ internal sealed class TimeObject : LibraryObject
         return true;
     }
 
-    public override bool TryCompare(Meter meter, Value other, out int order)
+    public override bool TryCompare(Heap heap, Value other, out int order)
     {
         order = 0;
         if (other.Ref is not TimeObject clock)

@@ -26,10 +26,10 @@ internal static class ZoneInfoModule
 
     private static Value FindAll(ref NativeCall call)
     {
-        var names = new SetObject(call.Meter);
+        var names = new SetObject(call.Heap);
         call.Work(2 * DateTimeZoneProviders.Tzdb.Ids.Count);
         foreach (string name in DateTimeZoneProviders.Tzdb.Ids)
-            names.TryAdd(call.Meter, name);
+            names.TryAdd(call.Heap, name);
         return names;
     }
 }

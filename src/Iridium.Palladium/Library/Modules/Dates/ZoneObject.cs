@@ -83,13 +83,13 @@ internal sealed class FixedZone : ZoneObject
         fields.Visit(ref _name);
     }
 
-    public override bool TryHash(Meter meter, int seed, out long hash)
+    public override bool TryHash(Heap heap, int seed, out long hash)
     {
         hash = PlainData.HashInteger(_offset);
         return true;
     }
 
-    public override bool TryEquals(Meter meter, Value other, out bool equal)
+    public override bool TryEquals(Heap heap, Value other, out bool equal)
     {
         equal = other.Ref is FixedZone zone && zone._offset == _offset;
         return true;
@@ -136,13 +136,13 @@ internal sealed class RegionZone : ZoneObject
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _key);
 
-    public override bool TryHash(Meter meter, int seed, out long hash)
+    public override bool TryHash(Heap heap, int seed, out long hash)
     {
         hash = PlainData.HashString(Key, seed);
         return true;
     }
 
-    public override bool TryEquals(Meter meter, Value other, out bool equal)
+    public override bool TryEquals(Heap heap, Value other, out bool equal)
     {
         equal = other.Ref is RegionZone zone && zone.Key == Key;
         return true;

@@ -121,8 +121,8 @@ internal static class ContextMembers
             },
             { "Etiny", "self, /", (ref NativeCall call) => Self(ref call).Emin - Self(ref call).Precision + 1 },
             { "Etop", "self, /", (ref NativeCall call) => Self(ref call).Emax - Self(ref call).Precision + 1 },
-            { "__copy__", "self, /", (ref NativeCall call) => Self(ref call).Copy(call.Meter) },
-            { "copy", "self, /", (ref NativeCall call) => Self(ref call).Copy(call.Meter) },
+            { "__copy__", "self, /", (ref NativeCall call) => Self(ref call).Copy(call.Heap) },
+            { "copy", "self, /", (ref NativeCall call) => Self(ref call).Copy(call.Heap) },
             { "clear_flags", "self, /", (ref NativeCall call) => Clear(Self(ref call).Flags) },
             { "clear_traps", "self, /", (ref NativeCall call) => Clear(Self(ref call).Traps) },
         };
@@ -160,14 +160,14 @@ internal static class ContextMembers
                 index < call.Count && call.Has(index) ? DecimalMembers.Other(ref call, index) : Value.None;
         var inner = new NativeCall(call.Machine, arguments, method);
         DecimalContext outer = DecimalMembers.Context(ref call);
-        call.Meter.Heap.ArithmeticContext = Self(ref call);
+        call.Heap.ArithmeticContext = Self(ref call);
         try
         {
             return method.Code(ref inner);
         }
         finally
         {
-            call.Meter.Heap.ArithmeticContext = outer;
+            call.Heap.ArithmeticContext = outer;
         }
     }
 

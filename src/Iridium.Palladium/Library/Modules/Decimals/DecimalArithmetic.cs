@@ -68,7 +68,7 @@ internal static class DecimalArithmetic
             : Add(context, left, right.IsNan ? right : right.WithSign(!right.IsNegative));
 
     [ChargedByCaller("The operands, with DecimalObject.Charge.")]
-    public static DecimalObject Multiply(Meter meter, DecimalContext context, DecimalObject left, DecimalObject right)
+    public static DecimalObject Multiply(Heap heap, DecimalContext context, DecimalObject left, DecimalObject right)
     {
         if (SmallDecimals.Multiply(left, right) is { } exact)
             return context.Finish(exact);
@@ -82,14 +82,14 @@ internal static class DecimalArithmetic
         return context.Finish(
             new DecimalObject(
                 isNegative,
-                IntegerArithmetic.Multiply(meter, left.Digits, right.Digits),
+                IntegerArithmetic.Multiply(heap.Meter, left.Digits, right.Digits),
                 left.Exponent + right.Exponent
             )
         );
     }
 
     [ChargedByCaller("The operands, with DecimalObject.Charge.")]
-    public static DecimalObject Divide(Meter meter, DecimalContext context, DecimalObject left, DecimalObject right)
+    public static DecimalObject Divide(Heap heap, DecimalContext context, DecimalObject left, DecimalObject right)
     {
         if (SmallDecimals.Divide(left, right) is { } exact)
             return context.Finish(exact);
@@ -112,10 +112,10 @@ internal static class DecimalArithmetic
             return context.Finish(new DecimalObject(isNegative, 0, ideal));
         long shift =
             PowersOfTen.CountDigits(right.Digits) - PowersOfTen.CountDigits(left.Digits) + context.Precision + 1;
-        PowersOfTen.Charge(meter, context.Precision);
+        PowersOfTen.Charge(heap.Meter, context.Precision);
         BigInteger above = shift > 0 ? left.Digits * PowersOfTen.Of(shift) : left.Digits;
         BigInteger below = shift < 0 ? right.Digits * PowersOfTen.Of(-shift) : right.Digits;
-        (BigInteger quotient, BigInteger rest) = IntegerArithmetic.Divide(meter, above, below);
+        (BigInteger quotient, BigInteger rest) = IntegerArithmetic.Divide(heap.Meter, above, below);
         long exponent = ideal - shift;
         if (!rest.IsZero)
         {

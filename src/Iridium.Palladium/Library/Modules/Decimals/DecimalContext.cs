@@ -34,19 +34,19 @@ internal sealed class DecimalContext : LibraryObject
     public DecimalContext()
         : base(Type) { }
 
-    public DecimalContext(Meter meter)
+    public DecimalContext(Heap heap)
         : base(Type)
     {
-        Meter = meter;
-        meter.Work(20);
-        meter.Take(1000);
-        _flags = new DictObject(meter);
-        _traps = new DictObject(meter);
+        Meter = heap.Meter;
+        heap.Meter.Work(20);
+        heap.Meter.Take(1000);
+        _flags = new DictObject(heap);
+        _traps = new DictObject(heap);
         foreach (string name in DecimalSignals.Names)
         {
-            _flags.TrySet(meter, DecimalSignals.Types[name], false);
+            _flags.TrySet(heap, DecimalSignals.Types[name], false);
             _traps.TrySet(
-                meter,
+                heap,
                 DecimalSignals.Types[name],
                 name is "InvalidOperation" or "DivisionByZero" or "Overflow"
             );
@@ -129,9 +129,9 @@ internal sealed class DecimalContext : LibraryObject
         fields.Visit(ref _traps);
     }
 
-    public DecimalContext Copy(Meter meter)
+    public DecimalContext Copy(Heap heap)
     {
-        var copy = new DecimalContext(meter)
+        var copy = new DecimalContext(heap)
         {
             Precision = _precision,
             Rounding = Rounding,

@@ -12,7 +12,7 @@ internal static class DecimalFunctions
     private const int Guard = 12;
 
     [ChargedByCaller("The operand, with DecimalObject.Charge.")]
-    public static DecimalObject Sqrt(Meter meter, DecimalContext context, DecimalObject number)
+    public static DecimalObject Sqrt(Heap heap, DecimalContext context, DecimalObject number)
     {
         if (DecimalArithmetic.FindSpecial(context, number) is { } special)
             return special;
@@ -22,7 +22,7 @@ internal static class DecimalFunctions
             return context.Invalid();
         if (!number.IsFinite)
             return number;
-        long precision = ChargePrecision(meter, context.Precision);
+        long precision = ChargePrecision(heap.Meter, context.Precision);
         long ideal = number.Exponent >> 1;
         long exponent = ideal - precision - 1;
         exponent = Math.Min(exponent, ideal - precision - 1 + PowersOfTen.CountDigits(number.Digits) / 2);
@@ -39,7 +39,7 @@ internal static class DecimalFunctions
     }
 
     [ChargedByCaller("The operand, with DecimalObject.Charge.")]
-    public static DecimalObject Exp(Meter meter, DecimalContext context, DecimalObject number)
+    public static DecimalObject Exp(Heap heap, DecimalContext context, DecimalObject number)
     {
         if (DecimalArithmetic.FindSpecial(context, number) is { } special)
             return special;
@@ -56,37 +56,37 @@ internal static class DecimalFunctions
                     : new DecimalObject(false, 1, 10 * DecimalContext.MaxExponent)
             );
         }
-        int places = (int)ChargeSeries(meter, context.Precision) + Guard;
+        int places = (int)ChargeSeries(heap.Meter, context.Precision) + Guard;
         return FinishHalfEven(context, ExpFixed(ToFixed(number, places + 10), places + 10, places));
     }
 
     [ChargedByCaller("The operand, with DecimalObject.Charge.")]
-    public static DecimalObject Ln(Meter meter, DecimalContext context, DecimalObject number)
+    public static DecimalObject Ln(Heap heap, DecimalContext context, DecimalObject number)
     {
         if (FindLogarithm(context, number) is { } special)
             return special;
         if (DecimalObject.Compare(number, new DecimalObject(false, 1, 0)) == 0)
             return new DecimalObject(false, 0, 0);
-        int places = LogarithmPlaces(meter, context, number);
+        int places = LogarithmPlaces(heap.Meter, context, number);
         return FinishHalfEven(context, FromFixed(LnFixed(number, places), places));
     }
 
     [ChargedByCaller("The operand, with DecimalObject.Charge.")]
-    public static DecimalObject Log10(Meter meter, DecimalContext context, DecimalObject number)
+    public static DecimalObject Log10(Heap heap, DecimalContext context, DecimalObject number)
     {
         if (FindLogarithm(context, number) is { } special)
             return special;
         (BigInteger digits, long exponent) = DecimalArithmetic.Strip(number.Digits, number.Exponent, long.MaxValue);
         if (digits.IsOne)
             return context.Finish(new DecimalObject(exponent < 0, Math.Abs(exponent), 0));
-        int places = LogarithmPlaces(meter, context, number);
+        int places = LogarithmPlaces(heap.Meter, context, number);
         BigInteger result =
             LnFixed(number, places) * PowersOfTen.Of(places) / LnFixed(new DecimalObject(false, 10, 0), places);
         return FinishHalfEven(context, FromFixed(result, places));
     }
 
     [ChargedByCaller("The operands, with DecimalObject.Charge.")]
-    public static DecimalObject Power(Meter meter, DecimalContext context, DecimalObject number, DecimalObject exponent)
+    public static DecimalObject Power(Heap heap, DecimalContext context, DecimalObject number, DecimalObject exponent)
     {
         if (DecimalArithmetic.FindSpecial(context, number, exponent) is { } special)
             return special;
@@ -98,7 +98,7 @@ internal static class DecimalFunctions
         BigInteger whole =
             !isInteger || exponent.Adjusted > 18 ? 0
             : exponent.Exponent >= 0 ? exponent.Digits * PowersOfTen.Of(exponent.Exponent)
-            : exponent.Digits / PowersOfTen.Of(meter, -exponent.Exponent);
+            : exponent.Digits / PowersOfTen.Of(heap.Meter, -exponent.Exponent);
         bool isNegative = number.IsNegative && isInteger && !whole.IsEven;
         if (number.IsNegative && !isInteger && !number.IsZero)
             return context.Invalid();
@@ -116,14 +116,14 @@ internal static class DecimalFunctions
                 : new DecimalObject(false, 0, 0);
         bool hasSizeOne = order == 0 && size.Exponent == 0;
         if (isInteger && (hasSizeOne || exponent.Adjusted < 6))
-            return PowerOfInteger(meter, context, number, (int)(whole % 1_000_000), exponent.IsNegative);
-        int places = (int)ChargeSeries(meter, context.Precision) + Guard;
+            return PowerOfInteger(heap, context, number, (int)(whole % 1_000_000), exponent.IsNegative);
+        int places = (int)ChargeSeries(heap.Meter, context.Precision) + Guard;
         int more = places + (int)Math.Clamp(exponent.Adjusted, 0, 30) + 10;
         BigInteger product = LnFixed(size, more) * (exponent.IsNegative ? -exponent.Digits : exponent.Digits);
         product =
             exponent.Exponent >= 0
                 ? product * PowersOfTen.Of(Math.Min(exponent.Exponent, 40))
-                : product / PowersOfTen.Of(meter, -exponent.Exponent);
+                : product / PowersOfTen.Of(heap.Meter, -exponent.Exponent);
         if (BigInteger.Abs(product) > PowersOfTen.Of(more + 8))
             return context.Finish(new DecimalObject(isNegative, 1, product.Sign * 10 * DecimalContext.MaxExponent));
         // Without the last guard digits, so that an exact result such as 4 ** 0.5 is not rounded down from just below.
@@ -138,7 +138,7 @@ internal static class DecimalFunctions
     /// </summary>
     [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     private static DecimalObject PowerOfInteger(
-        Meter meter,
+        Heap heap,
         DecimalContext context,
         DecimalObject number,
         int exponent,
@@ -150,18 +150,18 @@ internal static class DecimalFunctions
             !isInverse && number.SmallDigits > 0 && (long)number.DigitCount * exponent <= maxExactDigits;
         if (hasShortResult && Math.Abs(number.Exponent) <= DecimalObject.MaxExponent)
         {
-            meter.Work(8);
+            heap.Meter.Work(8);
             return context.Finish(
                 new DecimalObject(
                     number.IsNegative && exponent % 2 == 1,
-                    IntegerArithmetic.Power(meter, number.SmallDigits, exponent),
+                    IntegerArithmetic.Power(heap.Meter, number.SmallDigits, exponent),
                     number.Exponent * exponent
                 )
             );
         }
-        var work = new DecimalContext(meter)
+        var work = new DecimalContext(heap)
         {
-            Precision = ChargePrecision(meter, context.Precision) + Guard,
+            Precision = ChargePrecision(heap.Meter, context.Precision) + Guard,
             Emin = -10 * DecimalContext.MaxExponent,
             Emax = 10 * DecimalContext.MaxExponent,
         };
@@ -171,14 +171,14 @@ internal static class DecimalFunctions
         for (DecimalObject power = number; exponent > 0; exponent >>= 1)
         {
             if ((exponent & 1) != 0)
-                result = DecimalArithmetic.Multiply(meter, work, result, power);
+                result = DecimalArithmetic.Multiply(heap, work, result, power);
             if (exponent > 1)
-                power = DecimalArithmetic.Multiply(meter, work, power, power);
+                power = DecimalArithmetic.Multiply(heap, work, power, power);
         }
         if (!result.IsFinite)
             result = new DecimalObject(result.IsNegative, 1, work.Emax);
         if (isInverse)
-            return DecimalArithmetic.Divide(meter, context, new DecimalObject(false, 1, 0), result);
+            return DecimalArithmetic.Divide(heap, context, new DecimalObject(false, 1, 0), result);
         return context.Finish(result);
     }
 

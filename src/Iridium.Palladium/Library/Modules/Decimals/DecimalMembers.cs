@@ -8,13 +8,13 @@ namespace Iridium.Palladium.Library.Modules.Decimals;
 internal static class DecimalMembers
 {
     private delegate DecimalObject Operation(
-        Meter meter,
+        Heap heap,
         DecimalContext context,
         DecimalObject left,
         DecimalObject right
     );
 
-    private delegate DecimalObject Function(Meter meter, DecimalContext context, DecimalObject number);
+    private delegate DecimalObject Function(Heap heap, DecimalContext context, DecimalObject number);
 
     public static MemberTable Table { get; } = Make();
 
@@ -27,23 +27,23 @@ internal static class DecimalMembers
                 "__repr__",
                 "self, /",
                 (ref NativeCall call) =>
-                    call.Meter.Interpolate($"Decimal('{DecimalText.Of(call.Meter, ChargedSelf(ref call))}')")
+                    call.Meter.Interpolate($"Decimal('{DecimalText.Of(call.Heap, ChargedSelf(ref call))}')")
             },
             {
                 "__str__",
                 "self, /",
-                (ref NativeCall call) => call.NewString(DecimalText.Of(call.Meter, ChargedSelf(ref call)))
+                (ref NativeCall call) => call.NewString(DecimalText.Of(call.Heap, ChargedSelf(ref call)))
             },
             {
                 "__format__",
                 "self, format_spec, /",
                 (ref NativeCall call) =>
-                    DecimalText.Format(call.Meter, Context(ref call), ChargedSelf(ref call), call.String(1))
+                    DecimalText.Format(call.Heap, Context(ref call), ChargedSelf(ref call), call.String(1))
             },
             {
                 "to_eng_string",
                 "self, context=None",
-                (ref NativeCall call) => call.NewString(DecimalText.Of(call.Meter, ChargedSelf(ref call), true))
+                (ref NativeCall call) => call.NewString(DecimalText.Of(call.Heap, ChargedSelf(ref call), true))
             },
             { "__bool__", "self, /", (ref NativeCall call) => !ChargedSelf(ref call).IsZero },
             {
@@ -67,11 +67,11 @@ internal static class DecimalMembers
                 (ref NativeCall call) => ToInteger(ChargedExpansion(ref call), DecimalRounding.Ceiling)
             },
             { "__round__", "self, n=None, /", Round },
-            { "__float__", "self, /", (ref NativeCall call) => ToFloat(call.Meter, ChargedSelf(ref call)) },
+            { "__float__", "self, /", (ref NativeCall call) => ToFloat(call.Heap, ChargedSelf(ref call)) },
             {
                 "__complex__",
                 "self, /",
-                (ref NativeCall call) => new ComplexObject(ToFloat(call.Meter, ChargedSelf(ref call)))
+                (ref NativeCall call) => new ComplexObject(ToFloat(call.Heap, ChargedSelf(ref call)))
             },
             { "__neg__", "self, /", Of((_, context, number) => Signed(context, number, !number.IsNegative)) },
             { "__pos__", "self, /", Of((_, context, number) => Signed(context, number, number.IsNegative)) },
@@ -181,11 +181,11 @@ internal static class DecimalMembers
         AddOperator(table, "sub", (_, context, left, right) => DecimalArithmetic.Subtract(context, left, right));
         AddOperator(table, "mul", DecimalArithmetic.Multiply);
         AddDivision(table, "truediv", "DivisionByZero", DecimalArithmetic.Divide);
-        AddDivision(table, "floordiv", "DivisionByZero", (meter, context, left, right) =>
-            DecimalArithmetic.IntegerDivide(meter, context, left, right, wantsRest: false).Quotient
+        AddDivision(table, "floordiv", "DivisionByZero", (heap, context, left, right) =>
+            DecimalArithmetic.IntegerDivide(heap.Meter, context, left, right, wantsRest: false).Quotient
         );
-        AddDivision(table, "mod", "InvalidOperation", (meter, context, left, right) =>
-            DecimalArithmetic.IntegerDivide(meter, context, left, right, wantsQuotient: false).Remainder
+        AddDivision(table, "mod", "InvalidOperation", (heap, context, left, right) =>
+            DecimalArithmetic.IntegerDivide(heap.Meter, context, left, right, wantsQuotient: false).Remainder
         );
         table.AddClassMethod("from_float", "cls, f, /", (ref NativeCall call) => DecimalObject.Of(call[1]) is { } number
                 ? call[0].Ref == number.Class
@@ -197,8 +197,8 @@ internal static class DecimalMembers
 
     /// <summary>Returns the program's current context.</summary>
     public static DecimalContext Context(ref NativeCall call) =>
-        call.Meter.Heap.ArithmeticContext as DecimalContext
-        ?? (DecimalContext)(call.Meter.Heap.ArithmeticContext = DecimalModule.NewContext(call.Machine));
+        call.Heap.ArithmeticContext as DecimalContext
+        ?? (DecimalContext)(call.Heap.ArithmeticContext = DecimalModule.NewContext(call.Machine));
 
     private static DecimalObject ChargedSelf(ref NativeCall call) => call.Object<DecimalObject>(0).Charge(call.Meter);
 
@@ -206,7 +206,7 @@ internal static class DecimalMembers
     {
         table.Add($"__{name}__", "self, other, /", (ref NativeCall call) =>
             Operand(call.Meter, call[1]) is { } other
-                ? Charged(ref call, operation(call.Meter, Context(ref call), ChargedSelf(ref call), other))
+                ? Charged(ref call, operation(call.Heap, Context(ref call), ChargedSelf(ref call), other))
                 : SingletonObject.NotImplemented
         );
         table.Add($"__r{name}__", "self, other, /", Reflected(operation));
@@ -245,14 +245,14 @@ internal static class DecimalMembers
                 if (isTrapped)
                     return default;
             }
-            return Charged(ref call, operation(call.Meter, context, left, right));
+            return Charged(ref call, operation(call.Heap, context, left, right));
         }
     }
 
     private static Native Reflected(Operation operation) =>
         (ref NativeCall call) =>
             Operand(call.Meter, call[1]) is { } other
-                ? Charged(ref call, operation(call.Meter, Context(ref call), other, ChargedSelf(ref call)))
+                ? Charged(ref call, operation(call.Heap, Context(ref call), other, ChargedSelf(ref call)))
                 : SingletonObject.NotImplemented;
 
     /// <summary>Charges for a new number, and for the object that holds its digits.</summary>
@@ -282,13 +282,13 @@ internal static class DecimalMembers
 
     private static Native Of(Function function) =>
         (ref NativeCall call) =>
-            Charged(ref call, function(call.Meter, ContextArgument(ref call, call.Count - 1), ChargedSelf(ref call)));
+            Charged(ref call, function(call.Heap, ContextArgument(ref call, call.Count - 1), ChargedSelf(ref call)));
 
     private static Native Between(Operation operation) =>
         (ref NativeCall call) =>
             Charged(
                 ref call,
-                operation(call.Meter, ContextArgument(ref call, 2), ChargedSelf(ref call), Other(ref call, 1))
+                operation(call.Heap, ContextArgument(ref call, 2), ChargedSelf(ref call), Other(ref call, 1))
             );
 
     /// <summary>Returns the context argument, or the current context.</summary>
@@ -348,7 +348,7 @@ internal static class DecimalMembers
     }
 
     [ChargedByCaller("The operand, with DecimalObject.Charge.")]
-    private static double ToFloat(Meter meter, DecimalObject number)
+    private static double ToFloat(Heap heap, DecimalObject number)
     {
         if (SmallDecimals.HasExactDigits(number))
             return SmallDecimals.ToFloat(number);
@@ -357,7 +357,7 @@ internal static class DecimalMembers
         if (number.IsNan)
             return Math.CopySign(double.NaN, number.IsNegative ? -1 : 1);
         return double.Parse(
-            DecimalText.Of(meter, number).Replace("Infinity", "∞"),
+            DecimalText.Of(heap, number).Replace("Infinity", "∞"),
             System.Globalization.NumberStyles.Float,
             Numbers
         );
@@ -375,17 +375,17 @@ internal static class DecimalMembers
         ?? context.Finish(number.WithSign(isNegative && (!number.IsZero || context.Rounding == DecimalRounding.Floor)));
 
     [ChargedByCaller("The operand, with DecimalObject.Charge.")]
-    private static DecimalObject Magnitude(Meter meter, DecimalContext context, DecimalObject number)
+    private static DecimalObject Magnitude(Heap heap, DecimalContext context, DecimalObject number)
     {
         if (number.IsZero)
-            return DecimalArithmetic.Divide(meter, context, new DecimalObject(true, 1, 0), number.WithSign(false));
+            return DecimalArithmetic.Divide(heap, context, new DecimalObject(true, 1, 0), number.WithSign(false));
         return number.IsFinite
             ? new DecimalObject(number.Adjusted < 0, Math.Abs(number.Adjusted), 0)
             : number.WithSign(false);
     }
 
     [ChargedByCaller("The operands, with DecimalObject.Charge.")]
-    private static DecimalObject Scale(Meter meter, DecimalContext context, DecimalObject number, DecimalObject power)
+    private static DecimalObject Scale(Heap heap, DecimalContext context, DecimalObject number, DecimalObject power)
     {
         if (DecimalArithmetic.FindSpecial(context, number, power) is { } special)
             return special;
@@ -446,7 +446,7 @@ internal static class DecimalMembers
     }
 
     [ChargedByCaller("The operand, with DecimalObject.Charge.")]
-    private static DecimalObject Normalize(Meter meter, DecimalContext context, DecimalObject number)
+    private static DecimalObject Normalize(Heap heap, DecimalContext context, DecimalObject number)
     {
         number = context.Finish(number);
         if (!number.IsFinite)
@@ -478,7 +478,7 @@ internal static class DecimalMembers
         if (call[2].IsNone)
             return Charged(
                 ref call,
-                DecimalFunctions.Power(call.Meter, Context(ref call), ChargedSelf(ref call), exponent)
+                DecimalFunctions.Power(call.Heap, Context(ref call), ChargedSelf(ref call), exponent)
             );
         if (Operand(call.Meter, call[2]) is not { } modulus)
             return SingletonObject.NotImplemented;
@@ -542,14 +542,14 @@ internal static class DecimalMembers
 
     [ChargedByCaller("The operands, with DecimalObject.Charge.")]
     private static DecimalObject RemainderNear(
-        Meter meter,
+        Heap heap,
         DecimalContext context,
         DecimalObject left,
         DecimalObject right
     )
     {
         DecimalObject rest = DecimalArithmetic
-            .IntegerDivide(meter, context, left, right, wantsQuotient: false)
+            .IntegerDivide(heap.Meter, context, left, right, wantsQuotient: false)
             .Remainder;
         if (!rest.IsFinite || !right.IsFinite)
             return rest;
@@ -558,7 +558,8 @@ internal static class DecimalMembers
             DecimalArithmetic.Add(context, rest, rest).WithSign(false),
             size.WithSign(false)
         );
-        bool isOdd = half == 0 && !DecimalArithmetic.IntegerDivide(meter, context, left, right).Quotient.Digits.IsEven;
+        bool isOdd =
+            half == 0 && !DecimalArithmetic.IntegerDivide(heap.Meter, context, left, right).Quotient.Digits.IsEven;
         return half > 0 || isOdd ? DecimalArithmetic.Subtract(context, rest, size) : rest;
     }
 
@@ -570,7 +571,7 @@ internal static class DecimalMembers
         {
             return DecimalArithmetic.Add(
                 ContextArgument(ref call, 3),
-                DecimalArithmetic.Multiply(call.Meter, ContextArgument(ref call, 3), self, other),
+                DecimalArithmetic.Multiply(call.Heap, ContextArgument(ref call, 3), self, other),
                 Other(ref call, 2)
             );
         }

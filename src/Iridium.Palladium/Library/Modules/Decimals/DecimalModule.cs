@@ -9,8 +9,8 @@ internal static class DecimalModule
 
     /// <summary>Creates a context from <c>DefaultContext</c>, which the program might have changed.</summary>
     public static DecimalContext NewContext(ValueMachine machine) =>
-        (machine.Singletons?.Get("DefaultContext").Ref as DecimalContext)?.Copy(machine.Meter)
-        ?? new DecimalContext(machine.Meter);
+        (machine.Singletons?.Get("DefaultContext").Ref as DecimalContext)?.Copy(machine.Heap)
+        ?? new DecimalContext(machine.Heap);
 
     [Bounded("It builds a static table.")]
     private static NativeModule Make()
@@ -23,13 +23,13 @@ internal static class DecimalModule
             { "getcontext", "", (ref NativeCall call) => DecimalMembers.Context(ref call) },
             { "setcontext", "context, /", SetContext },
             { "localcontext", "ctx=None, **kwargs", (ref NativeCall call) => LocalContext.Make(ref call) },
-            { "DefaultContext", (ref NativeCall call) => new DecimalContext(call.Meter) },
-            { "ExtendedContext", (ref NativeCall call) => NineDigits(call.Meter, DecimalRounding.HalfEven) },
+            { "DefaultContext", (ref NativeCall call) => new DecimalContext(call.Heap) },
+            { "ExtendedContext", (ref NativeCall call) => NineDigits(call.Heap, DecimalRounding.HalfEven) },
             {
                 "BasicContext",
                 (ref NativeCall call) =>
                     NineDigits(
-                        call.Meter,
+                        call.Heap,
                         DecimalRounding.HalfUp,
                         "Clamped",
                         "InvalidOperation",
@@ -63,9 +63,9 @@ internal static class DecimalModule
     }
 
     [Bounded("There are nine signals.")]
-    private static DecimalContext NineDigits(Meter meter, DecimalRounding rounding, params string[] traps)
+    private static DecimalContext NineDigits(Heap heap, DecimalRounding rounding, params string[] traps)
     {
-        var context = new DecimalContext(meter) { Precision = 9, Rounding = rounding };
+        var context = new DecimalContext(heap) { Precision = 9, Rounding = rounding };
         foreach (string name in DecimalSignals.Names)
             DecimalContext.Set(context.Traps, name, traps.Contains(name));
         return context;
@@ -76,8 +76,8 @@ internal static class DecimalModule
         var context = call.Object<DecimalContext>(0);
         foreach (string template in (ReadOnlySpan<string>)["DefaultContext", "ExtendedContext", "BasicContext"])
             if (call.Machine.Singletons?.Get(template).Ref == context)
-                context = context.Copy(call.Meter);
-        call.Meter.Heap.ArithmeticContext = context;
+                context = context.Copy(call.Heap);
+        call.Heap.ArithmeticContext = context;
         return Value.None;
     }
 }

@@ -196,7 +196,7 @@ internal sealed class DecimalObject : LibraryObject
     }
 
     [Prepaid("Charge covers one pass over the digits, and the other operands are single words.")]
-    public override bool TryHash(Meter meter, int seed, out long hash)
+    public override bool TryHash(Heap heap, int seed, out long hash)
     {
         // The same as that of an equal int or float.
         if (Kind == DecimalKind.SignalingNan)
@@ -204,7 +204,7 @@ internal sealed class DecimalObject : LibraryObject
         if (!IsFinite)
         {
             hash =
-                IsNan ? PlainData.HashIdentity(meter, this)
+                IsNan ? PlainData.HashIdentity(heap, this)
                 : IsNegative ? -314159
                 : 314159;
             return true;
@@ -213,7 +213,7 @@ internal sealed class DecimalObject : LibraryObject
         {
             const ulong modulus = (1UL << 61) - 1,
                 tenth = 2_075_258_708_292_324_556;
-            meter.Work(1 - Exponent);
+            heap.Meter.Work(1 - Exponent);
             ulong residue = (ulong)SmallDigits;
             for (long place = Exponent; place < 0; place++)
                 residue = (ulong)((UInt128)residue * tenth % modulus);
@@ -221,28 +221,28 @@ internal sealed class DecimalObject : LibraryObject
             return true;
         }
         BigInteger power = IntegerArithmetic.Power(
-            meter,
+            heap.Meter,
             10,
             Exponent >= 0 ? Exponent : Modulus - 1 - -Exponent % (Modulus - 1),
             Modulus
         );
-        var result = (long)(Charge(meter).Digits % Modulus * power % Modulus);
+        var result = (long)(Charge(heap.Meter).Digits % Modulus * power % Modulus);
         hash = PlainData.HashInteger(IsNegative ? -result : result);
         return true;
     }
 
-    public override bool TryEquals(Meter meter, Value other, out bool equal)
+    public override bool TryEquals(Heap heap, Value other, out bool equal)
     {
         if (other.Ref is ComplexObject { Number.Imaginary: 0 } complex)
             other = complex.Number.Real;
         if (other.IsFloat)
-            DecimalContext.Set(ContextOf(meter).Flags, "FloatOperation", true);
-        if (
+            DecimalContext.Set(ContextOf(heap).Flags, "FloatOperation", true);
+        bool hasSignalingNan =
             Kind == DecimalKind.SignalingNan && Of(other) is not null
-            || other.Ref is DecimalObject { Kind: DecimalKind.SignalingNan }
-        )
-            ContextOf(meter).Signal("InvalidOperation");
-        equal = Of(other) is { } number && Compare(Charge(meter), number.Charge(meter)) == 0;
+            || other.Ref is DecimalObject { Kind: DecimalKind.SignalingNan };
+        if (hasSignalingNan)
+            ContextOf(heap).Signal("InvalidOperation");
+        equal = Of(other) is { } number && Compare(Charge(heap.Meter), number.Charge(heap.Meter)) == 0;
         return true;
     }
 
@@ -251,20 +251,19 @@ internal sealed class DecimalObject : LibraryObject
             ? first.CompareTo(second)
             : Unordered;
 
-    public override bool TryCompare(Meter meter, Value other, out int order)
+    public override bool TryCompare(Heap heap, Value other, out int order)
     {
         order = 0;
         if (Of(other) is not { } number)
             return false;
-        order = Compare(Charge(meter), number.Charge(meter));
+        order = Compare(Charge(heap.Meter), number.Charge(heap.Meter));
         if (other.IsFloat)
-            ContextOf(meter).Signal("FloatOperation");
+            ContextOf(heap).Signal("FloatOperation");
         if (order == 2)
-            ContextOf(meter).Signal("InvalidOperation");
+            ContextOf(heap).Signal("InvalidOperation");
         return true;
     }
 
-    private static DecimalContext ContextOf(Meter meter) =>
-        meter.Heap.ArithmeticContext as DecimalContext
-        ?? (DecimalContext)(meter.Heap.ArithmeticContext = new DecimalContext(meter));
+    private static DecimalContext ContextOf(Heap heap) =>
+        heap.ArithmeticContext as DecimalContext ?? (DecimalContext)(heap.ArithmeticContext = new DecimalContext(heap));
 }

@@ -20,10 +20,10 @@ internal static class DecimalText
         bool isNegative = rest.StartsWith('-');
         if (isNegative || rest.StartsWith('+'))
             rest = rest[1..];
-        if (
+        bool isInfinity =
             rest.Equals("inf", StringComparison.OrdinalIgnoreCase)
-            || rest.Equals("infinity", StringComparison.OrdinalIgnoreCase)
-        )
+            || rest.Equals("infinity", StringComparison.OrdinalIgnoreCase);
+        if (isInfinity)
             return new DecimalObject(isNegative, 0, 0, DecimalKind.Infinite);
         bool isSignaling = rest.StartsWith("s", StringComparison.OrdinalIgnoreCase);
         if (rest[(isSignaling ? 1 : 0)..].StartsWith("nan", StringComparison.OrdinalIgnoreCase))
@@ -83,18 +83,18 @@ internal static class DecimalText
     }
 
     /// <summary>Implements <c>str</c>.</summary>
-    /// <param name="meter">The meter to charge for long numbers.</param>
+    /// <param name="heap">The heap to charge for long numbers.</param>
     /// <param name="number">The number.</param>
     /// <param name="isEngineering">Whether the exponent must be a multiple of three.</param>
     [Prepaid("It makes a few copies of the digits, which cost far more to convert.")]
-    public static string Of(Meter meter, DecimalObject number, bool isEngineering = false)
+    public static string Of(Heap heap, DecimalObject number, bool isEngineering = false)
     {
         if (number is { SmallDigits: >= 0, Exponent: <= 0 and >= -6 })
-            return FormatSmall(meter, number, new FormatSpecification());
+            return FormatSmall(heap, number, new FormatSpecification());
         string sign = number.IsNegative ? "-" : "";
         if (!number.IsFinite)
-            return meter.Interpolate($"{sign}{Name(meter, number)}");
-        string digits = ChargedDigits(meter, number);
+            return heap.Meter.Interpolate($"{sign}{Name(heap.Meter, number)}");
+        string digits = ChargedDigits(heap.Meter, number);
         long left = number.Exponent + digits.Length;
         long point =
             number.Exponent <= 0 && left > -6 ? left
@@ -102,7 +102,7 @@ internal static class DecimalText
             : number.IsZero ? Remainder(left + 1) - 1
             : Remainder(left - 1) + 1;
         string text =
-            InsertPoint(meter, digits, point, out string fraction) + (fraction.Length > 0 ? "." + fraction : "");
+            InsertPoint(heap.Meter, digits, point, out string fraction) + (fraction.Length > 0 ? "." + fraction : "");
         return left == point
             ? sign + text
             : string.Create(
@@ -111,9 +111,9 @@ internal static class DecimalText
             );
     }
 
-    private static string FormatSmall(Meter meter, DecimalObject number, in FormatSpecification specification)
+    private static string FormatSmall(Heap heap, DecimalObject number, in FormatSpecification specification)
     {
-        var buffer = new TextBuffer(meter);
+        var buffer = new TextBuffer(heap);
         NumberText.AppendScaled(
             ref buffer,
             number.IsNegative,
@@ -126,12 +126,12 @@ internal static class DecimalText
 
     /// <summary>Implements <c>format</c>.</summary>
     [Prepaid("It makes a few copies of the digits and zeros, which cost far more to convert.")]
-    public static Value Format(Meter meter, DecimalContext context, DecimalObject number, string format)
+    public static Value Format(Heap heap, DecimalContext context, DecimalObject number, string format)
     {
         if (format.Length == 0)
-            return Of(meter, number);
+            return Of(heap, number);
         // A rejected format is quoted in an error that is then replaced.
-        meter.Work(format.Length / 4);
+        heap.Meter.Work(format.Length / 4);
         FormatSpecification specification = Read(format);
         char type = specification.Type == 0 ? 'G' : specification.Type;
         int precision = specification.Precision;
@@ -139,11 +139,11 @@ internal static class DecimalText
             specification is { Type: 'f', Precision: >= 0 and <= 18, DropsNegativeZero: false, IsAlternate: false }
             && SmallDecimals.Rescale(number, -precision, context.Rounding) is { } small
         )
-            return FormatSmall(meter, small, specification);
-        var buffer = new TextBuffer(meter);
+            return FormatSmall(heap, small, specification);
+        var buffer = new TextBuffer(heap);
         if (!number.IsFinite)
         {
-            string name = Name(meter, number) + (type == '%' ? "%" : "");
+            string name = Name(heap.Meter, number) + (type == '%' ? "%" : "");
             NumberText.AppendNumber(
                 ref buffer,
                 number.IsNegative,
@@ -161,7 +161,7 @@ internal static class DecimalText
         if (type == '%')
             number = new DecimalObject(number.IsNegative, number.Digits, number.Exponent + 2);
         bool isFixed = type is 'f' or 'F' or '%';
-        PowersOfTen.Charge(meter, precision + (isFixed ? Math.Abs(number.Exponent) : 0));
+        PowersOfTen.Charge(heap.Meter, precision + (isFixed ? Math.Abs(number.Exponent) : 0));
         if (precision >= 0 && isFixed)
             number = DecimalArithmetic.Rescale(number, -precision, context.Rounding);
         else if (precision >= 0)
@@ -173,7 +173,7 @@ internal static class DecimalText
             );
         if (number.IsZero && number.Exponent > 0 && isFixed)
             number = new DecimalObject(number.IsNegative, 0, 0);
-        string digits = ChargedDigits(meter, number);
+        string digits = ChargedDigits(heap.Meter, number);
         long left = number.Exponent + digits.Length;
         long point =
             isFixed ? left
@@ -182,7 +182,7 @@ internal static class DecimalText
                     : 1
             : number.Exponent <= 0 && left > -6 ? left
             : 1;
-        string whole = InsertPoint(meter, digits, point, out string fraction);
+        string whole = InsertPoint(heap.Meter, digits, point, out string fraction);
         string text = whole + (fraction.Length > 0 || specification.IsAlternate ? "." + fraction : "");
         long exponent = left - point;
         if (exponent != 0 || type is 'e' or 'E')

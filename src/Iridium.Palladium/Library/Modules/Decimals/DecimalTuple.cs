@@ -83,7 +83,7 @@ internal static class DecimalTuple
         TupleObject tuple = call.Object<TupleObject>(0);
         ReadOnlySpan<Value> digits = tuple[1].Ref is TupleObject places ? places.Items : [];
         call.Work(4L * digits.Length);
-        var text = new Formatting.TextBuffer(call.Meter);
+        var text = new Formatting.TextBuffer(call.Heap);
         FieldTuple.AppendItem(ref text, "DecimalTuple(sign=", tuple[0]);
         text.Append(", digits=(");
         for (int index = 0; index < digits.Length; index++)

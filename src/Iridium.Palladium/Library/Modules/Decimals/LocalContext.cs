@@ -22,7 +22,7 @@ internal sealed class LocalContext : LibraryObject
     {
         DecimalContext context = (
             call[0].IsNone ? DecimalMembers.Context(ref call) : call.Object<DecimalContext>(0)
-        ).Copy(call.Meter);
+        ).Copy(call.Heap);
         DictObject options = call.Object<DictObject>(1);
         for (int index = 0; index < options.End; index++)
             if (options.IsAt(index))
@@ -37,11 +37,11 @@ internal sealed class LocalContext : LibraryObject
     }
 
     /// <summary>Otherwise all later calls would silently compute with the aborted call's precision.</summary>
-    internal override void OnCallAborted(Meter meter) => Leave(meter);
+    internal override void OnCallAborted(Heap heap) => Leave(heap);
 
-    private void Leave(Meter meter)
+    private void Leave(Heap heap)
     {
-        meter.Heap.ArithmeticContext = _outer ?? meter.Heap.ArithmeticContext;
+        heap.ArithmeticContext = _outer ?? heap.ArithmeticContext;
         _outer = null;
     }
 
@@ -49,13 +49,13 @@ internal sealed class LocalContext : LibraryObject
     {
         LocalContext self = call.Object<LocalContext>(0);
         self._outer = DecimalMembers.Context(ref call);
-        call.Meter.Heap.ArithmeticContext = self._inner;
+        call.Heap.ArithmeticContext = self._inner;
         return self._inner!;
     }
 
     private static Value Exit(ref NativeCall call)
     {
-        call.Object<LocalContext>(0).Leave(call.Meter);
+        call.Object<LocalContext>(0).Leave(call.Heap);
         return false;
     }
 }

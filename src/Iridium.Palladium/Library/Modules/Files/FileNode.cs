@@ -42,10 +42,10 @@ internal sealed class FileNode() : LibraryObject(Type)
     public static FileNode NewFile(Meter meter, int permissions, double now) =>
         meter.TakeObject(new FileNode { Permissions = permissions, Modified = now });
 
-    public static FileNode NewDirectory(Meter meter, int permissions, double now)
+    public static FileNode NewDirectory(Heap heap, int permissions, double now)
     {
-        FileNode directory = NewFile(meter, permissions, now);
-        directory._entries = new DictObject(meter);
+        FileNode directory = NewFile(heap.Meter, permissions, now);
+        directory._entries = new DictObject(heap);
         return directory;
     }
 

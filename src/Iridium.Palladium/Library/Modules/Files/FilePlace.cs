@@ -108,18 +108,18 @@ internal sealed class FilePlace
             });
 
     /// <summary>Returns the names in a directory: the mounted ones in order, and then the others by age.</summary>
-    public ListObject List(Meter meter)
+    public ListObject List(Heap heap)
     {
-        var names = new ListObject(meter);
-        List<string> mounted = Mounted?.ListNames(meter) ?? [];
+        var names = new ListObject(heap.Meter);
+        List<string> mounted = Mounted?.ListNames(heap.Meter) ?? [];
         DictObject? written = Written?.Entries;
-        meter.Work(FuelPerName * ((long)mounted.Count + (written?.End ?? 0)));
+        heap.Meter.Work(FuelPerName * ((long)mounted.Count + (written?.End ?? 0)));
         foreach (string name in mounted)
-            names.Add(meter, meter.CopyString(name));
+            names.Add(heap, heap.Meter.CopyString(name));
         for (int index = 0; index < written?.End; index++)
         {
             if (written.IsAt(index) && Mounted?.Find(written.KeyAt(index).String!) is null)
-                names.Add(meter, written.KeyAt(index));
+                names.Add(heap, written.KeyAt(index));
         }
         return names;
     }
@@ -137,7 +137,7 @@ internal sealed class FilePlace
     /// <summary>Puts a node here, in place of any written one.</summary>
     public void Link(ValueMachine machine, FileNode node)
     {
-        Parent!.Materialize(machine).Entries!.Set(machine.Meter, machine.Meter.CopyString(Name), node);
+        Parent!.Materialize(machine).Entries!.Set(machine.Heap, machine.Meter.CopyString(Name), node);
         Written = node;
     }
 
@@ -165,7 +165,7 @@ internal sealed class FilePlace
             else
                 place.Link(
                     machine,
-                    FileNode.NewDirectory(machine.Meter, FileNode.DefaultDirectoryMode, MountedFile.Modified)
+                    FileNode.NewDirectory(machine.Heap, FileNode.DefaultDirectoryMode, MountedFile.Modified)
                 );
         }
         return Written!;

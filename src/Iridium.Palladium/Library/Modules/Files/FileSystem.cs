@@ -34,7 +34,7 @@ internal sealed class FileSystem() : LibraryObject(Type)
         if (Of(machine) is { } known)
             return known;
         FileSystem files = machine.Meter.TakeObject(new FileSystem());
-        files._root = FileNode.NewDirectory(machine.Meter, FileNode.DefaultDirectoryMode, MountedFile.Modified);
+        files._root = FileNode.NewDirectory(machine.Heap, FileNode.DefaultDirectoryMode, MountedFile.Modified);
         machine.AddSingleton(Key, files);
         return files;
     }
@@ -46,7 +46,7 @@ internal sealed class FileSystem() : LibraryObject(Type)
             return error;
         if (place.Exists)
             return FileError.Exists;
-        place.Link(machine, FileNode.NewDirectory(machine.Meter, permissions, now));
+        place.Link(machine, FileNode.NewDirectory(machine.Heap, permissions, now));
         return FileError.None;
     }
 

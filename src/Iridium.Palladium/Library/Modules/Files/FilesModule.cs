@@ -58,13 +58,13 @@ internal static class FilesModule
     /// <summary>Returns the mode, the inode number, the size and the time of the last change.</summary>
     /// <param name="path">The absolute path, which identifies what is mounted.</param>
     [Bounded("A path has at most FilePlace.MaxPathLength characters.")]
-    public static TupleObject StatusOf(Meter meter, FileNode? written, MountedFile? mounted, string? path)
+    public static TupleObject StatusOf(Heap heap, FileNode? written, MountedFile? mounted, string? path)
     {
         long number = mounted is null
-            ? PlainData.HashIdentity(meter, written!)
+            ? PlainData.HashIdentity(heap, written!)
             : PlainData.HashString(path!, 0) & long.MaxValue | 1L << 40;
         long size = written is null ? mounted!.Content.Length : written.Content.Length;
-        meter.Take(TupleObject.BytesFor(4));
+        heap.Meter.Take(TupleObject.BytesFor(4));
         return new TupleObject(ModeOf(written, mounted), number, size, written?.Modified ?? mounted!.ModifiedAt);
     }
 
@@ -89,7 +89,7 @@ internal static class FilesModule
     private static Value Status(ref NativeCall call) =>
         Find(ref call, out FilePlace place) is not FileError.None and var error
             ? FileErrors.Complete(ref call, error, call[0])
-            : StatusOf(call.Meter, place.Written, place.Mounted, place.Path(call.Meter));
+            : StatusOf(call.Heap, place.Written, place.Mounted, place.Path(call.Meter));
 
     /// <summary>Returns 0 for a path that does not exist.</summary>
     private static Value ModeOf(ref NativeCall call) =>
@@ -103,7 +103,7 @@ internal static class FilesModule
     private static Value List(ref NativeCall call) =>
         FindDirectory(ref call, out FilePlace place) is not FileError.None and var error
             ? FileErrors.Complete(ref call, error, call[0])
-            : place.List(call.Meter);
+            : place.List(call.Heap);
 
     private static Value MakeDirectory(ref NativeCall call)
     {

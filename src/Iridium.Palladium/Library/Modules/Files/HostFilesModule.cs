@@ -67,7 +67,7 @@ internal static class HostFilesModule
         var files = new ListObject(call.Meter);
         var directories = new ListObject(call.Meter);
         if (FileSystem.Of(call.Machine) is { } system)
-            directories.Add(call.Meter, new TupleObject("", system.Root));
+            directories.Add(call.Heap, new TupleObject("", system.Root));
         for (int next = 0; next < directories.Count; next++)
         {
             var directory = (TupleObject)directories[next].Ref!;
@@ -81,9 +81,9 @@ internal static class HostFilesModule
                 string path = call.Meter.Interpolate($"{directory[0].String!}/{entries.KeyAt(index).String!}");
                 call.Meter.Take(TupleObject.BytesFor(3));
                 if (node.Entries is null)
-                    files.Add(call.Meter, new TupleObject(path, (long)node.Content.Length, node.Modified));
+                    files.Add(call.Heap, new TupleObject(path, (long)node.Content.Length, node.Modified));
                 else
-                    directories.Add(call.Meter, new TupleObject(path, node));
+                    directories.Add(call.Heap, new TupleObject(path, node));
             }
         }
         return files;
@@ -108,7 +108,7 @@ internal static class HostFilesModule
         {
             // Resolving has stopped at the first directory that is missing.
             call.Work(1);
-            place.Link(call.Machine, FileNode.NewDirectory(call.Meter, FileNode.DefaultDirectoryMode, now));
+            place.Link(call.Machine, FileNode.NewDirectory(call.Heap, FileNode.DefaultDirectoryMode, now));
             error = FilePlace.Resolve(call.Machine, call.Meter, path, out place);
         }
         if (error == FileError.None && (place.IsDirectory || path[^1] == '/'))

@@ -195,7 +195,7 @@ internal sealed class OpenFile() : LibraryObject(Type)
         var file = call.Object<OpenFile>(0);
         return file.Attach(call.Machine) is not FileError.None and var error
             ? FileErrors.Complete(ref call, error)
-            : FilesModule.StatusOf(call.Meter, file._written, file._mounted, file._mountedPath);
+            : FilesModule.StatusOf(call.Heap, file._written, file._mounted, file._mountedPath);
     }
 
     public override void VisitFields(IFieldVisitor fields)

@@ -59,18 +59,18 @@ internal sealed class CacheLookup() : CallShortcut(Type)
     {
         if (!keywords.IsEmpty || _counts!.Items is not [{ IsInteger: true } hits, { IsInteger: true } misses])
             return default;
-        Meter meter = machine.Meter;
-        meter.Work(2);
+        Heap heap = machine.Heap;
+        heap.Meter.Work(2);
         var computes = _compute.Ref as TupleObject;
         bool isOwnKey = arguments is [{ IsInteger: true }] || arguments is [{ Ref: string }] && computes is not null;
-        Value key = isOwnKey ? arguments[0] : NewTuple(meter, arguments);
+        Value key = isOwnKey ? arguments[0] : NewTuple(heap.Meter, arguments);
         int index = _results!.FindFast(ref key);
-        if (index < -1 && !_results.TryFind(meter, key, out index))
+        if (index < -1 && !_results.TryFind(heap, key, out index))
             return default;
         if (index < 0)
         {
             if (computes is not { Count: 4 })
-                return machine.Call(_compute, key, isOwnKey ? NewTuple(meter, arguments) : key);
+                return machine.Call(_compute, key, isOwnKey ? NewTuple(heap.Meter, arguments) : key);
             _counts[1] = misses.Bits + 1;
             return arguments switch
             {
@@ -83,7 +83,7 @@ internal sealed class CacheLookup() : CallShortcut(Type)
         Value result = _results.ItemAt(index);
         _counts[0] = hits.Bits + 1;
         if (_isLimited)
-            _results.MoveToEnd(meter, index);
+            _results.MoveToEnd(heap.Meter, index);
         return result;
     }
 

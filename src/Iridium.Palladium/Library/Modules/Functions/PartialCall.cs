@@ -40,13 +40,13 @@ internal sealed class PartialCall() : CallShortcut(Type)
         if (!keywords.IsEmpty)
         {
             machine.Meter.Work(keywords.Length);
-            named = new DictObject(machine.Meter);
+            named = new DictObject(machine.Heap);
             for (int index = 0; index < keywords.Length; index++)
-                named.Set(machine.Meter, keywords[index].String!, arguments[^(keywords.Length - index)]);
+                named.Set(machine.Heap, keywords[index].String!, arguments[^(keywords.Length - index)]);
         }
         FieldValues all = default;
         stored.Items.CopyTo(all);
         given.CopyTo(all[stored.Count..]);
-        return machine.CallWith(function, named, all[..(stored.Count + given.Length)]);
+        return machine.Continuation.CallWith(function, named, all[..(stored.Count + given.Length)]);
     }
 }

@@ -36,7 +36,7 @@ internal static class BisectModule
         if (!inserts)
             return place;
         var list = (ListObject)call[0].Ref!;
-        list.Insert(call.Meter, (int)Math.Min(place, list.Count), call[1]);
+        list.Insert(call.Heap, (int)Math.Min(place, list.Count), call[1]);
         return Value.None;
     }
 
@@ -61,7 +61,7 @@ internal static class BisectModule
                 return -1;
             (Value left, Value right) = isRight ? (item, key) : (key, item);
             bool isLess = left.Bits < right.Bits;
-            if (!(left.IsInteger && right.IsInteger) && !PlainData.TryLess(call.Meter, left, right, out isLess))
+            if (!(left.IsInteger && right.IsInteger) && !PlainData.TryLess(call.Heap, left, right, out isLess))
                 return -1;
             if (isLess == isRight)
                 high = middle;

@@ -30,7 +30,7 @@ internal static class HeapModule
     private static Value Push(ref NativeCall call)
     {
         ListObject heap = Heap(ref call, "heappush() argument 1");
-        heap.Add(call.Meter, call[1]);
+        heap.Add(call.Heap, call[1]);
         return TrySiftUp(ref call, heap, 0, heap.Count - 1, out int place)
             ? Value.None
             : call.Defer("heap_rise", heap, 0, place, Value.None);
@@ -66,7 +66,7 @@ internal static class HeapModule
         ListObject heap = Heap(ref call, "heappushpop() argument 1");
         if (heap.Count == 0)
             return call[1];
-        if (!PlainData.TryLess(call.Meter, heap[0], call[1], out bool less))
+        if (!PlainData.TryLess(call.Heap, heap[0], call[1], out bool less))
             return call.Defer("heap_push_pop", heap, call[1]);
         return less ? Replace(ref call) : call[1];
     }
@@ -106,7 +106,7 @@ internal static class HeapModule
                     // A comparison can fail, and must then find every item in the heap.
                     place = hole;
                     items[place] = item;
-                    if (!PlainData.TryLess(call.Meter, items[child], items[child + 1], out less))
+                    if (!PlainData.TryLess(call.Heap, items[child], items[child + 1], out less))
                         return false;
                 }
                 child += less ? 0 : 1;
@@ -126,7 +126,7 @@ internal static class HeapModule
         {
             call.Work(1);
             ref Value parent = ref items[(place - 1) / 2];
-            if (!TryLessFast(item, parent, out bool less) && !PlainData.TryLess(call.Meter, item, parent, out less))
+            if (!TryLessFast(item, parent, out bool less) && !PlainData.TryLess(call.Heap, item, parent, out less))
                 return false;
             if (!less)
                 break;

@@ -18,7 +18,7 @@ internal abstract class ContainerIterator(ClassObject type) : NativeIterator(typ
     /// <c>items = chain(items, more)</c>.
     /// </summary>
     protected static bool TryOpen(ref NativeCall call, Value source, out Value iterator) =>
-        (iterator = call.Machine.TryIterate(source)).Ref is IteratorObject;
+        (iterator = Iteration.TryIterate(call.Machine, source)).Ref is IteratorObject;
 }
 
 internal sealed class ChainIterator(Value[]? sources) : ContainerIterator(Type)
@@ -63,7 +63,7 @@ internal sealed class ChainIterator(Value[]? sources) : ContainerIterator(Type)
             return plain;
         for (; _current < _sources!.Length; _sources[_current++] = Value.None)
         {
-            if (call.Machine.TryNext(_sources[_current], out Value item))
+            if (Iteration.TryNext(call.Machine, _sources[_current], out Value item))
                 return item;
             call.Work(1);
         }
@@ -110,13 +110,13 @@ internal sealed class SliceIterator(Value source, long skipped, long count) : Co
         for (; _skipped > 0; _skipped--)
         {
             call.Work(1);
-            if (!call.Machine.TryNext(_source, out _))
+            if (!Iteration.TryNext(call.Machine, _source, out _))
             {
                 _skipped = 1;
                 _count = 0;
             }
         }
-        if (_count == 0 || !call.Machine.TryNext(_source, out Value item))
+        if (_count == 0 || !Iteration.TryNext(call.Machine, _source, out Value item))
             return default;
         _count--;
         return item;
@@ -143,8 +143,8 @@ internal sealed class PairwiseIterator(Value source) : ContainerIterator(Type)
     public override Value Next(ref NativeCall call)
     {
         if (
-            !_previous.IsBound && !call.Machine.TryNext(_source, out _previous)
-            || !call.Machine.TryNext(_source, out Value item)
+            !_previous.IsBound && !Iteration.TryNext(call.Machine, _source, out _previous)
+            || !Iteration.TryNext(call.Machine, _source, out Value item)
         )
             return default;
         call.Meter.Take(TupleObject.BytesFor(2));

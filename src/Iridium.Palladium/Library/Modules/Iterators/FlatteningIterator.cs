@@ -26,7 +26,7 @@ internal sealed class FlatteningIterator(Value parts, Value resume) : NativeIter
     /// <returns>None if the source is not a list that begins with a built-in container.</returns>
     public static Value Create(ref NativeCall call) =>
         call[0].Ref is ListObject { Class.IsBuiltIn: true, Items: [var first, ..] } && IsContainer(first)
-            ? new FlatteningIterator(call.Machine.TryIterate(call[0]), call[1])
+            ? new FlatteningIterator(Iteration.TryIterate(call.Machine, call[0]), call[1])
             : Value.None;
 
     public override bool RarelyDefers => true;
@@ -47,10 +47,10 @@ internal sealed class FlatteningIterator(Value parts, Value resume) : NativeIter
                 return item;
             call.Work(2);
             _current = default;
-            if (!call.Machine.TryNext(_parts, out Value part))
+            if (!Iteration.TryNext(call.Machine, _parts, out Value part))
                 return default;
             if (IsContainer(part))
-                _current = call.Machine.TryIterate(part);
+                _current = Iteration.TryIterate(call.Machine, part);
             else
                 _rest = new ListObject(call.Meter, [part, _parts]);
         }

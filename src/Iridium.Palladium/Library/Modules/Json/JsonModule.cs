@@ -69,7 +69,7 @@ internal static class JsonModule
         var error = new ExceptionObject(call.Object<ClassObject>(0));
         return !error.Class.IsBuiltIn
             ? error
-            : call.Machine.CallWith(
+            : call.Machine.Continuation.CallWith(
                 FillingError,
                 call.Object<DictObject>(2),
                 call.Meter.Concat<Value>([error], call.Object<TupleObject>(1).Items)
@@ -79,15 +79,15 @@ internal static class JsonModule
     private static Value FillError(ref NativeCall call)
     {
         string text = call.String(2);
-        int within = (int)Math.Clamp(call.Integer(3), 0, call.Meter.CodePoints.Length(text));
-        int offset = call.Meter.CodePoints.OffsetOf(text, within);
+        int within = (int)Math.Clamp(call.Integer(3), 0, call.Heap.CodePoints.Length(text));
+        int offset = call.Heap.CodePoints.OffsetOf(text, within);
         call.Work(offset / 16);
-        ExceptionObject made = JsonError.At(call.Meter, call.String(1), text, offset, call.Integer(3) - within).Raised;
+        ExceptionObject made = JsonError.At(call.Heap, call.String(1), text, offset, call.Integer(3) - within).Raised;
         var self = call.Object<ExceptionObject>(0);
         self.Arguments = made.Arguments;
         for (int index = 0; index < made.Attributes!.End; index++)
-            (self.Attributes ??= new DictObject(call.Meter)).Set(
-                call.Meter,
+            (self.Attributes ??= new DictObject(call.Heap)).Set(
+                call.Heap,
                 made.Attributes.KeyAt(index).String!,
                 made.Attributes.ItemAt(index)
             );
@@ -103,9 +103,9 @@ internal static class JsonModule
             string[] names = ["object_hook", "parse_float", "parse_int", "parse_constant", "object_pairs_hook"];
             for (int index = 0; index < names.Length; index++)
                 if (!call[2 + index].IsNone)
-                    options.Set(call.Meter, names[index], call[2 + index]);
+                    options.Set(call.Heap, names[index], call[2 + index]);
             if (!call.Truth(7))
-                options.Set(call.Meter, "strict", false);
+                options.Set(call.Heap, "strict", false);
             return call.Defer("json_load_by_class", call[0], call[1], options);
         }
         RejectOtherOptions(call.Object<DictObject>(8), "JSONDecoder");
@@ -122,7 +122,7 @@ internal static class JsonModule
                 return default;
         }
         else if (source.String?.StartsWith('\uFEFF') == true)
-            throw JsonError.At(call.Meter, "Unexpected UTF-8 BOM (decode using utf-8-sig)", source.String, 0);
+            throw JsonError.At(call.Heap, "Unexpected UTF-8 BOM (decode using utf-8-sig)", source.String, 0);
         if (source.Ref is not string text)
         {
             throw ProgramErrors.Type(
@@ -168,7 +168,7 @@ internal static class JsonModule
 
     private static Value Read(ref NativeCall call, JsonReader reader)
     {
-        if (!reader.Step(call.Meter, out _))
+        if (!reader.Step(call.Heap, out _))
             return call.Call(ContinueReading, reader);
         return reader.Failure is { } failure ? call.Raise(failure) : reader.Value;
     }
@@ -177,22 +177,22 @@ internal static class JsonModule
     private static Value ReadAt(ref NativeCall call)
     {
         string text = call.String(0);
-        int start = call.Meter.CodePoints.OffsetOf(
+        int start = call.Heap.CodePoints.OffsetOf(
             text,
-            (int)Math.Clamp(call.Integer(1), 0, call.Meter.CodePoints.Length(text))
+            (int)Math.Clamp(call.Integer(1), 0, call.Heap.CodePoints.Length(text))
         );
         var reader = new JsonReader(text, start, JsonHooks.None, call.Truth(2), isWhole: false);
-        while (!reader.Step(call.Meter, out _))
+        while (!reader.Step(call.Heap, out _))
             call.Work(1);
         if (reader.Failure is { } failure)
             return call.Raise(failure);
-        return new TupleObject(reader.Value, call.Meter.CodePoints.IndexOf(text, reader.Position));
+        return new TupleObject(reader.Value, call.Heap.CodePoints.IndexOf(text, reader.Position));
     }
 
     private static Value RunReader(ref NativeCall call)
     {
         var reader = call.Object<JsonReader>(0);
-        if (!reader.Step(call.Meter, out JsonHooks hook))
+        if (!reader.Step(call.Heap, out JsonHooks hook))
             return call.Call(RunningReader, reader);
         return reader.Failure is { } failure ? call.Raise(failure) : (int)hook;
     }
@@ -226,7 +226,7 @@ internal static class JsonModule
             ItemSeparator = Separator(separators, 0) ?? (indent is null ? ", " : ","),
             KeySeparator = Separator(separators, 1) ?? ": ",
         };
-        var writer = new JsonWriter(call.Meter, call[0], style);
+        var writer = new JsonWriter(call.Heap, call[0], style);
         call.Meter.Take(writer.Bytes);
         return call[8].IsNone ? Write(ref call, writer) : call.Defer("json_dump_with_default", writer, call[8]);
     }
@@ -252,7 +252,7 @@ internal static class JsonModule
         ];
         for (int index = 0; index < names.Length; index++)
             if (names[index].Length > 0)
-                options.Set(call.Meter, names[index], call[1 + index]);
+                options.Set(call.Heap, names[index], call[1 + index]);
         return call.Defer("json_dump_by_class", call[0], call[5], options);
     }
 

@@ -9,7 +9,7 @@ internal sealed partial class JsonReader
 {
     /// <returns>The empty string if there is a <see cref="Failure"/>.</returns>
     [ChargedByCaller("The distance that it advances.")]
-    private string ReadString(Meter meter, bool isKey = false)
+    private string ReadString(Heap heap, bool isKey = false)
     {
         string text = _text!;
         int start = _position + 1;
@@ -21,22 +21,22 @@ internal sealed partial class JsonReader
         if (length == 24 || length == rest.Length)
             length = rest.IndexOfAny(EndsOfPlainText);
         if (length < 0)
-            return FailInString(meter, "Unterminated string starting at", _position);
+            return FailInString(heap, "Unterminated string starting at", _position);
         if (text[start + length] != '"')
-            return ReadEscapedString(meter, start, length);
+            return ReadEscapedString(heap, start, length);
         _position = start + length + 1;
         ReadOnlySpan<char> found = text.AsSpan(start, length);
         if (!isKey)
-            return _words.Get(meter, found).String!;
+            return _words.Get(heap.Meter, found).String!;
         // Short keys repeat often, so share one string object for each.
         if (length is 0 or > 24)
-            return Make(meter, found);
+            return Make(heap.Meter, found);
         // Each hook ends a step, and a table would not last.
         if (_hooks != 0)
-            return KeyInPreviousObject() is { } known && found.SequenceEqual(known) ? known : Make(meter, found);
+            return KeyInPreviousObject() is { } known && found.SequenceEqual(known) ? known : Make(heap.Meter, found);
         _keysSeen ??= new string?[text.Length < 4096 ? 32 : 256];
         ref string? seen = ref _keysSeen[(found[0] * 31 + found[^1] * 7 + length) & (_keysSeen.Length - 1)];
-        return seen is not null && found.SequenceEqual(seen) ? seen : seen = Make(meter, found);
+        return seen is not null && found.SequenceEqual(seen) ? seen : seen = Make(heap.Meter, found);
     }
 
     /// <summary>
@@ -57,14 +57,14 @@ internal sealed partial class JsonReader
         return new string(text);
     }
 
-    private string ReadEscapedString(Meter meter, int start, int plain)
+    private string ReadEscapedString(Heap heap, int start, int plain)
     {
         string text = _text!;
         int begin = start - 1;
-        var result = new Formatting.TextBuffer(meter);
+        var result = new Formatting.TextBuffer(heap);
         while (true)
         {
-            meter.Work(1);
+            heap.Meter.Work(1);
             result.Append(text.AsSpan(start, plain));
             int at = start + plain;
             char stop = text[at];
@@ -76,19 +76,19 @@ internal sealed partial class JsonReader
             if (stop != '\\')
             {
                 if (_isStrict)
-                    return FailInString(meter, "Invalid control character at", at);
+                    return FailInString(heap, "Invalid control character at", at);
                 result.Append(stop);
                 start = at + 1;
             }
             else
             {
                 if (at + 1 >= text.Length)
-                    return FailInString(meter, "Unterminated string starting at", begin);
+                    return FailInString(heap, "Unterminated string starting at", begin);
                 start = at + 2;
                 if (text[at + 1] == 'u')
                 {
                     if (!TryReadCode(start, out char unit))
-                        return FailInString(meter, "Invalid \\uXXXX escape", start - 1);
+                        return FailInString(heap, "Invalid \\uXXXX escape", start - 1);
                     result.Append(unit);
                     start += 4;
                 }
@@ -96,13 +96,13 @@ internal sealed partial class JsonReader
                 {
                     int index = "\"\\/bfnrt".IndexOf(text[at + 1]);
                     if (index < 0)
-                        return FailInString(meter, "Invalid \\escape", at);
+                        return FailInString(heap, "Invalid \\escape", at);
                     result.Append("\"\\/\b\f\n\r\t"[index]);
                 }
             }
             plain = text.AsSpan(start).IndexOfAny(EndsOfPlainText);
             if (plain < 0)
-                return FailInString(meter, "Unterminated string starting at", begin);
+                return FailInString(heap, "Unterminated string starting at", begin);
         }
     }
 
@@ -121,14 +121,14 @@ internal sealed partial class JsonReader
         return true;
     }
 
-    private string FailInString(Meter meter, string message, int offset)
+    private string FailInString(Heap heap, string message, int offset)
     {
-        Fail(meter, message, offset);
+        Fail(heap, message, offset);
         return "";
     }
 
     [ChargedByCaller("The distance that it advances.")]
-    private JsonHooks ReadNumber(Meter meter)
+    private JsonHooks ReadNumber(Heap heap)
     {
         string text = _text!;
         int start = _position;
@@ -145,7 +145,7 @@ internal sealed partial class JsonReader
         {
             if (text.AsSpan(start).StartsWith("-Infinity"))
                 return Constant("-Infinity", double.NegativeInfinity);
-            return Fail(meter, "Expecting value", start);
+            return Fail(heap, "Expecting value", start);
         }
         int digits = at - first;
         int end = FindFractionEnd(text, at, out bool hasExponent);
@@ -153,20 +153,20 @@ internal sealed partial class JsonReader
         {
             _position = end;
             if ((_hooks & (int)JsonHooks.Float) != 0)
-                return RequestHook(meter.CopyString(text.AsSpan(start..end)), JsonHooks.Float);
-            meter.Work((end - start) / 8 + (hasExponent ? 4 : 0));
+                return RequestHook(heap.Meter.CopyString(text.AsSpan(start..end)), JsonHooks.Float);
+            heap.Meter.Work((end - start) / 8 + (hasExponent ? 4 : 0));
             AcceptHookResult(ReadFloat(text.AsSpan(start, end - start), at - start, hasExponent));
             return JsonHooks.None;
         }
         _position = at;
         if ((_hooks & (int)JsonHooks.Integer) != 0)
-            return RequestHook(meter.CopyString(text.AsSpan(start..at)), JsonHooks.Integer);
+            return RequestHook(heap.Meter.CopyString(text.AsSpan(start..at)), JsonHooks.Integer);
         AcceptHookResult(
             digits < 19
                 ? first > start
                     ? -number
                     : number
-                : IntegerText.Parse(meter, meter.ScratchString(text.AsSpan(start..at)), 10)
+                : IntegerText.Parse(heap.Meter, heap.Meter.ScratchString(text.AsSpan(start..at)), 10)
         );
         return JsonHooks.None;
     }

@@ -109,21 +109,21 @@ internal sealed partial class JsonReader : LibraryObject
     public ExceptionObject? Failure { get; private set; }
 
     /// <summary>Continues reading.</summary>
-    /// <param name="meter">The meter to charge.</param>
+    /// <param name="heap">The heap to charge.</param>
     /// <param name="hook">The hook to call with <see cref="Value"/>, if any.</param>
     /// <returns>
     /// False if reading only paused. True if the value is complete, a hook must be called, or there is a
     /// <see cref="Failure"/>.
     /// </returns>
     /// <exception cref="ProgramError">The document is nested too deeply, or an integer is too long.</exception>
-    public bool Step(Meter meter, out JsonHooks hook)
+    public bool Step(Heap heap, out JsonHooks hook)
     {
         // Each hook ends a step, and a table would not last.
         bool sharesWords = _hooks == 0 && _isWhole && _text!.Length > MinLengthForWords;
         _words = new WordCache(sharesWords ? _text!.Length : 0);
         try
         {
-            return ReadValues(meter, out hook);
+            return ReadValues(heap, out hook);
         }
         finally
         {
@@ -133,7 +133,7 @@ internal sealed partial class JsonReader : LibraryObject
         }
     }
 
-    private bool ReadValues(Meter meter, out JsonHooks hook)
+    private bool ReadValues(Heap heap, out JsonHooks hook)
     {
         hook = JsonHooks.None;
         Failure = null;
@@ -141,12 +141,12 @@ internal sealed partial class JsonReader : LibraryObject
         for (int count = 0; count < ValuesPerStep; count++)
         {
             // Charged as it goes, since an error may end the step at any point.
-            meter.Work(1 + _position / 8 - before / 8);
+            heap.Meter.Work(1 + _position / 8 - before / 8);
             before = _position;
             if (!_hasValue)
             {
-                SkipBlank(meter);
-                hook = ReadValue(meter);
+                SkipBlank(heap.Meter);
+                hook = ReadValue(heap);
                 if (hook != JsonHooks.None || Failure is not null)
                     break;
                 if (!_hasValue)
@@ -154,20 +154,20 @@ internal sealed partial class JsonReader : LibraryObject
             }
             if (_depth == 0)
             {
-                Charge(meter, before);
+                Charge(heap.Meter, before);
                 if (!_isWhole)
                     return true;
-                SkipBlank(meter);
+                SkipBlank(heap.Meter);
                 if (_position != _text!.Length)
-                    Fail(meter, "Extra data");
+                    Fail(heap, "Extra data");
                 return true;
             }
             _hasValue = false;
-            hook = AddToOpen(meter);
+            hook = AddToOpen(heap);
             if (hook != JsonHooks.None || Failure is not null)
                 break;
         }
-        Charge(meter, before);
+        Charge(heap.Meter, before);
         return hook != JsonHooks.None || Failure is not null;
     }
 
@@ -188,57 +188,61 @@ internal sealed partial class JsonReader : LibraryObject
         _position = position;
     }
 
-    private JsonHooks Fail(Meter meter, string message) => Fail(meter, message, _position);
+    private JsonHooks Fail(Heap heap, string message) => Fail(heap, message, _position);
 
-    private JsonHooks Fail(Meter meter, string message, int offset)
+    private JsonHooks Fail(Heap heap, string message, int offset)
     {
         // Charge for the input that was read before the error.
-        meter.Work(
+        heap.Meter.Work(
             (_position + (message.StartsWith("Unterminated", StringComparison.Ordinal) ? _text!.Length : (long)offset))
                 / 16
         );
-        Failure = JsonError.At(meter, message, _text!, offset).Raised;
+        Failure = JsonError.At(heap, message, _text!, offset).Raised;
         return JsonHooks.None;
     }
 
     /// <summary>Reads a value, or the beginning of an array or object.</summary>
     [ChargedByCaller("The distance that it advances.")]
-    private JsonHooks ReadValue(Meter meter)
+    private JsonHooks ReadValue(Heap heap)
     {
         switch (Next)
         {
             case '"':
-                AcceptHookResult(ReadString(meter));
+                AcceptHookResult(ReadString(heap));
                 return JsonHooks.None;
             case '{':
                 _position++;
-                SkipBlank(meter);
-                Open(meter, (_hooks & (int)JsonHooks.Pairs) != 0 ? new ListObject(meter) : NewDict(meter), "object");
+                SkipBlank(heap.Meter);
+                Open(
+                    heap.Meter,
+                    (_hooks & (int)JsonHooks.Pairs) != 0 ? new ListObject(heap.Meter) : NewDict(heap),
+                    "object"
+                );
                 if (Next == '}')
-                    return CloseObject(meter);
-                return ReadKey(meter);
+                    return CloseObject(heap);
+                return ReadKey(heap);
             case '[':
                 _position++;
-                SkipBlank(meter);
-                Open(meter, new ListObject(meter), "array");
+                SkipBlank(heap.Meter);
+                Open(heap.Meter, new ListObject(heap.Meter), "array");
                 if (Next == ']')
                     Close();
                 return JsonHooks.None;
             case '-' or (>= '0' and <= '9'):
-                return ReadNumber(meter);
+                return ReadNumber(heap);
             default:
-                return ReadWord(meter);
+                return ReadWord(heap);
         }
     }
 
     /// <summary>
     /// The objects in an array usually have the same members, so each gets room for as many as the one before it.
     /// </summary>
-    private DictObject NewDict(Meter meter)
+    private DictObject NewDict(Heap heap)
     {
-        var dict = new DictObject(meter);
+        var dict = new DictObject(heap);
         if (_depth > 0 && _open![2 * _depth - 2].Ref is ListObject { Items: [.., { Ref: DictObject previous }] })
-            dict.Reserve(meter, Math.Min(previous.Count, TableKeys.MaxReserved));
+            dict.Reserve(heap.Meter, Math.Min(previous.Count, TableKeys.MaxReserved));
         return dict;
     }
 
@@ -264,10 +268,10 @@ internal sealed partial class JsonReader : LibraryObject
         _open[2 * _depth] = default;
     }
 
-    private JsonHooks CloseObject(Meter meter)
+    private JsonHooks CloseObject(Heap heap)
     {
         Close();
-        (_value.Ref as DictObject)?.ShareRecentKeys(meter);
+        (_value.Ref as DictObject)?.ShareRecentKeys(heap);
         JsonHooks hook = (JsonHooks)_hooks & (JsonHooks.Pairs | JsonHooks.Object);
         if (hook == JsonHooks.None)
             return hook;
@@ -277,60 +281,60 @@ internal sealed partial class JsonReader : LibraryObject
 
     /// <summary>Reads a member's name and its colon.</summary>
     [ChargedByCaller("The distance that it advances.")]
-    private JsonHooks ReadKey(Meter meter)
+    private JsonHooks ReadKey(Heap heap)
     {
         if (Next != '"')
-            return Fail(meter, "Expecting property name enclosed in double quotes");
-        _open![2 * _depth - 1] = ReadString(meter, isKey: true);
+            return Fail(heap, "Expecting property name enclosed in double quotes");
+        _open![2 * _depth - 1] = ReadString(heap, isKey: true);
         if (Failure is not null)
             return JsonHooks.None;
-        SkipBlank(meter);
+        SkipBlank(heap.Meter);
         if (Next != ':')
-            return Fail(meter, "Expecting ':' delimiter");
+            return Fail(heap, "Expecting ':' delimiter");
         _position++;
         return JsonHooks.None;
     }
 
     /// <summary>Adds the value to the enclosing array or object and reads the next delimiter.</summary>
     [ChargedByCaller("The distance that it advances.")]
-    private JsonHooks AddToOpen(Meter meter)
+    private JsonHooks AddToOpen(Heap heap)
     {
         Value key = _open![2 * _depth - 1];
         object container = _open[2 * _depth - 2].Ref!;
         if (container is DictObject dict)
-            dict.Set(meter, (string)key.Ref!, _value);
+            dict.Set(heap, (string)key.Ref!, _value);
         else if (!key.IsBound)
-            ((ListObject)container).Add(meter, _value);
+            ((ListObject)container).Add(heap, _value);
         else
         {
-            meter.Take(TupleObject.BytesFor(2));
-            ((ListObject)container).Add(meter, new TupleObject(key, _value));
+            heap.Meter.Take(TupleObject.BytesFor(2));
+            ((ListObject)container).Add(heap, new TupleObject(key, _value));
         }
         char end = key.IsBound ? '}' : ']';
-        SkipBlank(meter);
+        SkipBlank(heap.Meter);
         if (Next == ',')
         {
             int comma = _position++;
-            SkipBlank(meter);
+            SkipBlank(heap.Meter);
             if (Next == end)
                 return Fail(
-                    meter,
+                    heap,
                     key.IsBound
                         ? "Illegal trailing comma before end of object"
                         : "Illegal trailing comma before end of array",
                     comma
                 );
-            return key.IsBound ? ReadKey(meter) : JsonHooks.None;
+            return key.IsBound ? ReadKey(heap) : JsonHooks.None;
         }
         if (Next != end)
-            return Fail(meter, "Expecting ',' delimiter");
+            return Fail(heap, "Expecting ',' delimiter");
         if (key.IsBound)
-            return CloseObject(meter);
+            return CloseObject(heap);
         Close();
         return JsonHooks.None;
     }
 
-    private JsonHooks ReadWord(Meter meter)
+    private JsonHooks ReadWord(Heap heap)
     {
         ReadOnlySpan<char> rest = _text.AsSpan(_position);
         if (rest.StartsWith("true"))
@@ -343,7 +347,7 @@ internal sealed partial class JsonReader : LibraryObject
             return Constant("NaN", double.NaN);
         if (rest.StartsWith("Infinity"))
             return Constant("Infinity", double.PositiveInfinity);
-        return Fail(meter, "Expecting value");
+        return Fail(heap, "Expecting value");
     }
 
     private JsonHooks Word(int length, Value value)

@@ -27,7 +27,7 @@ internal sealed partial class JsonWriter
             int plain = _style.AsciiOnly ? text.IndexOfAnyExcept(PlainAscii) : text.IndexOfAny(Escaped);
             if (plain < 0)
                 break;
-            _text.Meter.Work(1);
+            _text.Heap.Meter.Work(1);
             _text.Append(text[..plain]);
             WriteEscaped(text[plain]);
             text = text[(plain + 1)..];
@@ -62,7 +62,7 @@ internal sealed partial class JsonWriter
             _text.Append(name);
             return;
         }
-        _text.Meter.Work(3);
+        _text.Heap.Meter.Work(3);
         double size = Math.Abs(number);
         if (size is >= 1e-4 and < 1e15)
         {
@@ -94,7 +94,7 @@ internal sealed partial class JsonWriter
         {
             _text.Append('"');
             if (plain.Ref is BigIntegerObject big)
-                _text.Append(NumberText.Of(_text.Meter, big.Number));
+                _text.Append(NumberText.Of(_text.Heap.Meter, big.Number));
             else if (plain.IsInteger)
                 _text.Append(plain.Bits);
             else if (plain.IsFloat)
@@ -110,24 +110,24 @@ internal sealed partial class JsonWriter
         _text.Append(_style.KeySeparator);
     }
 
-    private static DictObject Sort(Meter meter, DictObject dict)
+    private static DictObject Sort(Heap heap, DictObject dict)
     {
-        meter.Work(4 + dict.Count);
-        Value[] keys = meter.NewArray<Value>(dict.Count);
-        Value[] places = meter.Scratch<Value>(dict.Count);
-        dict.ChargeForDeletedEntries(meter);
+        heap.Meter.Work(4 + dict.Count);
+        Value[] keys = heap.Meter.NewArray<Value>(dict.Count);
+        Value[] places = heap.Meter.Scratch<Value>(dict.Count);
+        dict.ChargeForDeletedEntries(heap.Meter);
         for (int index = 0, count = 0; index < dict.End; index++)
             if (dict.IsAt(index))
             {
                 keys[count] = dict.KeyAt(index);
                 places[count++] = index;
             }
-        if (!Sorting.TrySort(meter, keys, places, isReversed: false, raises: true))
+        if (!Sorting.TrySort(heap, keys, places, isReversed: false, raises: true))
             throw ProgramErrors.Type("keys that compare by code of the program cannot be sorted in Iridium");
-        var sorted = new DictObject(meter);
-        sorted.Reserve(meter, dict.Count);
+        var sorted = new DictObject(heap);
+        sorted.Reserve(heap.Meter, dict.Count);
         foreach (Value place in places)
-            sorted.AddFrom(meter, dict, (int)place.Bits, dict.ItemAt((int)place.Bits));
+            sorted.AddFrom(heap.Meter, dict, (int)place.Bits, dict.ItemAt((int)place.Bits));
         return sorted;
     }
 }

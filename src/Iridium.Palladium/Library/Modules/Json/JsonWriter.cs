@@ -33,10 +33,10 @@ internal sealed partial class JsonWriter : LibraryObject
     private JsonWriter()
         : base(Type) { }
 
-    public JsonWriter(Meter meter, Value value, JsonStyle style)
+    public JsonWriter(Heap heap, Value value, JsonStyle style)
         : base(Type)
     {
-        _text = new TextBuffer(meter);
+        _text = new TextBuffer(heap);
         _style = style;
         _value = value;
     }
@@ -106,7 +106,7 @@ internal sealed partial class JsonWriter : LibraryObject
     [ChargedByCaller("The length of the text that it writes.")]
     private bool Write(ValueMachine machine, Value value)
     {
-        Meter meter = machine.Meter;
+        Heap heap = machine.Heap;
         switch (value.Ref)
         {
             case string text:
@@ -117,13 +117,13 @@ internal sealed partial class JsonWriter : LibraryObject
             case DictObject { Class.IsBuiltIn: false, Count: > 0 } when Overrides(machine, value, "items"):
                 return false;
             case ListObject list:
-                return Begin(meter, value, list, list.Count, '[', ']');
+                return Begin(heap.Meter, value, list, list.Count, '[', ']');
             case TupleObject tuple:
-                return Begin(meter, value, tuple, tuple.Count, '[', ']');
+                return Begin(heap.Meter, value, tuple, tuple.Count, '[', ']');
             case DictObject dict:
-                return Begin(meter, value, _style.SortsKeys ? Sort(meter, dict) : dict, dict.Count, '{', '}');
+                return Begin(heap.Meter, value, _style.SortsKeys ? Sort(heap, dict) : dict, dict.Count, '{', '}');
             case BigIntegerObject big:
-                _text.Append(NumberText.Of(_text.Meter, big.Number));
+                _text.Append(NumberText.Of(_text.Heap.Meter, big.Number));
                 return true;
             case InstanceObject { Payload: { IsBound: true } payload }
                 when payload.Ref is string || PlainData.IsNumber(payload):
@@ -249,7 +249,7 @@ internal sealed partial class JsonWriter : LibraryObject
 
     private void BeginLine(int levels)
     {
-        _text.Meter.Loop(levels);
+        _text.Heap.Meter.Loop(levels);
         _text.Append('\n');
         for (int level = 0; level < levels; level++)
             _text.Append(_style.Indent);

@@ -47,18 +47,18 @@ internal sealed class ItemGetter(TupleObject? keys) : LibraryObject(Type), IComp
     public Value TryGet(ValueMachine machine, Value source)
     {
         if (_keys!.Count == 1)
-            return TryGet(machine.Meter, source, _keys[0], out Value only) ? only : default;
+            return TryGet(machine.Heap, source, _keys[0], out Value only) ? only : default;
         machine.Meter.Work(_keys.Count);
         machine.Meter.Take(TupleObject.BytesFor(0));
         Value[] items = machine.Meter.NewArray<Value>(_keys.Count);
         for (int index = 0; index < items.Length; index++)
-            if (!TryGet(machine.Meter, source, _keys[index], out items[index]))
+            if (!TryGet(machine.Heap, source, _keys[index], out items[index]))
                 return default;
         return new TupleObject(items);
     }
 
     /// <returns>False if the machine must perform the lookup or raise the error.</returns>
-    private static bool TryGet(Meter meter, Value source, Value key, out Value item)
+    private static bool TryGet(Heap heap, Value source, Value key, out Value item)
     {
         item = default;
         switch (source.Ref)
@@ -67,7 +67,7 @@ internal sealed class ItemGetter(TupleObject? keys) : LibraryObject(Type), IComp
                 return TryGet(tuple.Items, key.Bits, out item);
             case ListObject { Class.IsBuiltIn: true } list when key.IsInteger:
                 return TryGet(list.Items, key.Bits, out item);
-            case DictObject { Class.IsBuiltIn: true } dict when dict.TryFind(meter, key, out int place) && place >= 0:
+            case DictObject { Class.IsBuiltIn: true } dict when dict.TryFind(heap, key, out int place) && place >= 0:
                 item = dict.ItemAt(place);
                 return true;
             default:

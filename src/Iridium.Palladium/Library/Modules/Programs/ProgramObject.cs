@@ -32,12 +32,11 @@ internal sealed class ProgramObject(string name) : LibraryObject(Type), ICompoun
 
     public void AddParts(Parts parts) => parts.Add("<program ").Add(Name).Add(">");
 
-    public override bool TryHash(Meter meter, int seed, out long hash) =>
-        PlainData.TryHash(meter, Name, seed, out hash);
+    public override bool TryHash(Heap heap, int seed, out long hash) => PlainData.TryHash(heap, Name, seed, out hash);
 
-    public override bool TryEquals(Meter meter, Value other, out bool equal)
+    public override bool TryEquals(Heap heap, Value other, out bool equal)
     {
-        meter.Scan<char>(Name.Length);
+        heap.Meter.Scan<char>(Name.Length);
         equal = other.Ref is ProgramObject program && program.Name == Name;
         return true;
     }

@@ -199,7 +199,7 @@ internal static class Selections
     private static long CountOf(ref NativeCall call, Value sequence) =>
         sequence.Ref switch
         {
-            string text => call.Meter.CodePoints.Length(text),
+            string text => call.Heap.CodePoints.Length(text),
             HeapObject { Class.IsBuiltIn: false } => -1,
             ListObject list => list.Count,
             TupleObject tuple => tuple.Count,
@@ -214,7 +214,7 @@ internal static class Selections
             TupleObject tuple => tuple[(int)index],
             RangeObject range => range[index],
             _ => call.Meter.CopyString(
-                CodePoints.At(sequence.String!, call.Meter.CodePoints.OffsetOf(sequence.String!, (int)index))
+                CodePoints.At(sequence.String!, call.Heap.CodePoints.OffsetOf(sequence.String!, (int)index))
             ),
         };
 }

@@ -23,11 +23,11 @@ internal readonly ref struct ArgumentBinder(
 
     /// <summary>Returns the value of each parameter, keyword-only ones last.</summary>
     /// <exception cref="ProgramError">TypeError: the arguments do not match.</exception>
-    public Value[] Bind(Meter meter, ReadOnlySpan<Value> positional, DictObject keywords)
+    public Value[] Bind(Heap heap, ReadOnlySpan<Value> positional, DictObject keywords)
     {
-        meter.Work((WorkFor(_parameters) + WorkFor(_keywordOnly)) * (8 + keywords.End) / 8);
-        keywords.ChargeForDeletedEntries(meter);
-        Value[] values = meter.Scratch<Value>(_parameters.Length + _keywordOnly.Length);
+        heap.Meter.Work((WorkFor(_parameters) + WorkFor(_keywordOnly)) * (8 + keywords.End) / 8);
+        keywords.ChargeForDeletedEntries(heap.Meter);
+        Value[] values = heap.Meter.Scratch<Value>(_parameters.Length + _keywordOnly.Length);
         positional[..Math.Min(positional.Length, _parameters.Length)].CopyTo(values);
         for (int index = 0; index < keywords.End; index++)
         {
@@ -37,15 +37,15 @@ internal readonly ref struct ArgumentBinder(
                 ?? throw ProgramErrors.Type("keywords must be strings");
             int place = IndexOfParameter(name);
             if (place < 0)
-                throw Unexpected(meter, name);
+                throw Unexpected(heap.Meter, name);
             if (values[place].IsBound)
                 throw ProgramErrors.Type($"{function}() got multiple values for argument '{name}'");
             values[place] = keywords.ItemAt(index);
         }
         if (positional.Length > _parameters.Length)
             throw TooMany(positional.Length, keywords);
-        FillDefaults(meter, values, _parameters, 0, "positional");
-        FillDefaults(meter, values, _keywordOnly, _parameters.Length, "keyword-only");
+        FillDefaults(heap, values, _parameters, 0, "positional");
+        FillDefaults(heap, values, _keywordOnly, _parameters.Length, "keyword-only");
         return values;
     }
 
@@ -72,7 +72,7 @@ internal readonly ref struct ArgumentBinder(
     }
 
     [ChargedByCaller("WorkFor the names.")]
-    private void FillDefaults(Meter meter, Span<Value> values, ReadOnlySpan<Value> names, int first, string kind)
+    private void FillDefaults(Heap heap, Span<Value> values, ReadOnlySpan<Value> names, int first, string kind)
     {
         MeteredList<string>? missing = null;
         for (int place = 0; place < names.Length; place++)
@@ -82,17 +82,17 @@ internal readonly ref struct ArgumentBinder(
                 continue;
             value = defaults.Get(names[place].String!);
             if (!value.IsBound)
-                (missing ??= new MeteredList<string>(meter)).Add(names[place].String!);
+                (missing ??= new MeteredList<string>(heap.Meter)).Add(names[place].String!);
         }
         if (missing is not null)
-            throw Missing(meter, missing.Items, kind);
+            throw Missing(heap, missing.Items, kind);
     }
 
-    private ProgramError Missing(Meter meter, ReadOnlySpan<string> names, string kind)
+    private ProgramError Missing(Heap heap, ReadOnlySpan<string> names, string kind)
     {
         // The message shows less than this.
         const int MaxLength = 4096;
-        var list = new TextBuffer(meter);
+        var list = new TextBuffer(heap);
         for (int index = 0; index < names.Length && list.Length < MaxLength; index++)
         {
             list.Append(

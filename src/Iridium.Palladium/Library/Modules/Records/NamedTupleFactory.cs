@@ -88,9 +88,9 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
         var maker = call.Object<NamedTupleFactory>(0);
         ReadOnlySpan<Value> values = call[1].IsNone ? [] : call.Object<TupleObject>(1).Items;
         call.Work(values.Length + ArgumentBinder.WorkFor(maker._fields!.Items));
-        maker._defaults = new DictObject(call.Meter);
+        maker._defaults = new DictObject(call.Heap);
         for (int back = Math.Min(values.Length, maker._fields!.Count); back > 0; back--)
-            maker._defaults.Set(call.Meter, maker._fields.Items[^back].String!, values[^back]);
+            maker._defaults.Set(call.Heap, maker._fields.Items[^back].String!, values[^back]);
         return Value.None;
     }
 
@@ -109,7 +109,7 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
             named.Count == 0 && given.Length == maker._fields!.Count
                 ? call.Meter.ScratchCopy(given)
                 : new ArgumentBinder(maker._name!, maker._fields!.Items, default, maker._defaults!).Bind(
-                    call.Meter,
+                    call.Heap,
                     given,
                     named
                 );

@@ -26,7 +26,7 @@ internal sealed class RecordFields(TupleObject? names) : ComparedFields(Type)
                 "self, left, right, /",
                 static (ref call) =>
                     Pair(ref call) is var (left, right)
-                    && Self(ref call).TryEqual(call.Meter, left, right, out bool equal)
+                    && Self(ref call).TryEqual(call.Heap, left, right, out bool equal)
                         ? equal
                         : Value.None
             },
@@ -35,7 +35,7 @@ internal sealed class RecordFields(TupleObject? names) : ComparedFields(Type)
                 "self, left, right, is_less, /",
                 static (ref call) =>
                     Pair(ref call) is var (left, right)
-                    && Self(ref call).TryOrder(call.Meter, left, right, call[3].Bits != 0 ? "<" : ">", out bool holds)
+                    && Self(ref call).TryOrder(call.Heap, left, right, call[3].Bits != 0 ? "<" : ">", out bool holds)
                         ? holds
                         : Value.None
             },
@@ -43,8 +43,7 @@ internal sealed class RecordFields(TupleObject? names) : ComparedFields(Type)
                 "hash",
                 "self, instance, /",
                 static (ref call) =>
-                    call[1].Ref is InstanceObject instance
-                    && Self(ref call).TryHash(call.Meter, instance, out long hash)
+                    call[1].Ref is InstanceObject instance && Self(ref call).TryHash(call.Heap, instance, out long hash)
                         ? hash
                         : Value.None
             },
@@ -54,17 +53,17 @@ internal sealed class RecordFields(TupleObject? names) : ComparedFields(Type)
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _names);
 
     [Bounded("There are at most FieldSlots.MaxFields fields, and their comparisons charge.")]
-    public override bool TryEqual(Meter meter, InstanceObject left, InstanceObject right, out bool equal)
+    public override bool TryEqual(Heap heap, InstanceObject left, InstanceObject right, out bool equal)
     {
         equal = true;
-        if (SlotsOf(meter, left) is not { } slots)
+        if (SlotsOf(heap.Meter, left) is not { } slots)
             return false;
         for (int index = 0; index < _names!.Count && equal; index++)
         {
             (Value first, Value second) = (slots.Get(left, index), slots.Get(right, index));
             bool needsGeneralPath =
                 !first.IsBound || !second.IsBound || MightDifferFromItself(first) && first.Ref == second.Ref;
-            if (needsGeneralPath || !PlainData.TryEquals(meter, first, second, out equal))
+            if (needsGeneralPath || !PlainData.TryEquals(heap, first, second, out equal))
                 return false;
         }
         return true;
@@ -73,7 +72,7 @@ internal sealed class RecordFields(TupleObject? names) : ComparedFields(Type)
     /// <summary>Compares as the tuples of the fields would, with <c>&lt;</c> or <c>&gt;</c>.</summary>
     [Bounded("There are at most FieldSlots.MaxFields fields, and their comparisons charge.")]
     public override bool TryOrder(
-        Meter meter,
+        Heap heap,
         InstanceObject left,
         InstanceObject right,
         string comparison,
@@ -81,7 +80,7 @@ internal sealed class RecordFields(TupleObject? names) : ComparedFields(Type)
     )
     {
         holds = false;
-        if (SlotsOf(meter, left) is not { } slots)
+        if (SlotsOf(heap.Meter, left) is not { } slots)
             return false;
         for (int index = 0; index < _names!.Count; index++)
             if (!slots.Get(left, index).IsBound || !slots.Get(right, index).IsBound)
@@ -89,21 +88,21 @@ internal sealed class RecordFields(TupleObject? names) : ComparedFields(Type)
         for (int index = 0; index < _names.Count; index++)
         {
             (Value first, Value second) = (slots.Get(left, index), slots.Get(right, index));
-            if (!PlainData.TryEquals(meter, first, second, out bool equal))
+            if (!PlainData.TryEquals(heap, first, second, out bool equal))
                 return false;
             if (!equal)
-                return PlainData.TryOrder(meter, first, second, comparison, out holds);
+                return PlainData.TryOrder(heap, first, second, comparison, out holds);
         }
         return true;
     }
 
-    public override bool TryHash(Meter meter, InstanceObject instance, out long hash)
+    public override bool TryHash(Heap heap, InstanceObject instance, out long hash)
     {
         hash = 0;
         FieldValues values = default;
         if (
-            SlotsOf(meter, instance)?.TryGetAll(instance, values) != true
-            || !PlainData.TryHashAll(meter, values[.._names!.Count], meter.Heap.Seed, 0, out hash)
+            SlotsOf(heap.Meter, instance)?.TryGetAll(instance, values) != true
+            || !PlainData.TryHashAll(heap, values[.._names!.Count], heap.Seed, 0, out hash)
         )
             return false;
         if (hash == -1)
@@ -126,7 +125,7 @@ internal sealed class RecordFields(TupleObject? names) : ComparedFields(Type)
         RecordFields self = Self(ref call);
         if (call[1].Ref is not InstanceObject instance || self.SlotsOf(call.Meter, instance) is not { } slots)
             return Value.None;
-        var text = new TextBuffer(call.Meter);
+        var text = new TextBuffer(call.Heap);
         text.Append(instance.Class.QualifiedName);
         text.Append('(');
         for (int index = 0; index < self._names!.Count; index++)

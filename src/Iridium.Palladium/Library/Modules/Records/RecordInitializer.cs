@@ -53,7 +53,7 @@ internal sealed class RecordInitializer() : CallShortcut(Type)
             if (!values[index].IsBound)
                 values[index] = _defaults![index];
             if (_factories![index].IsBound && values[index].Ref == _defaults![index].Ref)
-                values[index] = EmptyValues.Create(machine.Meter, _factories[index]);
+                values[index] = EmptyValues.Create(machine.Heap, _factories[index]);
             if (!values[index].IsBound)
                 return default;
         }
@@ -105,7 +105,7 @@ internal sealed class RecordInitializer() : CallShortcut(Type)
     private static RecordInitializer? Of(ValueMachine machine, ClassObject type) =>
         type.Class.IsBuiltIn
         && machine.Members.FindMember(type, "__init__").Ref is FunctionObject function
-        && machine.ShortcutOf(function) is RecordInitializer initializer
+        && CallShortcuts.ShortcutOf(machine, function) is RecordInitializer initializer
         && !machine.Members.FindOverride(type, "__new__").IsBound
         && machine.Members.FindMember(type, "__dataclass_fields__").Ref == initializer._fields
             ? initializer

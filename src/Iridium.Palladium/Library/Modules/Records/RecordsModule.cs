@@ -117,7 +117,7 @@ internal static class RecordsModule
             keywordOnly,
             call.Object<DictObject>(2)
         );
-        Value[] values = binder.Bind(call.Meter, call.Object<TupleObject>(3).Items, call.Object<DictObject>(4));
+        Value[] values = binder.Bind(call.Heap, call.Object<TupleObject>(3).Items, call.Object<DictObject>(4));
         call.Meter.Take(TupleObject.BytesFor(values.Length));
         return new TupleObject(values);
     }

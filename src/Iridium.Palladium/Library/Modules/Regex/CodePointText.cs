@@ -5,12 +5,12 @@ namespace Iridium.Palladium.Library.Modules.Regex;
 /// <summary>Converts between strings and sequences of code points.</summary>
 internal static class CodePointText
 {
-    public static int[] ToCodes(string text) => ToCodes(Meter.Unlimited(), text);
+    public static int[] ToCodes(string text) => ToCodes(Heap.Unlimited(), text);
 
-    public static int[] ToCodes(Meter meter, string text)
+    public static int[] ToCodes(Heap heap, string text)
     {
-        meter.Loop(text.Length);
-        int[] codes = meter.Scratch<int>(meter.CodePoints.Length(text));
+        heap.Meter.Loop(text.Length);
+        int[] codes = heap.Meter.Scratch<int>(heap.CodePoints.Length(text));
         int count = 0;
         for (int index = 0; index < text.Length; index++)
         {
@@ -25,7 +25,7 @@ internal static class CodePointText
 
     public static string ToText(ReadOnlySpan<int> codes)
     {
-        var text = new Formatting.TextBuffer(Meter.Unlimited());
+        var text = new Formatting.TextBuffer(Heap.Unlimited());
         foreach (int code in codes)
             text.AppendCode(code);
         return text.Finish();

@@ -29,7 +29,7 @@ internal sealed class DecodedSubject(string text) : LibraryObject(Type)
     public static int[] CodesOf(ValueMachine machine, string text)
     {
         if (text.Length < MinKeptLength)
-            return CodePointText.ToCodes(machine.Meter, text);
+            return CodePointText.ToCodes(machine.Heap, text);
         Span<Value> cache = CacheOf(machine);
         for (int index = 0; index < cache.Length; index += 2)
         {
@@ -43,7 +43,7 @@ internal sealed class DecodedSubject(string text) : LibraryObject(Type)
         // This can drop the cache, so it comes before the subject is stored.
         machine.Meter.Reserve(subject.Bytes);
         Keep(machine, subject);
-        return subject._codes = CodePointText.ToCodes(machine.Meter, text);
+        return subject._codes = CodePointText.ToCodes(machine.Heap, text);
     }
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _text);

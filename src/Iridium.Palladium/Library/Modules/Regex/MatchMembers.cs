@@ -23,7 +23,7 @@ internal static class MatchMembers
             { "regs", Registers },
             { "lastindex", (ref NativeCall call) => Self(ref call).LastGroup is > 0 and var last ? last : Value.None },
             { "lastgroup", LastGroup },
-            { "__repr__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Describe(call.Meter)) },
+            { "__repr__", "self, /", (ref NativeCall call) => call.NewString(Self(ref call).Describe(call.Heap)) },
             { "__copy__", "self, /", (ref NativeCall call) => call[0] },
             { "__deepcopy__", "self, memo, /", (ref NativeCall call) => call[0] },
         };
@@ -42,7 +42,7 @@ internal static class MatchMembers
         int number = match.FindGroup(call.Meter, group);
         if (number < 0)
             return call.Raise(ErrorKind.IndexError, "no such group");
-        return match.Group(call.Meter, number) is { IsBound: true } text ? text : Value.None;
+        return match.Group(call.Heap, number) is { IsBound: true } text ? text : Value.None;
     }
 
     private static Value Group(ref NativeCall call)
@@ -67,17 +67,17 @@ internal static class MatchMembers
         MatchObject match = ChargeForAllGroups(ref call);
         Value[] strings = call.Meter.NewArray<Value>(match.Groups);
         for (int index = 0; index < strings.Length; index++)
-            strings[index] = match.Group(call.Meter, index + 1) is { IsBound: true } text ? text : call[1];
+            strings[index] = match.Group(call.Heap, index + 1) is { IsBound: true } text ? text : call[1];
         return new TupleObject(strings);
     }
 
     private static Value GroupDict(ref NativeCall call)
     {
         MatchObject match = ChargeForAllGroups(ref call);
-        var result = new DictObject(call.Meter);
+        var result = new DictObject(call.Heap);
         result.Reserve(call.Meter, match.Pattern.Program.Names.Count);
         foreach ((string name, int number) in match.Pattern.Program.Names)
-            result.Set(call.Meter, name, match.Group(call.Meter, number) is { IsBound: true } text ? text : call[1]);
+            result.Set(call.Heap, name, match.Group(call.Heap, number) is { IsBound: true } text ? text : call[1]);
         return result;
     }
 
@@ -124,8 +124,8 @@ internal static class MatchMembers
             throw ProgramErrors.Type(
                 $"decoding to str: need a bytes-like object, {Classes.Of(call[1]).FullName} found"
             );
-        var result = new Formatting.TextBuffer(call.Meter);
-        foreach (Value part in SubstitutionTemplate.Parse(call.Meter, call[1], match.Pattern.Program))
+        var result = new Formatting.TextBuffer(call.Heap);
+        foreach (Value part in SubstitutionTemplate.Parse(call.Heap, call[1], match.Pattern.Program))
         {
             int group = part.Ref is string ? 0 : (int)part.Bits;
             call.Work(1);

@@ -65,11 +65,11 @@ internal sealed class MatchObject : LibraryObject
     public int End(int group) => _marks[2 * group + 1];
 
     /// <summary>Returns a group's text, or an unbound value if the group did not participate.</summary>
-    public Value Group(Meter meter, int group)
+    public Value Group(Heap heap, int group)
     {
         if (Start(group) < 0 || End(group) < 0)
             return default;
-        return Subject.Slice(meter, Start(group), End(group));
+        return Subject.Slice(heap, Start(group), End(group));
     }
 
     public RegexSubject Subject => _subject ??= RegexSubject.Of(_source);
@@ -85,11 +85,11 @@ internal sealed class MatchObject : LibraryObject
     }
 
     [Bounded("It shows at most 200 characters of the match.")]
-    public string Describe(Meter meter)
+    public string Describe(Heap heap)
     {
-        Value match = Subject.Slice(meter, Start(0), Math.Min(End(0), Start(0) + 200));
+        Value match = Subject.Slice(heap, Start(0), Math.Min(End(0), Start(0) + 200));
         string text = match.Ref is string found ? Literals.Of(found) : Literals.Of(PlainData.Bytes(match));
-        meter.Work(text.Length / 4);
+        heap.Meter.Work(text.Length / 4);
         // CPython truncates here, including the closing quote.
         text = string.Concat(text.EnumerateRunes().Take(50));
         return string.Create(

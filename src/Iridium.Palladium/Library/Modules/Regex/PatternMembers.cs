@@ -43,7 +43,7 @@ internal static class PatternMembers
 
     private static RegexTask Start(ref NativeCall call, RegexTaskKind kind, MatchKind matchKind)
     {
-        var task = new RegexTask(call.Meter, Self(ref call), call[1], kind, matchKind);
+        var task = new RegexTask(call.Heap, Self(ref call), call[1], kind, matchKind);
         long end = call.Has(3) ? call.Integer(3) : int.MaxValue;
         long start = call.Integer(2);
         if (start != 0 || call.Has(3))
@@ -52,7 +52,7 @@ internal static class PatternMembers
     }
 
     private static Value Split(ref NativeCall call) =>
-        new RegexTask(call.Meter, Self(ref call), call[1], RegexTaskKind.Between) { Limit = call.Integer(2) }.Run(
+        new RegexTask(call.Heap, Self(ref call), call[1], RegexTaskKind.Between) { Limit = call.Integer(2) }.Run(
             ref call
         );
 
@@ -65,9 +65,9 @@ internal static class PatternMembers
     private static Value GroupIndex(ref NativeCall call)
     {
         call.Meter.Loop(Self(ref call).Length);
-        var names = new DictObject(call.Meter);
+        var names = new DictObject(call.Heap);
         foreach ((string name, int number) in Self(ref call).Program.Names)
-            names.Set(call.Meter, name, number);
+            names.Set(call.Heap, name, number);
         return names;
     }
 }

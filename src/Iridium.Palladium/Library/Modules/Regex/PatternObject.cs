@@ -95,15 +95,15 @@ internal sealed class PatternObject : LibraryObject
         fields.Visit(ref _flags);
     }
 
-    public override bool TryHash(Meter meter, int seed, out long hash) =>
-        PlainData.TryHash(meter, _source, seed, out hash);
+    public override bool TryHash(Heap heap, int seed, out long hash) =>
+        PlainData.TryHash(heap, _source, seed, out hash);
 
-    public override bool TryEquals(Meter meter, Value other, out bool equal)
+    public override bool TryEquals(Heap heap, Value other, out bool equal)
     {
         equal = false;
         return other.Ref is not PatternObject pattern
             || pattern.Program.Flags != Program.Flags
-            || PlainData.TryEquals(meter, _source, pattern._source, out equal);
+            || PlainData.TryEquals(heap, _source, pattern._source, out equal);
     }
 
     /// <summary>Formats as <c>re.compile('a+', re.IGNORECASE)</c>.</summary>

@@ -36,13 +36,13 @@ internal static class RegexError
             if (codes.Contains('\n'))
                 text += string.Create(CultureInfo.InvariantCulture, $" (line {line.Bits}, column {column.Bits})");
         }
-        Meter meter = Meter.Unlimited();
-        var attributes = new DictObject(meter);
-        attributes.Set(meter, "msg", message);
-        attributes.Set(meter, "pattern", pattern);
-        attributes.Set(meter, "pos", position < 0 ? Value.None : position);
-        attributes.Set(meter, "lineno", line);
-        attributes.Set(meter, "colno", column);
+        Heap heap = Heap.Unlimited();
+        var attributes = new DictObject(heap);
+        attributes.Set(heap, "msg", message);
+        attributes.Set(heap, "pattern", pattern);
+        attributes.Set(heap, "pos", position < 0 ? Value.None : position);
+        attributes.Set(heap, "lineno", line);
+        attributes.Set(heap, "colno", column);
         return new ProgramError(new ExceptionObject(Class, text) { Attributes = attributes });
     }
 
@@ -53,7 +53,7 @@ internal static class RegexError
         var error = new ExceptionObject(call.Object<ClassObject>(0)) { Arguments = arguments };
         return !error.Class.IsBuiltIn
             ? error
-            : call.Machine.CallWith(
+            : call.Machine.Continuation.CallWith(
                 Table.Members["__init__"],
                 call.Object<DictObject>(2),
                 call.Meter.Concat<Value>([error], arguments.Items)
@@ -71,10 +71,10 @@ internal static class RegexError
         int position = call[2].IsNone || call[3].IsNone ? -1 : int.CreateSaturating(call.Integer(3));
         ExceptionObject made = At(message, call[2], CodePointText.ToCodes(pattern), position).Raised;
         self.Arguments = position < 0 ? new TupleObject([call[1]]) : made.Arguments;
-        self.Attributes ??= new DictObject(call.Meter);
+        self.Attributes ??= new DictObject(call.Heap);
         foreach (string name in (string[])["pattern", "pos", "lineno", "colno"])
-            self.Attributes.Set(call.Meter, name, made.Attributes!.Get(name));
-        self.Attributes.Set(call.Meter, "msg", call[1]);
+            self.Attributes.Set(call.Heap, name, made.Attributes!.Get(name));
+        self.Attributes.Set(call.Heap, "msg", call[1]);
         return self.Class.IsBuiltIn ? self : Value.None;
     }
 }

@@ -59,10 +59,10 @@ internal static class RegexModule
                 );
         }
         RegexTaskKind kind = isCounted ? RegexTaskKind.ReplacedAndCounted : RegexTaskKind.Replaced;
-        return new RegexTask(call.Meter, pattern, source, kind)
+        return new RegexTask(call.Heap, pattern, source, kind)
         {
             Limit = count,
-            Template = SubstitutionTemplate.Parse(call.Meter, replacement, pattern.Program),
+            Template = SubstitutionTemplate.Parse(call.Heap, replacement, pattern.Program),
         }.Run(ref call);
     }
 
@@ -75,22 +75,22 @@ internal static class RegexModule
     private static Value First(ref NativeCall call, MatchKind kind)
     {
         PatternObject pattern = PatternObject.Of(ref call, 0, call.Integer(2));
-        return new RegexTask(call.Meter, pattern, call[1], RegexTaskKind.First, kind).Run(ref call);
+        return new RegexTask(call.Heap, pattern, call[1], RegexTaskKind.First, kind).Run(ref call);
     }
 
     private static Value FindAll(ref NativeCall call)
     {
         PatternObject pattern = PatternObject.Of(ref call, 0, call.Integer(2));
-        return new RegexTask(call.Meter, pattern, call[1], RegexTaskKind.Strings).Run(ref call);
+        return new RegexTask(call.Heap, pattern, call[1], RegexTaskKind.Strings).Run(ref call);
     }
 
     private static Value FindEach(ref NativeCall call) =>
-        new RegexTask(call.Meter, PatternObject.Of(ref call, 0, call.Integer(2)), call[1], RegexTaskKind.Each);
+        new RegexTask(call.Heap, PatternObject.Of(ref call, 0, call.Integer(2)), call[1], RegexTaskKind.Each);
 
     private static Value Split(ref NativeCall call)
     {
         PatternObject pattern = PatternObject.Of(ref call, 0, call.Integer(3));
-        return new RegexTask(call.Meter, pattern, call[1], RegexTaskKind.Between) { Limit = call.Integer(2) }.Run(
+        return new RegexTask(call.Heap, pattern, call[1], RegexTaskKind.Between) { Limit = call.Integer(2) }.Run(
             ref call
         );
     }
@@ -123,7 +123,7 @@ internal static class RegexModule
             ),
         };
         call.Meter.Loop(text.Length);
-        var result = new Formatting.TextBuffer(call.Meter);
+        var result = new Formatting.TextBuffer(call.Heap);
         foreach (char character in text)
         {
             if (Special.Contains(character))

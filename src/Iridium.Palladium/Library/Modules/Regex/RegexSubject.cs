@@ -30,13 +30,13 @@ internal sealed class RegexSubject
             _ => throw ProgramErrors.Type($"expected string or bytes-like object, got '{Classes.Of(source).FullName}'"),
         };
 
-    public int Length(Meter meter) => _text is null ? Bytes.Length : meter.CodePoints.Length(_text);
+    public int Length(Heap heap) => _text is null ? Bytes.Length : heap.CodePoints.Length(_text);
 
     /// <summary>
     /// The code points that <see cref="Search"/> needs, or null if it can work on the subject itself.
     /// </summary>
     public int[]? Decode(ValueMachine machine) =>
-        _text is null || machine.Meter.CodePoints.IsSimple(_text) ? null : DecodedSubject.CodesOf(machine, _text);
+        _text is null || machine.Heap.CodePoints.IsSimple(_text) ? null : DecodedSubject.CodesOf(machine, _text);
 
     [Bounded("The budget of steps suspends it, and callers charge for those that it took.")]
     public MatchOutcome Search(
@@ -58,26 +58,26 @@ internal sealed class RegexSubject
         return RegexMatcher.Search<byte>(program, Bytes[..end], state, kind, meter, ref steps);
     }
 
-    public Value Slice(Meter meter, int start, int end)
+    public Value Slice(Heap heap, int start, int end)
     {
         if (_text is null)
         {
-            meter.Take(64);
-            return new BytesObject(meter.Copy(BytesBetween(start, end)));
+            heap.Meter.Take(64);
+            return new BytesObject(heap.Meter.Copy(BytesBetween(start, end)));
         }
-        ReadOnlySpan<char> text = TextBetween(meter, start, end);
-        return text.Length == _text.Length ? _text : meter.CopyString(text);
+        ReadOnlySpan<char> text = TextBetween(heap, start, end);
+        return text.Length == _text.Length ? _text : heap.Meter.CopyString(text);
     }
 
     /// <summary>Appends a part; a byte becomes the character of that number.</summary>
     public void AppendTo(ref TextBuffer result, int start, int end)
     {
         if (_text is not null)
-            result.Append(TextBetween(result.Meter, start, end));
+            result.Append(TextBetween(result.Heap, start, end));
         else
         {
             ReadOnlySpan<byte> bytes = BytesBetween(start, end);
-            result.Meter.Scan<byte>(bytes.Length);
+            result.Heap.Meter.Scan<byte>(bytes.Length);
             Encoding.Latin1.GetChars(bytes, result.Reserve(bytes.Length));
         }
     }
@@ -85,11 +85,11 @@ internal sealed class RegexSubject
     /// <summary>Returns the buffer's contents as the subject's type: a string or bytes.</summary>
     public Value Finish(ref TextBuffer result) => IsString ? result.Finish() : result.FinishAsBytes();
 
-    private ReadOnlySpan<char> TextBetween(Meter meter, int start, int end)
+    private ReadOnlySpan<char> TextBetween(Heap heap, int start, int end)
     {
         if (end <= start)
             return [];
-        CodePoints points = meter.CodePoints;
+        CodePoints points = heap.CodePoints;
         return points.IsSimple(_text!)
             ? _text.AsSpan(start..end)
             : _text.AsSpan(points.OffsetOf(_text!, start)..points.OffsetOf(_text!, end));

@@ -54,13 +54,13 @@ internal sealed class RegexTask : NativeIterator
     private RegexTask()
         : base(Type) { }
 
-    /// <param name="meter">The meter to charge.</param>
+    /// <param name="heap">The heap to charge.</param>
     /// <param name="pattern">The pattern.</param>
     /// <param name="source">The input.</param>
     /// <param name="kind">The result to produce.</param>
     /// <param name="matchKind">How matches are anchored.</param>
     public RegexTask(
-        Meter meter,
+        Heap heap,
         PatternObject pattern,
         Value source,
         RegexTaskKind kind,
@@ -82,10 +82,10 @@ internal sealed class RegexTask : NativeIterator
         }
         _kind = (int)kind;
         _matchKind = (int)matchKind;
-        _to = _subject.Length(meter);
+        _to = _subject.Length(heap);
         // The registers are allocated on the first step, where an iterator pays for them.
         if (kind != RegexTaskKind.Each)
-            meter.Take(4L * pattern.Program.Registers);
+            heap.Meter.Take(4L * pattern.Program.Registers);
     }
 
     public static ClassObject Type { get; } =
@@ -119,11 +119,11 @@ internal sealed class RegexTask : NativeIterator
 
     public Value Run(ref NativeCall call)
     {
-        Meter meter = call.Meter;
+        Heap heap = call.Heap;
         RegexProgram program = _pattern!.Program;
         _subject ??= RegexSubject.Of(_source);
         int[]? codes = _subject.Decode(call.Machine);
-        MatchState state = _state ?? Begin(meter, program);
+        MatchState state = _state ?? Begin(heap.Meter, program);
         _state = null;
         long steps = StepsPerSlice;
         while (true)
@@ -131,11 +131,11 @@ internal sealed class RegexTask : NativeIterator
             MatchOutcome outcome =
                 _limit != 0 && _found >= _limit
                     ? MatchOutcome.Failed
-                    : _subject.Search(program, state, (MatchKind)_matchKind, codes, _to, meter, ref steps);
+                    : _subject.Search(program, state, (MatchKind)_matchKind, codes, _to, heap.Meter, ref steps);
             if (outcome == MatchOutcome.Suspended)
             {
                 call.Work(StepsPerSlice - steps);
-                _state = state.Trim(meter);
+                _state = state.Trim(heap.Meter);
                 return call.Call(Continue, this);
             }
             // A match can take no steps at all, so charge for each after the first few.
@@ -143,12 +143,12 @@ internal sealed class RegexTask : NativeIterator
                 steps -= 2 + program.Groups;
             if (outcome == MatchOutcome.Matched)
                 steps -= (_template?.Length ?? 0) / 2 * 2;
-            Value result = outcome == MatchOutcome.Matched ? Take(meter, program, state) : Finish(meter);
+            Value result = outcome == MatchOutcome.Matched ? Take(heap, program, state) : Finish(heap);
             if (result.IsBound || outcome == MatchOutcome.Failed)
             {
                 call.Work(StepsPerSlice - steps);
                 if (_kind == (int)RegexTaskKind.Each)
-                    _state = state.Trim(meter);
+                    _state = state.Trim(heap.Meter);
                 else
                     MatchState.Return(state);
                 return result;
@@ -200,7 +200,7 @@ internal sealed class RegexTask : NativeIterator
 
     /// <summary>Processes a match.</summary>
     /// <returns>The result if it is complete; otherwise an unbound value.</returns>
-    private Value Take(Meter meter, RegexProgram program, MatchState state)
+    private Value Take(Heap heap, RegexProgram program, MatchState state)
     {
         ReadOnlySpan<int> marks = state.Registers.AsSpan(0, program.LastGroupRegister + 1);
         int start = marks[0];
@@ -210,22 +210,22 @@ internal sealed class RegexTask : NativeIterator
         switch ((RegexTaskKind)_kind)
         {
             case RegexTaskKind.First:
-                return new MatchObject(meter, _pattern!, _source, _subject!, marks, _from, _to);
+                return new MatchObject(heap.Meter, _pattern!, _source, _subject!, marks, _from, _to);
             case RegexTaskKind.Each:
-                result = new MatchObject(meter, _pattern!, _source, _subject!, marks, _from, _to);
+                result = new MatchObject(heap.Meter, _pattern!, _source, _subject!, marks, _from, _to);
                 break;
             case RegexTaskKind.Strings:
-                List(meter).Add(meter, MatchedStrings(meter, program, marks));
+                List(heap.Meter).Add(heap, MatchedStrings(heap, program, marks));
                 break;
             case RegexTaskKind.Between:
-                meter.WorkInBulk(program.Groups);
-                ListObject list = List(meter);
-                list.Add(meter, _subject!.Slice(meter, _copied, start));
+                heap.Meter.WorkInBulk(program.Groups);
+                ListObject list = List(heap.Meter);
+                list.Add(heap, _subject!.Slice(heap, _copied, start));
                 for (int group = 1; group <= program.Groups; group++)
-                    list.Add(meter, Group(meter, marks, group, Value.None));
+                    list.Add(heap, Group(heap, marks, group, Value.None));
                 break;
             default:
-                Replace(meter, marks);
+                Replace(heap, marks);
                 break;
         }
         _copied = end;
@@ -235,7 +235,7 @@ internal sealed class RegexTask : NativeIterator
         return result;
     }
 
-    private Value Finish(Meter meter)
+    private Value Finish(Heap heap)
     {
         switch ((RegexTaskKind)_kind)
         {
@@ -244,17 +244,17 @@ internal sealed class RegexTask : NativeIterator
             case RegexTaskKind.Each:
                 return default;
             case RegexTaskKind.Strings:
-                return List(meter);
+                return List(heap.Meter);
             case RegexTaskKind.Between:
-                List(meter).Add(meter, _subject!.Slice(meter, _copied, _subject.Length(meter)));
-                return List(meter);
+                List(heap.Meter).Add(heap, _subject!.Slice(heap, _copied, _subject.Length(heap)));
+                return List(heap.Meter);
         }
         Value result;
         if (_found == 0)
-            result = _subject!.Slice(meter, 0, _subject.Length(meter));
+            result = _subject!.Slice(heap, 0, _subject.Length(heap));
         else
         {
-            _subject!.AppendTo(ref _text, _copied, _subject.Length(meter));
+            _subject!.AppendTo(ref _text, _copied, _subject.Length(heap));
             result = _subject.Finish(ref _text);
         }
         return _kind == (int)RegexTaskKind.Replaced ? result : new TupleObject(result, _found);
@@ -262,26 +262,26 @@ internal sealed class RegexTask : NativeIterator
 
     private ListObject List(Meter meter) => _list ??= new ListObject(meter);
 
-    private Value MatchedStrings(Meter meter, RegexProgram program, ReadOnlySpan<int> marks)
+    private Value MatchedStrings(Heap heap, RegexProgram program, ReadOnlySpan<int> marks)
     {
         if (program.Groups <= 1)
-            return Group(meter, marks, program.Groups, _subject!.Slice(meter, 0, 0));
-        meter.Take(TupleObject.BytesFor(0));
-        Value[] strings = meter.NewArray<Value>(program.Groups);
+            return Group(heap, marks, program.Groups, _subject!.Slice(heap, 0, 0));
+        heap.Meter.Take(TupleObject.BytesFor(0));
+        Value[] strings = heap.Meter.NewArray<Value>(program.Groups);
         for (int group = 1; group <= strings.Length; group++)
-            strings[group - 1] = Group(meter, marks, group, _subject!.Slice(meter, 0, 0));
+            strings[group - 1] = Group(heap, marks, group, _subject!.Slice(heap, 0, 0));
         return new TupleObject(strings);
     }
 
-    private Value Group(Meter meter, ReadOnlySpan<int> marks, int group, Value otherwise) =>
+    private Value Group(Heap heap, ReadOnlySpan<int> marks, int group, Value otherwise) =>
         marks[2 * group] < 0 || marks[2 * group + 1] < 0
             ? otherwise
-            : _subject!.Slice(meter, marks[2 * group], marks[2 * group + 1]);
+            : _subject!.Slice(heap, marks[2 * group], marks[2 * group + 1]);
 
-    private void Replace(Meter meter, ReadOnlySpan<int> marks)
+    private void Replace(Heap heap, ReadOnlySpan<int> marks)
     {
         if (!_text.IsOpen)
-            _text = new TextBuffer(meter);
+            _text = new TextBuffer(heap);
         int before = _text.Length;
         _subject!.AppendTo(ref _text, _copied, marks[0]);
         foreach (Value part in _template!)
@@ -291,6 +291,6 @@ internal sealed class RegexTask : NativeIterator
             else if (marks[2 * (int)part.Bits] >= 0)
                 _subject.AppendTo(ref _text, marks[2 * (int)part.Bits], marks[2 * (int)part.Bits + 1]);
         }
-        meter.Work(1 + (_text.Length - before) / 64);
+        heap.Meter.Work(1 + (_text.Length - before) / 64);
     }
 }

@@ -15,10 +15,10 @@ internal sealed class SubstitutionTemplate
     private Formatting.TextBuffer _text;
     private int _position;
 
-    private SubstitutionTemplate(Meter meter, Value source, int[] codes, RegexProgram program)
+    private SubstitutionTemplate(Heap heap, Value source, int[] codes, RegexProgram program)
     {
-        _parts = new MeteredList<Value>(meter);
-        _text = new Formatting.TextBuffer(meter);
+        _parts = new MeteredList<Value>(heap.Meter);
+        _text = new Formatting.TextBuffer(heap);
         _source = source;
         _codes = codes;
         _program = program;
@@ -26,16 +26,16 @@ internal sealed class SubstitutionTemplate
 
     /// <returns>Strings and group numbers. Bytes are represented as Latin-1 strings.</returns>
     /// <exception cref="ProgramError">The template is invalid.</exception>
-    public static Value[] Parse(Meter meter, Value source, RegexProgram program)
+    public static Value[] Parse(Heap heap, Value source, RegexProgram program)
     {
         Value plain = PlainData.Unwrap(source);
-        string text = plain.Ref as string ?? meter.ScratchLatin1(PlainData.Bytes(plain));
-        meter.WorkInBulk(text.Length / 32);
+        string text = plain.Ref as string ?? heap.Meter.ScratchLatin1(PlainData.Bytes(plain));
+        heap.Meter.WorkInBulk(text.Length / 32);
         if (!text.Contains('\\'))
             return text.Length == 0 ? [] : [text];
-        meter.WorkInBulk(text.Length);
-        return ParseSimple(meter, text, program.Groups)
-            ?? new SubstitutionTemplate(meter, source, CodePointText.ToCodes(meter, text), program).Parse();
+        heap.Meter.WorkInBulk(text.Length);
+        return ParseSimple(heap.Meter, text, program.Groups)
+            ?? new SubstitutionTemplate(heap, source, CodePointText.ToCodes(heap, text), program).Parse();
     }
 
     /// <summary>
@@ -143,10 +143,10 @@ internal sealed class SubstitutionTemplate
             AddGroup(group, name.Length + 1);
             return;
         }
-        if (
+        bool isInvalidName =
             !CodePointText.ToCodes(name).All(code => Characters.IsWord(code, asciiOnly: false))
-            || char.IsAsciiDigit(name[0])
-        )
+            || char.IsAsciiDigit(name[0]);
+        if (isInvalidName)
             throw Error($"bad character in group name {Literals.Of(name)}", name.Length + 1);
         if (!_program.Names.TryGetValue(name, out int number))
             throw new ProgramError(ErrorKind.IndexError, $"unknown group name {Literals.Of(name)}");
@@ -197,7 +197,7 @@ internal sealed class SubstitutionTemplate
     private void EndText()
     {
         if (_text.Length > 0)
-            _parts.Add(_text.Meter.CopyString(_text.Written));
+            _parts.Add(_text.Heap.Meter.CopyString(_text.Written));
         _text.Truncate(0);
     }
 

@@ -43,9 +43,9 @@ internal static class CsvModule
             if (end < 0 || end < rest.Length && rest[end] != delimiter)
                 return Value.None;
             fields.Add(
-                call.Meter,
+                call.Heap,
                 rest.StartsWith(quote)
-                    ? Unquote(call.Meter, rest[1..(end - 1)], quote)
+                    ? Unquote(call.Heap, rest[1..(end - 1)], quote)
                     : call.Meter.CopyString(rest[..end])
             );
             if (end == rest.Length)
@@ -69,9 +69,9 @@ internal static class CsvModule
     }
 
     [ChargedByCaller("The characters of the field.")]
-    private static string Unquote(Meter meter, ReadOnlySpan<char> field, char quote)
+    private static string Unquote(Heap heap, ReadOnlySpan<char> field, char quote)
     {
-        var text = new TextBuffer(meter);
+        var text = new TextBuffer(heap);
         for (; field.IndexOf(quote) is >= 0 and var found; field = field[(found + 2)..])
             text.Append(field[..(found + 1)]);
         text.Append(field);
@@ -88,7 +88,7 @@ internal static class CsvModule
         bool isOneEmptyField = row is [{ IsNone: true } or { String: "" }];
         if (isOneEmptyField)
             return Value.None;
-        var text = new TextBuffer(call.Meter);
+        var text = new TextBuffer(call.Heap);
         for (int index = 0; index < row.Length; index++)
         {
             call.Work(2);
@@ -113,7 +113,7 @@ internal static class CsvModule
 
     private static void Quote(ref TextBuffer text, int start, char quote)
     {
-        char[] field = text.Meter.ScratchCopy(text.Written[start..]);
+        char[] field = text.Heap.Meter.ScratchCopy(text.Written[start..]);
         text.Truncate(start);
         text.Append(quote);
         foreach (char unit in field)

@@ -18,7 +18,7 @@ internal static class LinesModule
         string text = call.String(0);
         long start = call.Integer(1);
         bool endsAtReturn = call.Truth(2);
-        CodePoints points = call.Meter.CodePoints;
+        CodePoints points = call.Heap.CodePoints;
         if (start < 0 || start >= points.Length(text))
             return "";
         ReadOnlySpan<char> rest = text.AsSpan(points.OffsetOf(text, (int)start));

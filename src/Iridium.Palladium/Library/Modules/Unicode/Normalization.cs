@@ -17,25 +17,25 @@ internal static class Normalization
     private const int Vowels = 21;
     private const int Tails = 28;
 
-    /// <param name="meter">The meter to charge.</param>
+    /// <param name="heap">The heap to charge.</param>
     /// <param name="text">The string to normalize.</param>
     /// <param name="isCompatible">Whether to apply compatibility mappings, such as <c>ﬁ</c> to <c>fi</c>.</param>
     /// <param name="isComposed">Whether to recompose the result.</param>
-    public static string Apply(Meter meter, string text, bool isCompatible, bool isComposed)
+    public static string Apply(Heap heap, string text, bool isCompatible, bool isComposed)
     {
-        meter.Work(text.Length / 128);
+        heap.Meter.Work(text.Length / 128);
         if (Ascii.IsValid(text))
             return text;
-        meter.Work(2L * text.Length);
-        var codes = new MeteredList<int>(meter);
-        foreach (int code in CodePointText.ToCodes(meter, text))
+        heap.Meter.Work(2L * text.Length);
+        var codes = new MeteredList<int>(heap.Meter);
+        foreach (int code in CodePointText.ToCodes(heap, text))
             Decompose(codes, code, isCompatible);
         // One character may have become eighteen.
-        meter.Work(2L * codes.Count);
-        Order(meter, codes.Items);
+        heap.Meter.Work(2L * codes.Count);
+        Order(heap.Meter, codes.Items);
         if (isComposed)
             Compose(codes);
-        var result = new Formatting.TextBuffer(meter);
+        var result = new Formatting.TextBuffer(heap);
         foreach (int code in codes)
             result.AppendCode(code);
         return result.Finish();

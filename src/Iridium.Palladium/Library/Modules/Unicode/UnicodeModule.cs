@@ -79,10 +79,10 @@ internal static class UnicodeModule
     private static Value Normalize(ref NativeCall call) =>
         call.String(0) switch
         {
-            "NFC" => Normalization.Apply(call.Meter, call.String(1), isCompatible: false, isComposed: true),
-            "NFD" => Normalization.Apply(call.Meter, call.String(1), isCompatible: false, isComposed: false),
-            "NFKC" => Normalization.Apply(call.Meter, call.String(1), isCompatible: true, isComposed: true),
-            "NFKD" => Normalization.Apply(call.Meter, call.String(1), isCompatible: true, isComposed: false),
+            "NFC" => Normalization.Apply(call.Heap, call.String(1), isCompatible: false, isComposed: true),
+            "NFD" => Normalization.Apply(call.Heap, call.String(1), isCompatible: false, isComposed: false),
+            "NFKC" => Normalization.Apply(call.Heap, call.String(1), isCompatible: true, isComposed: true),
+            "NFKD" => Normalization.Apply(call.Heap, call.String(1), isCompatible: true, isComposed: false),
             _ => throw ProgramErrors.Value("invalid normalization form"),
         };
 

@@ -58,12 +58,13 @@ internal static partial class BytesMembers
         for (bool isWithinWord = false; count < bytes.Length; count++)
         {
             bool isLetter = char.IsAsciiLetter((char)bytes[count]);
-            if (
+            bool hasWrongCase =
                 isLetter
-                && char.IsAsciiLetterUpper((char)bytes[count]) != (isWithinWord ? continuesUpper : startsUpper)
-            )
+                && char.IsAsciiLetterUpper((char)bytes[count]) != (isWithinWord ? continuesUpper : startsUpper);
+            if (hasWrongCase)
                 break;
-            hasLetter |= isWithinWord = isLetter;
+            isWithinWord = isLetter;
+            hasLetter |= isLetter;
         }
         call.Meter.Loop(count);
         return hasLetter && count == bytes.Length;

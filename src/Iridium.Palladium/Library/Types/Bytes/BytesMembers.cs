@@ -317,10 +317,10 @@ internal static partial class BytesMembers
                 );
             ReadOnlySpan<byte> wanted = BytesLike.Read(part);
             call.Work(1 + Math.Min(wanted.Length, bytes.Length) / 64);
-            if (
+            bool matches =
                 start <= end
-                && (method == "startswith" ? bytes[start..end].StartsWith(wanted) : bytes[start..end].EndsWith(wanted))
-            )
+                && (method == "startswith" ? bytes[start..end].StartsWith(wanted) : bytes[start..end].EndsWith(wanted));
+            if (matches)
                 return true;
         }
         return false;
@@ -343,7 +343,7 @@ internal static partial class BytesMembers
         long first = group > 0 ? bytes.Length % group : 0;
         group = Math.Abs(group);
         call.Meter.Loop(bytes.Length);
-        var text = new Formatting.TextBuffer(call.Meter);
+        var text = new Formatting.TextBuffer(call.Heap);
         for (int index = 0; index < bytes.Length; index++)
         {
             if (group > 0 && index > 0 && (index - first) % group == 0)

@@ -131,36 +131,36 @@ internal sealed class MemoryView() : LibraryObject(Type)
         fields.Visit(ref _isReadOnly);
     }
 
-    public override bool TryHash(Meter meter, int seed, out long hash) =>
+    public override bool TryHash(Heap heap, int seed, out long hash) =>
         !_isReadOnly || Storage is not null ? throw ProgramErrors.Value("cannot hash writable memoryview object")
         : _format is not ('B' or 'b' or 'c')
             ? throw ProgramErrors.Value("memoryview: hashing is restricted to formats 'B', 'b' or 'c'")
-        : PlainData.TryHash(meter, ToBytes(meter), seed, out hash);
+        : PlainData.TryHash(heap, ToBytes(heap.Meter), seed, out hash);
 
-    public override bool TryEquals(Meter meter, Value other, out bool equal)
+    public override bool TryEquals(Heap heap, Value other, out bool equal)
     {
         equal =
             !_owner.IsBound || other.Ref is MemoryView { _owner.IsBound: false }
                 ? ReferenceEquals(this, other.Ref)
-                : Of(other) is { } view && _count == view._count && HasItemsOf(meter, view);
+                : Of(other) is { } view && _count == view._count && HasItemsOf(heap, view);
         return true;
     }
 
-    private bool HasItemsOf(Meter meter, MemoryView other)
+    private bool HasItemsOf(Heap heap, MemoryView other)
     {
         bool comparesAsBytes = _format == other._format && _format is not ('f' or 'd');
         if (comparesAsBytes && IsContiguous && other.IsContiguous)
         {
-            meter.Scan<byte>(ByteCount);
+            heap.Meter.Scan<byte>(ByteCount);
             return Content.SequenceEqual(other.Content);
         }
-        meter.Work(4L * _count);
+        heap.Meter.Work(4L * _count);
         for (int index = 0; index < _count; index++)
         {
-            Value own = Read(meter, index);
-            Value others = other.Read(meter, index);
+            Value own = Read(heap.Meter, index);
+            Value others = other.Read(heap.Meter, index);
             bool isNan = own.IsFloat && double.IsNaN(own.Float);
-            if (isNan || !PlainData.TryEquals(meter, own, others, out bool equal) || !equal)
+            if (isNan || !PlainData.TryEquals(heap, own, others, out bool equal) || !equal)
                 return false;
         }
         return true;

@@ -28,7 +28,7 @@ internal sealed class EnumerateIterator(Value source, long index) : NativeIterat
 
     public override Value Next(ref NativeCall call)
     {
-        if (!call.Machine.TryNext(_source, out Value item))
+        if (!Iteration.TryNext(call.Machine, _source, out Value item))
         {
             // Iterators nest hundreds deep, and the end allocates nothing that would pay for each level.
             if (_source.Ref is NativeIterator)

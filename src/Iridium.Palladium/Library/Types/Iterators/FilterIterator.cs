@@ -30,7 +30,7 @@ internal sealed class FilterIterator(Value function, Value source) : NativeItera
 
     public override Value Next(ref NativeCall call)
     {
-        for (int skipped = 0; call.Machine.TryNext(_source, out Value item); skipped++)
+        for (int skipped = 0; Iteration.TryNext(call.Machine, _source, out Value item); skipped++)
         {
             call.Work(1);
             if (skipped == MaxSkipped)
@@ -39,7 +39,7 @@ internal sealed class FilterIterator(Value function, Value source) : NativeItera
             if (call.Machine.Outcome != NativeOutcome.Nothing)
                 return default;
             // The functions that can be applied directly have no effects, so the prelude may apply them again.
-            if (!verdict.IsBound || !ValueMachine.TryTruth(verdict, out bool passes))
+            if (!verdict.IsBound || !Conditions.TryTruth(verdict, out bool passes))
                 return call.Defer("next_that_passes", _function, item, _source);
             if (passes)
                 return item;
@@ -51,7 +51,7 @@ internal sealed class FilterIterator(Value function, Value source) : NativeItera
     {
         if (!Iterables.IsIterable(call.Machine, call[2]))
             return call.Raise(ErrorKind.TypeError, $"'{Classes.Of(call[2]).FullName}' object is not iterable");
-        if (call.Machine.TryIterate(call[2]) is not { IsBound: true } source)
+        if (Iteration.TryIterate(call.Machine, call[2]) is not { IsBound: true } source)
             return LazyTypes.Generate(ref call, "filter_items", call[1], call[2]);
         bool isNative = call[1].IsNone || call[1].Ref is NativeFunction or IPlainGetter;
         return isNative && source.Ref is IteratorObject

@@ -25,7 +25,7 @@ internal sealed class FirstItemsIterator(Value source, long count) : NativeItera
         if (_left < 0)
             return default;
         if (_source.Ref is GeneratorObject generator)
-            return call.Machine.ResumeWith(generator, Value.None);
-        return call.Machine.TryNext(_source, out Value item) ? item : default;
+            return call.Machine.Continuation.ResumeWith(generator, Value.None);
+        return Iteration.TryNext(call.Machine, _source, out Value item) ? item : default;
     }
 }

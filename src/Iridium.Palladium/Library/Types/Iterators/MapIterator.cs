@@ -29,11 +29,11 @@ internal sealed class MapIterator(Value function, Value[] sources) : NativeItera
     {
         Value[] sources = _sources!;
         if (sources.Length == 1)
-            return call.Machine.TryNext(sources[0], out Value only) ? Apply(ref call, only) : default;
+            return Iteration.TryNext(call.Machine, sources[0], out Value only) ? Apply(ref call, only) : default;
         call.Work(sources.Length / 2);
         Value[] items = call.Meter.Scratch<Value>(sources.Length);
         for (int index = 0; index < items.Length; index++)
-            if (!call.Machine.TryNext(sources[index], out items[index]))
+            if (!Iteration.TryNext(call.Machine, sources[index], out items[index]))
                 return default;
         return call.Call(_function, items);
     }

@@ -45,7 +45,7 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
         Value[] row = call.Meter.NewArray<Value>(sources.Length);
         for (int index = 0; index < row.Length; index++)
         {
-            if (!call.Machine.TryNext(sources[index], out row[index]))
+            if (!Iteration.TryNext(call.Machine, sources[index], out row[index]))
                 return End(ref call, index);
         }
         call.Meter.Take(TupleObject.BytesFor(row.Length) - 16L * row.Length);
@@ -54,9 +54,9 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
 
     private Value NextPair(ref NativeCall call, Value left, Value right)
     {
-        if (!call.Machine.TryNext(left, out Value first))
+        if (!Iteration.TryNext(call.Machine, left, out Value first))
             return End(ref call, 0);
-        if (!call.Machine.TryNext(right, out Value second))
+        if (!Iteration.TryNext(call.Machine, right, out Value second))
             return End(ref call, 1);
         call.Meter.Take(TupleObject.BytesFor(2));
         return new TupleObject(first, second);
@@ -90,7 +90,7 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
     /// Implements <c>dict(zip(names, values))</c> for lists or tuples of the same length, without making the pairs.
     /// </summary>
     /// <returns>False if the caller has to take the pairs. Some of them might already be in the dict.</returns>
-    public bool TryFill(Meter meter, DictObject dict)
+    public bool TryFill(Heap heap, DictObject dict)
     {
         if (_sources is not [{ Ref: IteratorObject left }, { Ref: IteratorObject right }] || left == right)
             return false;
@@ -98,12 +98,12 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
             items = Untouched(right);
         if (keys.IsEmpty || keys.Length != items.Length)
             return false;
-        meter.Work(HashTable.LookupFuel * keys.Length);
-        dict.Reserve(meter, Math.Min(keys.Length, TableKeys.MaxReserved));
+        heap.Meter.Work(HashTable.LookupFuel * keys.Length);
+        dict.Reserve(heap.Meter, Math.Min(keys.Length, TableKeys.MaxReserved));
         for (int index = 0; index < keys.Length; index++)
-            if (!dict.TrySet(meter, keys[index], items[index]))
+            if (!dict.TrySet(heap, keys[index], items[index]))
                 return false;
-        dict.ShareRecentKeys(meter);
+        dict.ShareRecentKeys(heap);
         left.Position = keys.Length;
         right.Position = keys.Length;
         return true;
@@ -144,7 +144,7 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
         {
             if (_sources[index].Ref is NativeIterator)
                 call.Work(1);
-            if (call.Machine.TryNext(_sources[index], out _))
+            if (Iteration.TryNext(call.Machine, _sources[index], out _))
                 return call.Raise(ErrorKind.ValueError, Describe(index, "longer"));
             if (call.Machine.Outcome != NativeOutcome.Nothing)
                 break;
@@ -158,7 +158,7 @@ internal sealed class ZipIterator(Value[] sources, bool isStrict) : NativeIterat
     private static Value New(ref NativeCall call)
     {
         ReadOnlySpan<Value> iterables = call.Object<TupleObject>(1).Items;
-        if (!ValueMachine.TryTruth(call[2], out bool isStrict) && !iterables.IsEmpty)
+        if (!Conditions.TryTruth(call[2], out bool isStrict) && !iterables.IsEmpty)
             return LazyTypes.Generate(ref call, "zip_items", call[1], call[2]);
         Value[] sources = call.Meter.NewArray<Value>(iterables.Length);
         for (int index = 0; index < sources.Length; index++)

@@ -42,7 +42,7 @@ internal static class BooleanMembers
         };
 
     private static Value New(ref NativeCall call) =>
-        ValueMachine.TryTruth(call[1], out bool truth) ? truth : call.Defer("truth_of", call[1]);
+        Conditions.TryTruth(call[1], out bool truth) ? truth : call.Defer("truth_of", call[1]);
 
     /// <summary>Returns a bool for two bools, and uses integer arithmetic otherwise.</summary>
     private static Value Combine(ref NativeCall call, string method, Func<bool, bool, bool> combine) =>

@@ -134,7 +134,7 @@ internal static class FloatMembers
                 return Payloads.Give(
                     ref call,
                     type,
-                    double.IsNaN(number) ? Math.CopySign(NewNotANumber(call.Meter), number) : number
+                    double.IsNaN(number) ? Math.CopySign(NewNotANumber(call.Heap), number) : number
                 );
             string literal = value.Ref is string ? Literals.Of(text) : Literals.Of(PlainData.Bytes(value));
             return call.Raise(ErrorKind.ValueError, $"could not convert string to float: {literal}");
@@ -158,8 +158,8 @@ internal static class FloatMembers
     /// Each <c>float("nan")</c> is a distinct object that a list finds only by identity, so give each a distinct bit
     /// pattern.
     /// </summary>
-    private static double NewNotANumber(Meter meter) =>
-        BitConverter.Int64BitsToDouble(0x7FF8_0000_0000_0000 | (long)meter.Heap.NewIdentity());
+    private static double NewNotANumber(Heap heap) =>
+        BitConverter.Int64BitsToDouble(0x7FF8_0000_0000_0000 | (long)heap.NewIdentity());
 
     /// <summary>Reads a float as Python writes them, with single underscores between digits.</summary>
     public static bool TryParse(Meter meter, ReadOnlySpan<char> text, out double number)

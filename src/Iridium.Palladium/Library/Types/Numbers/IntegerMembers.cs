@@ -126,7 +126,7 @@ internal static class IntegerMembers
         if (!IsInteger(left) || !IsInteger(right))
             return SingletonObject.NotImplemented;
         (BigInteger number, BigInteger count) = PlainData.Unwrap(left).Ref is BigIntegerObject big
-            ? ContentCache.HighPart(call.Meter, big, Integer(right))
+            ? ContentCache.HighPart(call.Heap, big, Integer(right))
             : (Integer(left), Integer(right));
         return Value.Of(IntegerArithmetic.ShiftRight(call.Meter, number, count));
     }
@@ -138,15 +138,15 @@ internal static class IntegerMembers
             return SingletonObject.NotImplemented;
         BigInteger left = Peek(ref call);
         BigInteger right = Integer(call[1]);
-        (left, right) = (Masked(call.Meter, call[0], right), Masked(call.Meter, call[1], left));
+        (left, right) = (Masked(call.Heap, call[0], right), Masked(call.Heap, call[1], left));
         ChargeBitwise(call.Meter, left, right);
         return Value.Of(left & right);
 
         [Bounded("It truncates to one word, or takes a part that ContentCache keeps.")]
-        static BigInteger Masked(Meter meter, Value value, BigInteger mask) =>
+        static BigInteger Masked(Heap heap, Value value, BigInteger mask) =>
             mask.Sign < 0 || PlainData.Unwrap(value).Ref is not BigIntegerObject big ? Integer(value)
             : mask <= long.MaxValue ? long.CreateTruncating(big.Number)
-            : ContentCache.LowPart(meter, big, mask.GetBitLength());
+            : ContentCache.LowPart(heap, big, mask.GetBitLength());
     }
 
     private static BigInteger Or(Meter meter, BigInteger left, BigInteger right)

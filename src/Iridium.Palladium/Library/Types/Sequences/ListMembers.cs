@@ -65,10 +65,10 @@ internal static class ListMembers
         // The prelude takes more items than this, because it can be interrupted.
         const int MaxItems = 4096;
         var list = new ListObject(call.Meter, ListObject.CapacityFor(source) is > 0 and var known ? known : 8);
-        while (call.Machine.TryNext(source, out Value item))
+        while (Iteration.TryNext(call.Machine, source, out Value item))
         {
             call.Work(1);
-            list.Add(call.Meter, item);
+            list.Add(call.Heap, item);
             if (list.Count == MaxItems)
                 return call.Defer("list_extend", list, source, list);
         }
@@ -88,7 +88,7 @@ internal static class ListMembers
             return Value.None;
         if (!Iterables.TryTake(ref call, call[1], out ReadOnlySpan<Value> items))
             return Iterables.Leave(ref call, 1);
-        list.AddRange(call.Meter, items);
+        list.AddRange(call.Heap, items);
         return Value.None;
     }
 
@@ -125,7 +125,7 @@ internal static class ListMembers
             items = call.Meter.ScratchCopy(items);
         SliceIndexes range = SliceIndexes.Of(slice, list.Count);
         if (range.Step == 1)
-            list.Replace(call.Meter, range.Start, range.Count, items);
+            list.Replace(call.Heap, range.Start, range.Count, items);
         else if (items.Length != range.Count)
             return call.Raise(
                 ErrorKind.ValueError,
@@ -200,7 +200,7 @@ internal static class ListMembers
         if (ReferenceEquals(call[1].Ref, list))
             items = call.Meter.ScratchCopy(items);
         call.Work(items.Length / 8);
-        list.AddRange(call.Meter, items);
+        list.AddRange(call.Heap, items);
         return result;
     }
 
@@ -217,13 +217,13 @@ internal static class ListMembers
             return SingletonObject.NotImplemented;
         ListObject list = Self(ref call);
         Value[] items = SequenceItems.Repeat(ref call, list.Items, count);
-        list.Replace(call.Meter, 0, list.Count, items);
+        list.Replace(call.Heap, 0, list.Count, items);
         return list;
     }
 
     private static Value Append(ref NativeCall call)
     {
-        Self(ref call).Add(call.Meter, call[1]);
+        Self(ref call).Add(call.Heap, call[1]);
         return Value.None;
     }
 
@@ -246,7 +246,7 @@ internal static class ListMembers
             return call.Defer("list_index", list, call[1], start, end);
         if (found >= 0)
             return found;
-        var text = new Formatting.TextBuffer(call.Meter);
+        var text = new Formatting.TextBuffer(call.Heap);
         return Formatting.Representation.TryAppend(ref text, call.Machine, call[1])
             ? call.Raise(ErrorKind.ValueError, $"{text.Finish()} is not in list")
             : call.Defer("list_index", list, call[1], start, end);
@@ -258,7 +258,7 @@ internal static class ListMembers
         long index = call.Integer(1);
         if (index < 0)
             index += list.Count;
-        list.Insert(call.Meter, (int)Math.Clamp(index, 0, list.Count), call[2]);
+        list.Insert(call.Heap, (int)Math.Clamp(index, 0, list.Count), call[2]);
         return Value.None;
     }
 
@@ -305,7 +305,7 @@ internal static class ListMembers
         bool isSorted =
             keys is not null
             && !StepwiseSort.IsNeeded(call.Meter, keys.Items)
-            && Sorting.TrySort(call.Meter, keys.Items, list.Items, isReversed);
+            && Sorting.TrySort(call.Heap, keys.Items, list.Items, isReversed);
         if (isSorted)
             return Value.None;
         return call.Machine.Outcome == NativeOutcome.Nothing

@@ -85,22 +85,22 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
         parts.Add(")");
     }
 
-    public override bool TryHash(Meter meter, int seed, out long hash)
+    public override bool TryHash(Heap heap, int seed, out long hash)
     {
-        hash = PlainData.HashInteger(Charge(meter).Count);
+        hash = PlainData.HashInteger(Charge(heap.Meter).Count);
         return PlainData.TryHash(
-            meter,
+            heap,
             new TupleObject(hash, Count > 0 ? _start : Value.None, Count > 1 ? _step : Value.None),
             seed,
             out hash
         );
     }
 
-    public override bool TryEquals(Meter meter, Value other, out bool equal)
+    public override bool TryEquals(Heap heap, Value other, out bool equal)
     {
         equal =
             other.Ref is LongRange range
-            && Charge(meter).Count == range.Charge(meter).Count
+            && Charge(heap.Meter).Count == range.Charge(heap.Meter).Count
             && (
                 Count.IsZero || Bounds.Start == range.Bounds.Start && (Count.IsOne || Bounds.Step == range.Bounds.Step)
             );

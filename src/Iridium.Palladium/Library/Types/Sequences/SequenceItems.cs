@@ -89,7 +89,7 @@ internal static class SequenceItems
         for (int index = start; index < end; index++)
         {
             call.Work(1);
-            if (!PlainData.TryEquals(call.Meter, items[index], wanted, out bool equal))
+            if (!PlainData.TryEquals(call.Heap, items[index], wanted, out bool equal))
                 return false;
             if (!equal)
                 continue;
@@ -105,7 +105,7 @@ internal static class SequenceItems
         foreach (Value item in items)
         {
             call.Work(1);
-            if (!PlainData.TryEquals(call.Meter, item, wanted, out bool equal))
+            if (!PlainData.TryEquals(call.Heap, item, wanted, out bool equal))
                 return false;
             if (equal)
                 count++;

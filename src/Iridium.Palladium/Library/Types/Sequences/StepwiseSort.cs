@@ -49,7 +49,7 @@ internal static class StepwiseSort
             Span<Value> places = call.Meter.Scratch<Value>(target.Length);
             for (int index = 0; index < places.Length; index++)
                 places[index] = start + index;
-            if (!Sorting.TrySort(call.Meter, keys.Slice((int)start, places.Length), places, isReversed))
+            if (!Sorting.TrySort(call.Heap, keys.Slice((int)start, places.Length), places, isReversed))
                 return false;
             for (int index = 0; index < places.Length; index++)
                 target[index] = (int)places[index].Bits;
@@ -57,7 +57,7 @@ internal static class StepwiseSort
         }
         int first = (int)(start - start % (2 * width)),
             middle = (int)Math.Min(first + width, keys.Length);
-        var order = new Order(call.Meter, keys, isReversed);
+        var order = new Order(call.Heap, keys, isReversed);
         try
         {
             Merge(
@@ -124,7 +124,7 @@ internal static class StepwiseSort
                     : left[inLeft++];
     }
 
-    private readonly ref struct Order(Meter meter, ReadOnlySpan<Value> keys, bool isReversed)
+    private readonly ref struct Order(Heap heap, ReadOnlySpan<Value> keys, bool isReversed)
     {
         private readonly ReadOnlySpan<Value> _keys = keys;
 
@@ -135,8 +135,8 @@ internal static class StepwiseSort
                 return left.Bits < right.Bits;
             if (left.IsFloat && right.IsFloat)
                 return left.Float < right.Float;
-            meter.Work(1);
-            return PlainData.TryLess(meter, left, right, out bool less) ? less : throw new ProgramNeededException();
+            heap.Meter.Work(1);
+            return PlainData.TryLess(heap, left, right, out bool less) ? less : throw new ProgramNeededException();
         }
     }
 

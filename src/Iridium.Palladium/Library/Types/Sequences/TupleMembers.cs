@@ -56,10 +56,10 @@ internal static class TupleMembers
         if (RetriedCalls.NeedsIndex(call.Machine, call[1]))
             return RetriedCalls.After(ref call, "with_index", 1);
         TupleObject tuple = Self(ref call);
-        if (
+        bool isWhole =
             call[1].Ref is SliceObject { Start.IsNone: true, Stop.IsNone: true, Step.IsNone: true }
-            && tuple.Class == Classes.Tuple
-        )
+            && tuple.Class == Classes.Tuple;
+        if (isWhole)
             return tuple;
         if (call[1].Ref is SliceObject slice)
             return new TupleObject(SequenceItems.Take(ref call, tuple.Items, slice));
@@ -91,7 +91,7 @@ internal static class TupleMembers
     {
         // Use a plain tuple, or a subclass that builds on this method would recurse.
         var plain = new TupleObject(call.Meter.ScratchCopy(Self(ref call).Items));
-        return PlainData.TryHash(call.Meter, plain, call.Meter.Heap.Seed, out long hash)
+        return PlainData.TryHash(call.Heap, plain, call.Heap.Seed, out long hash)
             ? hash
             : call.Defer("hash_items", call.Meter.TakeObject(plain));
     }

@@ -56,7 +56,7 @@ internal static class DictMembers
     private static Value New(ref NativeCall call)
     {
         ClassObject type = call.Object<ClassObject>(0);
-        var dict = new DictObject(call.Meter, type);
+        var dict = new DictObject(call.Heap, type);
         // A subclass's arguments are for its __init__.
         return type.IsBuiltIn ? Fill(ref call, dict, "dict", dict) : dict;
     }
@@ -92,12 +92,12 @@ internal static class DictMembers
             more.ChargeForDeletedEntries(call.Meter);
             for (int index = 0; index < more.End; index++)
             {
-                if (more.IsAt(index) && !dict.TrySet(call.Meter, more.KeyAt(index), more.ItemAt(index)))
+                if (more.IsAt(index) && !dict.TrySet(call.Heap, more.KeyAt(index), more.ItemAt(index)))
                     return call.Defer("dict_fill", dict, source, result);
             }
             return result;
         }
-        if (source.Ref is ZipIterator zip && zip.TryFill(call.Meter, dict))
+        if (source.Ref is ZipIterator zip && zip.TryFill(call.Heap, dict))
             return result;
         if (
             source.Ref is HeapObject && call.Machine.Members.FindMember(source, "keys").IsBound
@@ -112,7 +112,7 @@ internal static class DictMembers
         {
             if (
                 pairs[index].Ref is TupleObject { Count: 2, Class.IsBuiltIn: true } tuple
-                && dict.TrySet(call.Meter, tuple[0], tuple[1])
+                && dict.TrySet(call.Heap, tuple[0], tuple[1])
             )
                 continue;
             if (!Iterables.IsIterable(call.Machine, pairs[index]))
@@ -129,7 +129,7 @@ internal static class DictMembers
                     ErrorKind.ValueError,
                     $"dictionary update sequence element #{index} has length {pair.Length}; 2 is required"
                 );
-            if (!dict.TrySet(call.Meter, pair[0], pair[1]))
+            if (!dict.TrySet(call.Heap, pair[0], pair[1]))
                 return call.Defer("dict_fill", dict, new ListObject(call.Meter, pairs[index..]), result);
         }
         return result;
@@ -145,15 +145,15 @@ internal static class DictMembers
     private static Value CopyAsSeen(ref NativeCall call, DictObject dict)
     {
         if (dict.Count == 0 || IteratesAsDict(ref call, dict))
-            return DictObject.CopyOf(call.Meter, dict);
-        var copy = new DictObject(call.Meter);
+            return DictObject.CopyOf(call.Heap, dict);
+        var copy = new DictObject(call.Heap);
         return call.Defer("dict_fill", copy, dict, copy);
     }
 
     private static Value GetItem(ref NativeCall call)
     {
         DictObject dict = Self(ref call);
-        if (!dict.TryFind(call.Meter, call[1], out int index))
+        if (!dict.TryFind(call.Heap, call[1], out int index))
             return call.Defer("dict_item", dict, call[1]);
         if (index >= 0)
             return dict.ItemAt(index);
@@ -164,7 +164,7 @@ internal static class DictMembers
             return call.Raise(new ExceptionObject(Classes.Of(ErrorKind.KeyError), call[1]));
         if (call.Machine.IsLibraryFunction(missing, "Counter.__missing__"))
             return 0;
-        return NewDefault(ref call, dict, missing) is { IsBound: true } item && dict.TrySet(call.Meter, call[1], item)
+        return NewDefault(ref call, dict, missing) is { IsBound: true } item && dict.TrySet(call.Heap, call[1], item)
             ? item
             : call.Call(missing, dict, call[1]);
     }
@@ -176,18 +176,18 @@ internal static class DictMembers
         call.Machine.IsLibraryFunction(missing, "defaultdict.__missing__")
         && dict.Class.Mro.Length == 3
         && dict.Attributes is { } attributes
-            ? EmptyValues.Create(call.Meter, attributes.Get("default_factory"))
+            ? EmptyValues.Create(call.Heap, attributes.Get("default_factory"))
             : default;
 
     private static Value SetItem(ref NativeCall call) =>
-        Self(ref call).TrySet(call.Meter, call[1], call[2])
+        Self(ref call).TrySet(call.Heap, call[1], call[2])
             ? Value.None
             : call.Defer("dict_set_item", call[0], call[1], call[2]);
 
     private static Value DeleteItem(ref NativeCall call)
     {
         DictObject dict = Self(ref call);
-        if (!dict.TryFind(call.Meter, call[1], out int index))
+        if (!dict.TryFind(call.Heap, call[1], out int index))
             return call.Defer("dict_pop", dict, call[1], false, Value.None);
         if (index < 0)
             return call.Raise(new ExceptionObject(Classes.Of(ErrorKind.KeyError), call[1]));
@@ -196,14 +196,14 @@ internal static class DictMembers
     }
 
     private static Value Contains(ref NativeCall call) =>
-        Self(ref call).TryFind(call.Meter, call[1], out int index)
+        Self(ref call).TryFind(call.Heap, call[1], out int index)
             ? index >= 0
             : call.Defer("table_contains", call[0], call[1]);
 
     private static Value Get(ref NativeCall call)
     {
         DictObject dict = Self(ref call);
-        if (!dict.TryFind(call.Meter, call[1], out int index))
+        if (!dict.TryFind(call.Heap, call[1], out int index))
             return call.Defer("dict_get", dict, call[1], call[2]);
         return index >= 0 ? dict.ItemAt(index) : call[2];
     }
@@ -211,11 +211,11 @@ internal static class DictMembers
     private static Value SetDefault(ref NativeCall call)
     {
         DictObject dict = Self(ref call);
-        if (!dict.TryFind(call.Meter, call[1], out int index))
+        if (!dict.TryFind(call.Heap, call[1], out int index))
             return call.Defer("dict_setdefault", dict, call[1], call[2]);
         if (index >= 0)
             return dict.ItemAt(index);
-        dict.TrySet(call.Meter, call[1], call[2]);
+        dict.TrySet(call.Heap, call[1], call[2]);
         return call[2];
     }
 
@@ -223,7 +223,7 @@ internal static class DictMembers
     {
         DictObject dict = Self(ref call);
         int index = -1;
-        if (dict.Count > 0 && !dict.TryFind(call.Meter, call[1], out index))
+        if (dict.Count > 0 && !dict.TryFind(call.Heap, call[1], out index))
             return call.Defer("dict_pop", dict, call[1], call.Has(2), call[2]);
         if (index < 0)
             return call.Has(2) ? call[2] : call.Raise(new ExceptionObject(Classes.Of(ErrorKind.KeyError), call[1]));
@@ -258,11 +258,11 @@ internal static class DictMembers
             return SingletonObject.NotImplemented;
         if (first.Count > 0 && !IteratesAsDict(ref call, first))
         {
-            var copy = new DictObject(call.Meter);
+            var copy = new DictObject(call.Heap);
             call.Defer("dict_fill", copy, first, copy);
             return call.Machine.TryDeferred("dict_fill_named", copy, right);
         }
-        DictObject merged = DictObject.CopyOf(call.Meter, first);
+        DictObject merged = DictObject.CopyOf(call.Heap, first);
         return Update(ref call, merged, right, merged);
     }
 
@@ -273,11 +273,11 @@ internal static class DictMembers
             return call.Machine.Outcome == NativeOutcome.Nothing
                 ? call.Defer("dict_from_keys", type, call[1], call[2])
                 : default;
-        var dict = new DictObject(call.Meter, type);
+        var dict = new DictObject(call.Heap, type);
         call.Work(HashTable.LookupFuel * keys.Length);
         dict.Reserve(call.Meter, Math.Min(keys.Length, TableKeys.MaxReserved));
         foreach (Value key in keys)
-            if (!dict.TrySet(call.Meter, key, call[2]))
+            if (!dict.TrySet(call.Heap, key, call[2]))
                 return call.Defer("dict_from_keys", type, call[1], call[2]);
         return dict;
     }

@@ -53,11 +53,11 @@ internal static class DictViewMembers
                 return false;
             key = pair[0];
         }
-        if (!view.Dict.TryFind(call.Meter, key, out int index))
+        if (!view.Dict.TryFind(call.Heap, key, out int index))
             return call.Defer("view_contains", view, call[1]);
         if (index < 0 || view.Class == DictViewObject.Keys)
             return index >= 0;
-        return PlainData.TryEquals(call.Meter, view.Dict.ItemAt(index), ((TupleObject)call[1].Ref!)[1], out bool equal)
+        return PlainData.TryEquals(call.Heap, view.Dict.ItemAt(index), ((TupleObject)call[1].Ref!)[1], out bool equal)
             ? equal
             : call.Defer("view_contains", view, call[1]);
     }
@@ -96,7 +96,7 @@ internal static class DictViewMembers
             return name == "__ne__";
         if (TableOf(small) is { } part && TableOf(large) is { } whole)
         {
-            if (SetMembers.HasEach(call.Meter, whole, part, isIn: true) is { } isPart)
+            if (SetMembers.HasEach(call.Heap, whole, part, isIn: true) is { } isPart)
             {
                 return name switch
                 {
@@ -118,7 +118,7 @@ internal static class DictViewMembers
     {
         if (TableOf(call[0]) is { } own && TableOf(call[1]) is { } other)
         {
-            if (SetMembers.AreDisjoint(call.Meter, own, other) is { } holds)
+            if (SetMembers.AreDisjoint(call.Heap, own, other) is { } holds)
                 return holds;
         }
         if (Lopsided(ref call) is var (large, small))
@@ -134,7 +134,7 @@ internal static class DictViewMembers
     /// </summary>
     private static Value? Common(ref NativeCall call) =>
         TableOf(call[0]) is { } large && TableOf(call[1]) is { } small && small.Count < large.Count / 16
-            ? SetMembers.TryIntersectWithSmall(call.Meter, large, small)
+            ? SetMembers.TryIntersectWithSmall(call.Heap, large, small)
             : null;
 
     /// <summary>
@@ -172,13 +172,13 @@ internal static class DictViewMembers
         }
         if (TableKeys.TableOf(source) is { } table)
         {
-            set = SetObject.CopyOf(call.Meter, table);
+            set = SetObject.CopyOf(call.Heap, table);
             return true;
         }
-        set = new SetObject(call.Meter);
+        set = new SetObject(call.Heap);
         if (
             Iterables.TryGet(ref call, source, out ReadOnlySpan<Value> keys)
-            && TableKeys.TryAddAll(call.Meter, set, keys)
+            && TableKeys.TryAddAll(call.Heap, set, keys)
         )
             return true;
         if (call.Machine.Outcome == NativeOutcome.Nothing)

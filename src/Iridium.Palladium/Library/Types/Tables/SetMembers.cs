@@ -38,7 +38,7 @@ internal static class SetMembers
                 static (ref call) =>
                     Self(ref call).Class == Classes.FrozenSet
                         ? call[0]
-                        : SetObject.CopyOf(call.Meter, Self(ref call), Self(ref call).IsFrozen)
+                        : SetObject.CopyOf(call.Heap, Self(ref call), Self(ref call).IsFrozen)
             },
             { "isdisjoint", "self, other, /", static (ref call) => Compare(ref call, "set_is_disjoint") },
             { "issubset", "self, other, /", static (ref call) => Compare(ref call, "set_is_subset") },
@@ -68,7 +68,7 @@ internal static class SetMembers
     {
         table.Add("__init__", "self, iterable=, /", Initialize);
         table.Add("add", "self, object, /", static (ref call) =>
-            Self(ref call).TryAdd(call.Meter, call[1]) ? Value.None : call.Defer("set_add", call[0], call[1])
+            Self(ref call).TryAdd(call.Heap, call[1]) ? Value.None : call.Defer("set_add", call[0], call[1])
         );
         table.Add("clear", "self, /", Clear);
         table.Add("discard", "self, object, /", static (ref call) => Remove(ref call, mustExist: false));
@@ -138,7 +138,7 @@ internal static class SetMembers
     private static Value New(ref NativeCall call)
     {
         ClassObject type = call.Object<ClassObject>(0);
-        var set = new SetObject(call.Meter, isFrozen: false, type);
+        var set = new SetObject(call.Heap, isFrozen: false, type);
         return type.IsBuiltIn && call.Has(1) ? Change(ref call, set, [call[1]], adds: true, set) : set;
     }
 
@@ -147,7 +147,7 @@ internal static class SetMembers
         ClassObject type = call.Object<ClassObject>(0);
         if (call.Has(1) && type.IsBuiltIn && call[1].Ref is SetObject { IsFrozen: true, Class.IsBuiltIn: true })
             return call[1];
-        var set = new SetObject(call.Meter, isFrozen: true, type);
+        var set = new SetObject(call.Heap, isFrozen: true, type);
         return call.Has(1) ? Change(ref call, set, [call[1]], adds: true, set) : set;
     }
 
@@ -183,41 +183,41 @@ internal static class SetMembers
     private static bool TryChange(ref NativeCall call, SetObject set, Value source, bool adds)
     {
         if (adds && TableKeys.TableOf(source) is { } other)
-            return TryAddAll(call.Meter, set, other);
+            return TryAddAll(call.Heap, set, other);
         if (!adds && TableOf(source) is { } large && large.Count > set.Count)
-            return TryRemoveCommon(call.Meter, set, large);
+            return TryRemoveCommon(call.Heap, set, large);
         return Iterables.TryGet(ref call, source, out ReadOnlySpan<Value> keys)
-            && (adds ? TableKeys.TryAddAll(call.Meter, set, keys) : TableKeys.TryRemoveAll(call.Meter, set, keys));
+            && (adds ? TableKeys.TryAddAll(call.Heap, set, keys) : TableKeys.TryRemoveAll(call.Heap, set, keys));
     }
 
-    private static bool TryAddAll(Meter meter, SetObject set, HashTable other)
+    private static bool TryAddAll(Heap heap, SetObject set, HashTable other)
     {
-        if (set.TryCopyFrom(meter, other))
+        if (set.TryCopyFrom(heap.Meter, other))
             return true;
         if (set.Count > 0)
-            return TryKeep(meter, set, other, set, isIn: false);
-        meter.Work(HashTable.LookupFuel * other.Count);
-        other.ChargeForDeletedEntries(meter);
-        set.Reserve(meter, other.Count);
+            return TryKeep(heap, set, other, set, isIn: false);
+        heap.Meter.Work(HashTable.LookupFuel * other.Count);
+        other.ChargeForDeletedEntries(heap.Meter);
+        set.Reserve(heap.Meter, other.Count);
         for (int index = other.Start; index < other.End; index++)
             if (other.IsAt(index))
-                set.AddFrom(meter, other, index);
+                set.AddFrom(heap.Meter, other, index);
         return true;
     }
 
     /// <summary>Removes the keys that a larger table has too, in the time that the set takes.</summary>
-    private static bool TryRemoveCommon(Meter meter, SetObject set, HashTable large)
+    private static bool TryRemoveCommon(Heap heap, SetObject set, HashTable large)
     {
-        meter.Work(HashTable.LookupFuel * set.Count);
-        set.ChargeForDeletedEntries(meter);
+        heap.Meter.Work(HashTable.LookupFuel * set.Count);
+        set.ChargeForDeletedEntries(heap.Meter);
         for (int index = set.Start; index < set.End; index++)
         {
             if (!set.IsAt(index))
                 continue;
-            if (!large.TryFindFrom(meter, set, index, out int found))
+            if (!large.TryFindFrom(heap, set, index, out int found))
                 return false;
             if (found >= 0)
-                set.RemoveAt(meter, index);
+                set.RemoveAt(heap.Meter, index);
         }
         return true;
     }
@@ -226,15 +226,15 @@ internal static class SetMembers
     private static HashTable? TableOf(Value keys) => keys.Ref as SetObject ?? TableKeys.TableOf(keys);
 
     /// <summary>A set used as a lookup key is treated as a frozenset.</summary>
-    private static Value AsKey(Meter meter, Value key) =>
+    private static Value AsKey(Heap heap, Value key) =>
         key.Ref is SetObject { IsFrozen: false, Class.IsBuiltIn: true } set
-            ? SetObject.CopyOf(meter, set, isFrozen: true)
+            ? SetObject.CopyOf(heap, set, isFrozen: true)
             : key;
 
     private static Value Contains(ref NativeCall call)
     {
-        Value key = AsKey(call.Meter, call[1]);
-        return Self(ref call).TryFind(call.Meter, key, out int index)
+        Value key = AsKey(call.Heap, call[1]);
+        return Self(ref call).TryFind(call.Heap, key, out int index)
             ? index >= 0
             : call.Defer("table_contains", call[0], key);
     }
@@ -242,8 +242,8 @@ internal static class SetMembers
     private static Value Remove(ref NativeCall call, bool mustExist)
     {
         SetObject set = Self(ref call);
-        Value key = AsKey(call.Meter, call[1]);
-        if (!set.TryFind(call.Meter, key, out int index))
+        Value key = AsKey(call.Heap, call[1]);
+        if (!set.TryFind(call.Heap, key, out int index))
             return call.Defer("set_remove", set, key, mustExist);
         if (index >= 0)
             set.RemoveAt(call.Meter, index);
@@ -272,13 +272,13 @@ internal static class SetMembers
     private static Value Hash(ref NativeCall call)
     {
         SetObject set = Self(ref call);
-        if (set.CachedHash(call.Meter.Heap.Seed) is not 0 and var known)
+        if (set.CachedHash(call.Heap.Seed) is not 0 and var known)
             return known;
         // Use a plain set, or a subclass that builds on this method would recurse.
-        Value plain = set.Class.IsBuiltIn ? set : SetObject.CopyOf(call.Meter, set, isFrozen: true);
-        if (!PlainData.TryHash(call.Meter, plain, call.Meter.Heap.Seed, out long hash))
+        Value plain = set.Class.IsBuiltIn ? set : SetObject.CopyOf(call.Heap, set, isFrozen: true);
+        if (!PlainData.TryHash(call.Heap, plain, call.Heap.Seed, out long hash))
             return call.Defer("hash_items", plain);
-        set.CacheHash(call.Meter.Heap.Seed, hash);
+        set.CacheHash(call.Heap.Seed, hash);
         return hash;
     }
 
@@ -293,33 +293,31 @@ internal static class SetMembers
         if (other is null)
             holds = isSubset ? null : HasEach(ref call, set, call[1], !wantsNone);
         else if (wantsNone)
-            holds = AreDisjoint(call.Meter, set, other);
+            holds = AreDisjoint(call.Heap, set, other);
         else
-            holds = isSubset
-                ? HasEach(call.Meter, other, set, isIn: true)
-                : HasEach(call.Meter, set, other, isIn: true);
+            holds = isSubset ? HasEach(call.Heap, other, set, isIn: true) : HasEach(call.Heap, set, other, isIn: true);
         if (holds is { } known)
             return known;
         return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer(request, set, call[1]) : default;
     }
 
     /// <summary>Walks the smaller table. Null if user code must compare.</summary>
-    internal static bool? AreDisjoint(Meter meter, HashTable left, HashTable right) =>
-        left.Count <= right.Count ? HasEach(meter, right, left, isIn: false) : HasEach(meter, left, right, isIn: false);
+    internal static bool? AreDisjoint(Heap heap, HashTable left, HashTable right) =>
+        left.Count <= right.Count ? HasEach(heap, right, left, isIn: false) : HasEach(heap, left, right, isIn: false);
 
     /// <summary>
     /// Whether a table has all keys of another, or with <paramref name="isIn"/> false, none. Null if user code must
     /// compare.
     /// </summary>
-    internal static bool? HasEach(Meter meter, HashTable whole, HashTable part, bool isIn)
+    internal static bool? HasEach(Heap heap, HashTable whole, HashTable part, bool isIn)
     {
-        part.ChargeForDeletedEntries(meter);
+        part.ChargeForDeletedEntries(heap.Meter);
         for (int index = part.Start; index < part.End; index++)
         {
             if (!part.IsAt(index))
                 continue;
-            meter.Work(HashTable.LookupFuel);
-            if (!whole.TryFindFrom(meter, part, index, out int found))
+            heap.Meter.Work(HashTable.LookupFuel);
+            if (!whole.TryFindFrom(heap, part, index, out int found))
                 return null;
             if (found >= 0 != isIn)
                 return false;
@@ -336,10 +334,10 @@ internal static class SetMembers
             return null;
         if (!Iterables.TryOpen(ref call, source, out Value iterator))
             return null;
-        while (call.Machine.TryNext(iterator, out Value key))
+        while (Iteration.TryNext(call.Machine, iterator, out Value key))
         {
             call.Work(HashTable.LookupFuel);
-            if (!whole.TryFind(call.Meter, key, out int found))
+            if (!whole.TryFind(call.Heap, key, out int found))
                 return null;
             if (found >= 0 != isIn)
                 return false;
@@ -357,7 +355,7 @@ internal static class SetMembers
         Value result =
             combination == Combination.Intersection && others.Count > 0
                 ? call[0]
-                : SetObject.CopyOf(call.Meter, Self(ref call), Self(ref call).IsFrozen);
+                : SetObject.CopyOf(call.Heap, Self(ref call), Self(ref call).IsFrozen);
         // A copy for each argument would make `set().union(*sets)` quadratic.
         if (combination != Combination.Intersection)
             return Change(
@@ -394,8 +392,8 @@ internal static class SetMembers
             return call.Machine.Outcome == NativeOutcome.Nothing ? call.Defer(method, left, right) : default;
         // An intersection takes as long as its smaller set, as in CPython.
         if (combination == Combination.Intersection && other.Count < left.Count / 16)
-            return TryIntersectWithSmall(call.Meter, left, other) ?? call.Defer(method, left, right);
-        var result = new SetObject(call.Meter, left.IsFrozen);
+            return TryIntersectWithSmall(call.Heap, left, other) ?? call.Defer(method, left, right);
+        var result = new SetObject(call.Heap, left.IsFrozen);
         // Room for the largest result saves growing a small one step by step, but would waste memory for a large one.
         int most = combination switch
         {
@@ -409,15 +407,15 @@ internal static class SetMembers
         {
             call.Work(left.Count / 4);
             if (!result.TryCopyFrom(call.Meter, left, room: Math.Min(other.Count, TableKeys.MaxReserved)))
-                TryAddAll(call.Meter, result, left);
+                TryAddAll(call.Heap, result, left);
         }
         if (
             combination != Combination.Union
-            && !TryKeep(call.Meter, result, left, other, combination == Combination.Intersection)
+            && !TryKeep(call.Heap, result, left, other, combination == Combination.Intersection)
         )
             return call.Defer(method, left, right);
         bool addsOthers = combination is Combination.Union or Combination.SymmetricDifference;
-        return !addsOthers || TryKeep(call.Meter, result, other, left, isIn: false)
+        return !addsOthers || TryKeep(call.Heap, result, other, left, isIn: false)
             ? result
             : call.Defer(method, left, right);
     }
@@ -431,32 +429,32 @@ internal static class SetMembers
             return known;
         if (!Iterables.TryGet(ref call, source, out ReadOnlySpan<Value> keys))
             return null;
-        var set = new SetObject(call.Meter);
-        return TableKeys.TryAddAll(call.Meter, set, keys) ? set : null;
+        var set = new SetObject(call.Heap);
+        return TableKeys.TryAddAll(call.Heap, set, keys) ? set : null;
     }
 
     /// <summary>
     /// The members of a small set that a large one has too, in the large one's order; null if the program has to
     /// compare.
     /// </summary>
-    internal static Value? TryIntersectWithSmall(Meter meter, HashTable large, HashTable small)
+    internal static Value? TryIntersectWithSmall(Heap heap, HashTable large, HashTable small)
     {
-        meter.Work((3 + HashTable.LookupFuel) * small.Count);
-        small.ChargeForDeletedEntries(meter);
-        var common = new MeteredList<(int InLarge, int InSmall)>(meter);
+        heap.Meter.Work((3 + HashTable.LookupFuel) * small.Count);
+        small.ChargeForDeletedEntries(heap.Meter);
+        var common = new MeteredList<(int InLarge, int InSmall)>(heap.Meter);
         for (int index = small.Start; index < small.End; index++)
         {
             if (!small.IsAt(index))
                 continue;
-            if (!large.TryFindFrom(meter, small, index, out int found))
+            if (!large.TryFindFrom(heap, small, index, out int found))
                 return null;
             if (found >= 0)
                 common.Add((found, index));
         }
         common.Items.Sort();
-        var result = new SetObject(meter, large is SetObject { IsFrozen: true });
+        var result = new SetObject(heap, large is SetObject { IsFrozen: true });
         foreach ((_, int index) in common)
-            result.AddFrom(meter, small, index);
+            result.AddFrom(heap.Meter, small, index);
         return result;
     }
 
@@ -481,7 +479,7 @@ internal static class SetMembers
         call.Work((1 + HashTable.LookupFuel) * other.End);
         int[] found = call.Meter.Scratch<int>(other.End);
         for (int index = 0; index < other.End; index++)
-            if (other.IsAt(index) && !set.TryFind(call.Meter, other.KeyAt(index), out found[index]))
+            if (other.IsAt(index) && !set.TryFind(call.Heap, other.KeyAt(index), out found[index]))
                 return false;
         // Adding can move entries, so it comes last.
         for (int index = 0; index < other.End; index++)
@@ -494,21 +492,21 @@ internal static class SetMembers
     }
 
     /// <summary>Adds the keys of one set that are, or are not, in another.</summary>
-    private static bool TryKeep(Meter meter, SetObject result, HashTable from, HashTable other, bool isIn)
+    private static bool TryKeep(Heap heap, SetObject result, HashTable from, HashTable other, bool isIn)
     {
-        meter.Work(HashTable.LookupFuel * from.Count);
-        from.ChargeForDeletedEntries(meter);
+        heap.Meter.Work(HashTable.LookupFuel * from.Count);
+        from.ChargeForDeletedEntries(heap.Meter);
         for (int index = 0; index < from.End; index++)
         {
             if (!from.IsAt(index))
                 continue;
-            if (!other.TryFindFrom(meter, from, index, out int found))
+            if (!other.TryFindFrom(heap, from, index, out int found))
                 return false;
             // Of 1 and True an intersection has the one from the smaller set, as in CPython.
             if (isIn && found >= 0 && other.Count <= from.Count)
-                result.AddFrom(meter, other, found);
+                result.AddFrom(heap.Meter, other, found);
             else if (found >= 0 == isIn)
-                result.AddFrom(meter, from, index);
+                result.AddFrom(heap.Meter, from, index);
         }
         return true;
     }

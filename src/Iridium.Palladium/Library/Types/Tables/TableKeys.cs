@@ -20,26 +20,26 @@ internal static class TableKeys
 
     /// <summary>Adds all keys.</summary>
     /// <returns>False if user code is needed. Some keys might already have been added.</returns>
-    public static bool TryAddAll(Meter meter, SetObject set, ReadOnlySpan<Value> keys)
+    public static bool TryAddAll(Heap heap, SetObject set, ReadOnlySpan<Value> keys)
     {
-        meter.Work(HashTable.LookupFuel * keys.Length);
-        set.Reserve(meter, Math.Min(keys.Length, MaxReserved));
+        heap.Meter.Work(HashTable.LookupFuel * keys.Length);
+        set.Reserve(heap.Meter, Math.Min(keys.Length, MaxReserved));
         foreach (Value key in keys)
-            if (!set.TryAdd(meter, key))
+            if (!set.TryAdd(heap, key))
                 return false;
         return true;
     }
 
     /// <summary>Removes the keys that are present. The result is the same as for <see cref="TryAddAll"/>.</summary>
-    public static bool TryRemoveAll(Meter meter, SetObject set, ReadOnlySpan<Value> keys)
+    public static bool TryRemoveAll(Heap heap, SetObject set, ReadOnlySpan<Value> keys)
     {
-        meter.Work(HashTable.LookupFuel * keys.Length);
+        heap.Meter.Work(HashTable.LookupFuel * keys.Length);
         foreach (Value key in keys)
         {
-            if (!set.TryFind(meter, key, out int index))
+            if (!set.TryFind(heap, key, out int index))
                 return false;
             if (index >= 0)
-                set.RemoveAt(meter, index);
+                set.RemoveAt(heap.Meter, index);
         }
         return true;
     }

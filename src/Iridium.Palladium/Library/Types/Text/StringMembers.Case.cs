@@ -108,7 +108,7 @@ internal static partial class StringMembers
     {
         string text = call.String(0);
         call.Work(text.Length);
-        var buffer = new TextBuffer(call.Meter);
+        var buffer = new TextBuffer(call.Heap);
         for (int offset = 0; offset < text.Length; offset += CodePoints.IsPair(text, offset) ? 2 : 1)
             append(ref buffer, text, offset);
         return buffer.Finish();
@@ -129,7 +129,7 @@ internal static partial class StringMembers
     private static Value IsSpace(ref NativeCall call) =>
         All(ref call, static code => code < 0x10000 && Characters.IsSpace((char)code));
 
-    private static Value IsAscii(ref NativeCall call) => ContentCache.IsAscii(call.Meter, call.String(0));
+    private static Value IsAscii(ref NativeCall call) => ContentCache.IsAscii(call.Heap, call.String(0));
 
     private static Value IsPrintable(ref NativeCall call) =>
         call.String(0).Length == 0 || All(ref call, Literals.IsPrintable).Bits != 0;

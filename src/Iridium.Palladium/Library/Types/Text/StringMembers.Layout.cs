@@ -26,9 +26,9 @@ internal static partial class StringMembers
                 ErrorKind.TypeError,
                 $"The fill character must be a unicode character, not {Classes.Of(call[2]).FullName}"
             );
-        if (call.Meter.CodePoints.Length(fill) != 1)
+        if (call.Heap.CodePoints.Length(fill) != 1)
             return call.Raise(ErrorKind.TypeError, "The fill character must be exactly one character long");
-        long missing = Math.Max(width, 0) - call.Meter.CodePoints.Length(text);
+        long missing = Math.Max(width, 0) - call.Heap.CodePoints.Length(text);
         if (missing <= 0)
             return text;
         if (missing > MaxUnits)
@@ -55,7 +55,7 @@ internal static partial class StringMembers
     private static Value FillWithZeros(ref NativeCall call)
     {
         string text = call.String(0);
-        long missing = Math.Clamp(call.Integer(1), 0, int.MaxValue) - call.Meter.CodePoints.Length(text);
+        long missing = Math.Clamp(call.Integer(1), 0, int.MaxValue) - call.Heap.CodePoints.Length(text);
         if (missing <= 0)
             return text;
         return call.Meter.NewString(text.Length + missing, text, static (room, text) =>
@@ -72,7 +72,7 @@ internal static partial class StringMembers
         string text = call.String(0);
         long size = call.Integer(1);
         call.Work(text.Length);
-        var buffer = new TextBuffer(call.Meter);
+        var buffer = new TextBuffer(call.Heap);
         long column = 0;
         foreach (char unit in text)
         {
@@ -149,13 +149,13 @@ internal static partial class StringMembers
                 : call.Raise(ErrorKind.TypeError, $"'{Classes.Of(call[1]).FullName}' object is not subscriptable");
         string text = call.String(0);
         call.Work(2L * text.Length);
-        var buffer = new TextBuffer(call.Meter);
+        var buffer = new TextBuffer(call.Heap);
         for (int offset = 0; offset < text.Length; offset++)
         {
             int code = Characters.CodeAt(text, offset);
             if (code > 0xFFFF)
                 offset++;
-            if (!table.TryFind(call.Meter, code, out int index))
+            if (!table.TryFind(call.Heap, code, out int index))
                 return call.Defer("translate_by_table", text, table);
             Value replacement = index < 0 ? code : table.ItemAt(index);
             if (replacement.Ref is string part)
@@ -172,7 +172,7 @@ internal static partial class StringMembers
 
     private static Value MakeTranslation(ref NativeCall call)
     {
-        var table = new DictObject(call.Meter);
+        var table = new DictObject(call.Heap);
         if (!call.Has(1))
         {
             if (call[0].Ref is not DictObject given)
@@ -186,13 +186,13 @@ internal static partial class StringMembers
                 Value key = given.KeyAt(index);
                 if (key.Ref is string character)
                 {
-                    if (call.Meter.CodePoints.Length(character) != 1)
+                    if (call.Heap.CodePoints.Length(character) != 1)
                         return call.Raise(ErrorKind.ValueError, "string keys in translate table must be of length 1");
                     key = Characters.CodeAt(character, 0);
                 }
                 else if (!key.IsIntegral)
                     return call.Raise(ErrorKind.TypeError, "keys in translate table must be strings or integers");
-                table.TrySet(call.Meter, key, given.ItemAt(index));
+                table.TrySet(call.Heap, key, given.ItemAt(index));
             }
             return table;
         }
@@ -203,20 +203,20 @@ internal static partial class StringMembers
             );
         string to = call.String(1);
         string removed = call.Has(2) ? call.String(2) : "";
-        if (call.Meter.CodePoints.Length(from) != call.Meter.CodePoints.Length(to))
+        if (call.Heap.CodePoints.Length(from) != call.Heap.CodePoints.Length(to))
             return call.Raise(ErrorKind.ValueError, "the first two maketrans arguments must have equal length");
         call.Work(from.Length + removed.Length);
         for (int offset = 0, other = 0; offset < from.Length; offset++, other++)
         {
             (int code, int replacement) = (Characters.CodeAt(from, offset), Characters.CodeAt(to, other));
-            table.TrySet(call.Meter, code, replacement);
+            table.TrySet(call.Heap, code, replacement);
             if (code > 0xFFFF)
                 offset++;
             if (replacement > 0xFFFF)
                 other++;
         }
         for (int offset = 0; offset < removed.Length; offset += CodePoints.IsPair(removed, offset) ? 2 : 1)
-            table.TrySet(call.Meter, Characters.CodeAt(removed, offset), Value.None);
+            table.TrySet(call.Heap, Characters.CodeAt(removed, offset), Value.None);
         return table;
     }
 }

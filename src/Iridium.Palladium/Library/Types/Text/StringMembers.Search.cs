@@ -26,7 +26,7 @@ internal static partial class StringMembers
         int offset = isLast
             ? SubstringSearch.LastIndexOf(call.Meter, whole, part)
             : SubstringSearch.IndexOf(call.Meter, whole, part);
-        return offset < 0 ? -1 : call.Meter.CodePoints.IndexOf(text, start + offset);
+        return offset < 0 ? -1 : call.Heap.CodePoints.IndexOf(text, start + offset);
     }
 
     private static Value Count(ref NativeCall call)
@@ -37,7 +37,7 @@ internal static partial class StringMembers
             return 0;
         if (part.Length > 0)
             return SubstringSearch.Count(call.Meter, text.AsSpan(start, end - start), part);
-        CodePoints points = call.Meter.CodePoints;
+        CodePoints points = call.Heap.CodePoints;
         return points.IndexOf(text, end) - points.IndexOf(text, start) + 1;
     }
 
@@ -86,7 +86,7 @@ internal static partial class StringMembers
         end = text.Length;
         if (call[first].IsNone && call[first + 1].IsNone)
             return true;
-        CodePoints points = call.Meter.CodePoints;
+        CodePoints points = call.Heap.CodePoints;
         (start, end) = SliceIndexes.Bounds(call[first], call[first + 1], points.Length(text));
         if (start > end)
             return false;
@@ -139,7 +139,7 @@ internal static partial class StringMembers
     /// <summary>Replaces the empty string: inserts the replacement before each character and at the end.</summary>
     private static Value Intersperse(ref NativeCall call, string text, string replacement, long max)
     {
-        int points = call.Meter.CodePoints.Length(text);
+        int points = call.Heap.CodePoints.Length(text);
         long count = Math.Min(points + 1L, max);
         long length = text.Length + count * replacement.Length;
         call.Work(count);

@@ -43,10 +43,10 @@ internal static partial class StringMembers
         ReadOnlySpan<char> rest = text;
         for (; max > 0 && SubstringSearch.IndexOf(call.Meter, rest, separator) is >= 0 and var index; max--)
         {
-            parts.Add(call.Meter, known.Get(call.Meter, rest[..index]));
+            parts.Add(call.Heap, known.Get(call.Meter, rest[..index]));
             rest = rest[(index + separator.Length)..];
         }
-        parts.Add(call.Meter, rest.Length == text.Length ? text : Piece(ref call, rest));
+        parts.Add(call.Heap, rest.Length == text.Length ? text : Piece(ref call, rest));
     }
 
     [ChargedByCaller("The characters of the text.")]
@@ -55,10 +55,10 @@ internal static partial class StringMembers
         ReadOnlySpan<char> rest = text;
         for (; max > 0 && SubstringSearch.LastIndexOf(call.Meter, rest, separator) is >= 0 and var index; max--)
         {
-            parts.Add(call.Meter, Piece(ref call, rest[(index + separator.Length)..]));
+            parts.Add(call.Heap, Piece(ref call, rest[(index + separator.Length)..]));
             rest = rest[..index];
         }
-        parts.Add(call.Meter, Piece(ref call, rest));
+        parts.Add(call.Heap, Piece(ref call, rest));
         parts.Items.Reverse();
     }
 
@@ -76,13 +76,13 @@ internal static partial class StringMembers
             int start = index;
             if (max == 0)
             {
-                parts.Add(call.Meter, Piece(ref call, text.AsSpan(start)));
+                parts.Add(call.Heap, Piece(ref call, text.AsSpan(start)));
                 return;
             }
             max--;
             while (index < text.Length && !Characters.IsSpace(text[index]))
                 index++;
-            parts.Add(call.Meter, known.Get(call.Meter, text.AsSpan(start, index - start)));
+            parts.Add(call.Heap, known.Get(call.Meter, text.AsSpan(start, index - start)));
         }
     }
 
@@ -101,11 +101,11 @@ internal static partial class StringMembers
                 start--;
             if (max == 0)
             {
-                parts.Add(call.Meter, Piece(ref call, text.AsSpan(0, end)));
+                parts.Add(call.Heap, Piece(ref call, text.AsSpan(0, end)));
                 break;
             }
             max--;
-            parts.Add(call.Meter, Piece(ref call, text.AsSpan(start, end - start)));
+            parts.Add(call.Heap, Piece(ref call, text.AsSpan(start, end - start)));
             end = start;
         }
         parts.Items.Reverse();
@@ -127,7 +127,7 @@ internal static partial class StringMembers
                 end == rest.Length ? end
                 : rest[end] == '\r' && end + 1 < rest.Length && rest[end + 1] == '\n' ? end + 2
                 : end + 1;
-            lines.Add(call.Meter, Piece(ref call, rest[..(keepsEnds ? next : end)]));
+            lines.Add(call.Heap, Piece(ref call, rest[..(keepsEnds ? next : end)]));
             rest = rest[next..];
         }
         return lines;

@@ -16,7 +16,7 @@ internal static partial class StringMembers
         {
             { "__new__", "cls, object=, encoding=, errors=", New },
             { "__str__", "self, /", static (ref call) => call.String(0) },
-            { "__len__", "self, /", static (ref call) => call.Meter.CodePoints.Length(call.String(0)) },
+            { "__len__", "self, /", static (ref call) => call.Heap.CodePoints.Length(call.String(0)) },
             { "__iter__", "self, /", static (ref call) => new IteratorObject(IteratorKind.String, call.String(0)) },
             { "__getitem__", "self, key, /", GetItem },
             { "__contains__", "self, key, /", Contains },
@@ -126,7 +126,7 @@ internal static partial class StringMembers
         if (RetriedCalls.NeedsIndex(call.Machine, call[1]))
             return RetriedCalls.After(ref call, "with_index", 1);
         string text = call.String(0);
-        CodePoints points = call.Meter.CodePoints;
+        CodePoints points = call.Heap.CodePoints;
         int length = points.Length(text);
         if (call[1].Ref is not SliceObject slice)
         {
@@ -161,7 +161,7 @@ internal static partial class StringMembers
                 room.Reverse();
             });
         }
-        var buffer = new Formatting.TextBuffer(call.Meter);
+        var buffer = new Formatting.TextBuffer(call.Heap);
         for (int done = 0, index = range.Start; done < range.Count; done++, index += range.Step)
         {
             if (isSimple)

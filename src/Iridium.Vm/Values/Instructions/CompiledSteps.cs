@@ -1,0 +1,470 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using Iridium.Vm.Isa;
+
+namespace Iridium.Vm.Values;
+
+/// <summary>
+/// What compiled code calls. Each method has the effect and the price of <see cref="Dispatcher.Execute"/>. One that
+/// executes a whole instruction returns true if the code continues with the next one, and false if it must call
+/// <see cref="CompiledBody.Continue"/>.
+/// </summary>
+internal static unsafe class CompiledSteps
+{
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static void BeginInstruction(ValueMachine machine, Op* op)
+    {
+        machine.Next = op;
+        machine.IsInFastPath = false;
+        machine.Meter.BeginInstruction();
+    }
+
+    /// <inheritdoc cref="CallStack.Adopt"/>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static ref Value AdoptFrame(ValueMachine machine, Value* locals, int registers) =>
+        ref machine.Stack.Adopt(locals, registers);
+
+    /// <summary>Executes any instruction.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static bool Perform(ValueMachine machine, Op* op)
+    {
+        BeginInstruction(machine, op);
+        return Dispatcher.Execute(machine, op) && machine.SettleAfter(op);
+    }
+
+    /// <summary>Executes any of ADDV … ADDIV.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static bool PerformBinary(ValueMachine machine, Op* op, Value* locals)
+    {
+        BeginInstruction(machine, op);
+        return Operators.Binary(machine, op, ref *locals) && machine.SettleAfter(op);
+    }
+
+    /// <summary>Executes any CALLV.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static bool PerformCall(ValueMachine machine, Op* op)
+    {
+        BeginInstruction(machine, op);
+        return Calls.CallRegisters(machine, op) && machine.SettleAfter(op);
+    }
+
+    /// <summary>CALLV of a native function, without keyword arguments.</summary>
+    /// <param name="op">The instruction.</param>
+    /// <param name="callee">The function's register, among the locals.</param>
+    /// <param name="first">The first argument.</param>
+    /// <param name="count">The number of arguments.</param>
+    /// <param name="room">The number of locals from the first argument on.</param>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static bool PerformNative(ValueMachine machine, Op* op, Value* callee, Value* first, int count, int room)
+    {
+        var native = (NativeFunction)callee->Ref!;
+        if (
+            native.FastPath != FastPath.None
+            && FastPaths.CallBuiltIn(machine, native.FastPath, ref *first, count) is { IsBound: true } result
+        )
+        {
+            Locals.Store(callee, result);
+            return true;
+        }
+        return
+            native.NeedsOnlyDefaults(count, room)
+            && !(native.FastPath == FastPath.Next && first->Ref is GeneratorObject)
+            ? RunInLocals(machine, op, native, callee, first, count)
+            : PerformWithRest(machine, op, native, callee, first, count, room);
+    }
+
+    /// <summary>
+    /// Continues <see cref="PerformNative"/> for a function such as <c>max</c> or <c>str.format</c>, if collecting its
+    /// arguments is free.
+    /// </summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static bool PerformWithRest(
+        ValueMachine machine,
+        Op* op,
+        NativeFunction native,
+        Value* callee,
+        Value* first,
+        int count,
+        int room
+    )
+    {
+        int named = native.Parameters.Positional;
+        bool collectsRest = native.Parameters.CollectsOnlyRest && !native.TakesClass;
+        bool argumentsFit = count >= named && count < Calls.FreeArguments && native.ParameterCount <= room;
+        if (!collectsRest || !argumentsFit || !machine.Meter.HasRoom(TupleObject.BytesFor(count - named)))
+            return PerformCall(machine, op);
+        BeginInstruction(machine, op);
+        machine.Meter.Take(TupleObject.BytesFor(count - named));
+        Locals.Store(first + named, new TupleObject(Locals.Range(first + named, count - named)));
+        return CompleteInLocals(machine, op, native, callee, first, named + 1);
+    }
+
+    /// <summary>Like <see cref="PerformNative"/>, for a class.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static bool PerformClass(ValueMachine machine, Op* op, Value* callee, Value* first, int count, int room)
+    {
+        var type = (ClassObject)callee->Ref!;
+        if (Constructors.MakerOf(machine, type, count) is not { } maker)
+            return PerformCall(machine, op);
+        if (maker.FastPath != FastPath.None)
+        {
+            BeginInstruction(machine, op);
+            if (
+                Constructors.CreateInline(machine, maker.FastPath, type, Locals.Range(first, count)) is
+                { IsBound: true } made
+            )
+            {
+                Locals.Store(callee, made);
+                return machine.SettleAfter(op);
+            }
+        }
+        if (!maker.NeedsOnlyDefaults(count + 1, room + 1))
+            return PerformCall(machine, op);
+        Locals.Store(first - 1, type);
+        return RunInLocals(machine, op, maker, callee, first - 1, count + 1);
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static bool RunInLocals(
+        ValueMachine machine,
+        Op* op,
+        NativeFunction native,
+        Value* result,
+        Value* first,
+        int count
+    )
+    {
+        BeginInstruction(machine, op);
+        return CompleteInLocals(machine, op, native, result, first, count);
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    [Bounded("The library declares the parameters.")]
+    private static bool CompleteInLocals(
+        ValueMachine machine,
+        Op* op,
+        NativeFunction native,
+        Value* result,
+        Value* first,
+        int count
+    )
+    {
+        for (; count < native.ParameterCount; count++)
+            Locals.Store(first + count, native.Parameters.Defaults[count]);
+        machine.DeadRegisters.HoldLocalsUpTo(first + count);
+        Value value = NativeCalls.RunBound(machine, native, Locals.Range(first, count));
+        if (!value.IsBound)
+            return machine.Continuation.Complete(machine, ReturnKind.Store) && machine.SettleAfter(op);
+        Locals.Store(result, value);
+        return machine.SettleAfter(op);
+    }
+
+    /// <summary>Like <see cref="PerformNative"/>, for a function that creates a generator or coroutine.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    [Bounded("A frame has at most 255 registers, and NewGenerator charges for them.")]
+    public static bool PerformGeneratorCall(ValueMachine machine, Op* op, Value* callee, Value* first, int count)
+    {
+        var function = (FunctionObject)callee->Ref!;
+        FunctionBody body = function.Body;
+        bool bindsDirectly = count == body.FirstCell && count == body.Positional && body.CellsFuel == 0;
+        if (!body.MakesGenerator || !bindsDirectly)
+            return PerformCall(machine, op);
+        body.Prepare();
+        BeginInstruction(machine, op);
+        machine.Stack.EnsureRoom(machine.Stack.Base + op->A / Op.Bytes + (int)(first - callee) + body.Registers);
+        var registers = new Value[body.Registers];
+        for (int index = 0; index < count; index++)
+            FastPaths.Initialize(ref registers[index], first[index]);
+        foreach (CellObject cell in function.Cells)
+            registers[count++] = cell;
+        Locals.Store(callee, Generators.NewGenerator(machine, ReturnKind.Store, body, registers));
+        return machine.SettleAfter(op);
+    }
+
+    /// <summary>NEXT of an iterator that is neither a generator nor over built-in data.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static bool PerformNext(ValueMachine machine, Op* op, Value* locals)
+    {
+        ref Value source = ref locals[op->B / Op.Bytes];
+        if (source.Ref is not NativeIterator iterator)
+            return Perform(machine, op);
+        BeginInstruction(machine, op);
+        Value item = Iteration.NextOf(machine, iterator, source);
+        if (!item.IsBound)
+            return Iteration.EndOrComplete(machine, op) && machine.SettleAfter(op);
+        Locals.Store(locals + op->A / Op.Bytes, item);
+        return machine.SettleAfter(op);
+    }
+
+    /// <summary>Whether a direct call can push a frame without any of the checks that can fail.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static bool HasRoomForCall(ValueMachine machine, Value* locals, int entry, int registers) =>
+        (nuint)locals > machine.Stack.StackLimit
+        && machine.Stack.Depth + 1 < machine.Stack.PlainFrames
+        && machine.Stack.Base + DirectCall.DistanceOf(entry) + registers + CallStack.Margin
+            <= machine.Stack.Values.Length;
+
+    /// <summary>
+    /// Pushes the frame of a direct call. The callee must then add the address of its first instruction to
+    /// <see cref="ValueMachine.Budget"/>.
+    /// </summary>
+    /// <returns>The frame's depth.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static int PushDirect(ValueMachine machine, Value* locals, int entry, int registers, Op* call)
+    {
+        int depth = machine.Stack.Depth + 1,
+            window = machine.Stack.Base + DirectCall.DistanceOf(entry);
+        ref Frame frame = ref machine.Stack.Frames[depth];
+        frame.Call = call;
+        frame.CallerBase = machine.Stack.Base;
+        frame.Top = window + registers;
+        frame.Kind = DirectCall.KindOf(entry);
+        frame.Locals = locals;
+        machine.Stack.Base = window;
+        machine.Stack.Depth = depth;
+        machine.Budget -= (long)(call + 1);
+        return depth;
+    }
+
+    /// <summary>
+    /// Pops the frame of a direct call at a RETURN, unless the frame or the result needs the machine.
+    /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static bool TryPopDirect(ValueMachine machine, int depth, Op* op, object? result)
+    {
+        ref Frame frame = ref machine.Stack.Frames[depth];
+        if (frame.IsSpecial || result is null)
+            return false;
+        if (frame.Kind != ReturnKind.Store && !IsUsual(frame.Kind, result))
+            return false;
+        PopDirect(machine, ref frame, op);
+        return true;
+    }
+
+    /// <summary>Whether the compiled caller of a special method can use its result as it is.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static bool IsUsual(ReturnKind kind, object result) =>
+        kind == ReturnKind.Operator
+            ? result != SingletonObject.NotImplemented
+            : result == (kind == ReturnKind.Truth ? Value.BooleanTag : Value.NoneTag);
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static void PopDirect(ValueMachine machine, ref Frame frame, Op* op)
+    {
+        frame.Kind = ReturnKind.Store;
+        frame.Locals = null;
+        machine.Stack.Base = frame.CallerBase;
+        machine.Stack.Depth--;
+        machine.Budget += (byte*)frame.Call - (byte*)op;
+    }
+
+    /// <summary>
+    /// Returns the Python function that an operator, GETITEM or IN would call first on an instance, if finding it is
+    /// free; otherwise null.
+    /// </summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static FunctionObject? SpecialMethodOf(ValueMachine machine, Op* op, object? self, Value other)
+    {
+        if (self is not InstanceObject { Class: var type } || type.WorkToFind("") != 0)
+            return null;
+        if (op->Plain is Opcode.Getitem or Opcode.In or Opcode.Notin)
+            return machine.Members.FindMember(type, op->Plain == Opcode.Getitem ? "__getitem__" : "__contains__").Ref
+                as FunctionObject;
+        OperatorNames names = Operators.NamesOf(op);
+        bool applies = Operators.IsComparison(op->Plain)
+            ? type.Has(
+                op->Plain == Opcode.Eqv ? ClassTraits.Equality
+                : op->Plain == Opcode.Ne ? ClassTraits.Inequality
+                : ClassTraits.Ordering
+            )
+            : !Operators.IsInPlace(op) || !machine.Members.FindMember(type, names.InPlace).IsBound;
+        ClassObject otherType = Classes.Of(other);
+        return applies && (otherType == type || !otherType.IsSubclassOf(type))
+            ? machine.Members.FindMember(type, names.Method).Ref as FunctionObject
+            : null;
+    }
+
+    /// <summary>RETURN to a caller that waits in <see cref="CompiledBody.Continue"/> or in the interpreter.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static void PerformReturn(ValueMachine machine, Op* op, Value result)
+    {
+        BeginInstruction(machine, op);
+        Calls.Return(machine, result);
+    }
+
+    /// <summary>
+    /// Binds a direct call that has defaults or keyword arguments, or whose callee is a bound method or a class.
+    /// </summary>
+    /// <returns>
+    /// The function whose parameters are now in the locals, or null if the machine must make the call.
+    /// </returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static FunctionObject? BindDirect(
+        ValueMachine machine,
+        Value* locals,
+        object callee,
+        Value* arguments,
+        Op* call,
+        int entry
+    )
+    {
+        ReadOnlySpan<Value> names =
+            call->Plain == Opcode.Callv && call->D >= 0
+                ? ((TupleObject)machine.Constants[call->D].Ref!).Items
+                : default;
+        var function = callee as FunctionObject;
+        int count = DirectCall.CountOf(entry);
+        int self = function is null ? 1 : 0;
+        function ??= callee is BoundMethod method
+            ? (FunctionObject)method.Function.Ref!
+            : ((ClassObject)callee).Initializer!;
+        int positional = count - names.Length;
+        FunctionBody body = function.Body;
+        // Invoke counts the receiver, and the step from a bound method to its function, as arguments.
+        if (self > 0 && count + (callee is BoundMethod ? 2 : 0) >= Calls.FreeArguments)
+            return null;
+        if (function.Code.TakesRest)
+        {
+            if (!names.IsEmpty || callee is ClassObject)
+                return null;
+            if (!TryCollectRest(machine, locals, function, self, Locals.Range(arguments, count)))
+                return null;
+        }
+        else
+        {
+            if (self + positional > body.Positional || self + count > body.FirstCell)
+                return null;
+            Locals.Load(locals + self, ref *arguments, positional);
+            if (self + positional < body.FirstCell)
+            {
+                Span<Value> parameters = Locals.Range(locals, body.Registers);
+                Span<Value> named = Locals.Range(arguments + positional, names.Length);
+                if (!FastPaths.TryFindParameters(parameters, function, self + positional, named, names))
+                    return null;
+            }
+        }
+        if (callee is BoundMethod bound)
+            Locals.Store(locals, bound.Self);
+        else if (callee is ClassObject type)
+        {
+            if (!machine.Meter.TryTakeFreely(InstanceObject.BytesFor(type)))
+                return null;
+            Value instance = new InstanceObject(type);
+            Locals.Store(locals, instance);
+            machine.Stack.SetRegister(call->A, instance);
+        }
+        return function;
+    }
+
+    /// <summary>Does what <see cref="FunctionBinder.CollectRest"/> does, if that costs no fuel.</summary>
+    private static bool TryCollectRest(
+        ValueMachine machine,
+        Value* locals,
+        FunctionObject function,
+        int self,
+        ReadOnlySpan<Value> arguments
+    )
+    {
+        int named = function.Body.Positional - self;
+        bool takesKeywords = function.Code.TakesKeywords;
+        bool argumentsFit = named >= 0 && arguments.Length >= named && arguments.Length < Calls.FreeArguments;
+        if (!argumentsFit || CallShortcuts.ShortcutOf(machine, function) is not null)
+            return false;
+        long bytes = TupleObject.BytesFor(arguments.Length - named);
+        if (!machine.Meter.HasRoom(bytes + HashTable.EmptyBytes))
+            return false;
+        machine.Meter.TakeFromRoom(bytes);
+        machine.Meter.BeginStep();
+        Locals.Load(locals + self, ref MemoryMarshal.GetReference(arguments), named);
+        Locals.Store(
+            locals + self + named,
+            arguments.Length == named ? TupleObject.Empty : new TupleObject(arguments[named..])
+        );
+        if (takesKeywords)
+            Locals.Store(locals + self + named + 1, new DictObject(machine.Heap));
+        return true;
+    }
+
+    /// <summary>
+    /// Does what <see cref="PushDirect"/> does, for a generator that is suspended and is not handling an exception.
+    /// </summary>
+    /// <returns>The frame's depth, or 0 if the machine must resume the generator.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static int TryPushGenerator(
+        ValueMachine machine,
+        Value* locals,
+        int entry,
+        int registers,
+        Op* call,
+        GeneratorObject generator
+    )
+    {
+        if (generator.IsRunning | generator.IsCompleted || generator.Handled is not null)
+            return 0;
+        if (!HasRoomForCall(machine, locals, entry, registers))
+            return 0;
+        int depth = PushDirect(machine, locals, entry, registers, call);
+        ref Frame frame = ref machine.Stack.Frames[depth];
+        frame.IsSpecial = true;
+        generator.IsRunning = true;
+        frame.Generator = generator;
+        return depth;
+    }
+
+    /// <summary>
+    /// Loads the registers of a generator that has been pushed, if its code has no resumption for its instruction.
+    /// </summary>
+    /// <returns>The instruction to continue at.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static int LoadGenerator(ValueMachine machine, GeneratorObject generator)
+    {
+        FastPaths.CopyRange(machine.Stack.Window, generator.Registers);
+        machine.Next = Generators.ResumptionOf(generator, machine.Stack.Window);
+        machine.Budget += (long)machine.Next;
+        return (int)(machine.Next - generator.Body.Start);
+    }
+
+    /// <summary>
+    /// Pops the frame of a generator whose code has saved its registers, and is not handling an exception.
+    /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static void PopGenerator(ValueMachine machine, int depth, GeneratorObject generator, Op* op, int instruction)
+    {
+        ref Frame frame = ref machine.Stack.Frames[depth];
+        generator.Instruction = instruction;
+        frame.IsSpecial = false;
+        generator.IsRunning = false;
+        frame.Generator = null;
+        PopDirect(machine, ref frame, op);
+    }
+
+    /// <summary>
+    /// RETURN from a generator that a NEXT or DELEGATE has resumed directly, unless it is handling an exception.
+    /// </summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static bool TryEndGenerator(ValueMachine machine, int depth, Op* op, Value result)
+    {
+        ref Frame frame = ref machine.Stack.Frames[depth];
+        if (frame.Kind == ReturnKind.Store || frame.Handled is not null)
+            return false;
+        bool isDelegated = frame.Kind == ReturnKind.Delegate;
+        frame.Generator!.End();
+        frame.IsSpecial = false;
+        frame.Generator = null;
+        PopDirect(machine, ref frame, op);
+        if (isDelegated)
+            machine.Stack.SetRegister(frame.Call->A, result);
+        return true;
+    }
+
+    /// <summary>Whether the current frame is in an <c>except</c> or <c>finally</c> block.</summary>
+    public static bool IsHandling(ValueMachine machine) => machine.Stack.Current.Handled is not null;
+
+    /// <summary>YIELD to a resumer that waits in <see cref="CompiledBody.Continue"/> or in the interpreter.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public static void PerformYield(ValueMachine machine, Op* op)
+    {
+        if (!Generators.TryYield(machine, op, machine.Budget))
+            Perform(machine, op);
+    }
+}
