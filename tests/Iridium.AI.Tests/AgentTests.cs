@@ -122,6 +122,7 @@ public abstract class AgentTests(bool isStreaming) : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_response_that_arrives_twice_takes_effect_once()
     {
         ScriptedModel model = await StartAsync([Python(Refund)]);
@@ -138,6 +139,7 @@ public abstract class AgentTests(bool isStreaming) : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_cell_behind_a_waiting_one_runs_once_if_the_session_goes_back()
     {
         await StartAsync([Python(Refund), Python("send_mail('ada', 'Hi', '')", "c2")]);
@@ -153,6 +155,7 @@ public abstract class AgentTests(bool isStreaming) : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_message_during_the_wait_is_held_and_someone_else_can_approve()
     {
         ScriptedModel model = await StartAsync([Python(Refund)]);
@@ -184,6 +187,7 @@ public abstract class AgentTests(bool isStreaming) : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task An_approval_without_a_session_throws_and_runs_nothing()
     {
         await StartAsync([Python(Refund)]);
@@ -195,6 +199,7 @@ public abstract class AgentTests(bool isStreaming) : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_chat_client_gets_a_function_whose_callback_approves()
     {
         AIFunction python = await _host.Client.CreateCodeFunctionAsync("chat", (call, _) =>
@@ -214,6 +219,7 @@ public abstract class AgentTests(bool isStreaming) : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Without_a_callback_the_model_is_told_to_ask_again()
     {
         AIFunction python = await _host.Client.CreateCodeFunctionAsync("chat");

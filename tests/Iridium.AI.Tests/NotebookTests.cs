@@ -33,6 +33,7 @@ public sealed class NotebookTests : IAsyncLifetime
     )]
     [InlineData("def f(): search_kb('a', limit=2)", "got an unexpected keyword argument 'limit'")]
     [InlineData("lookup_order(1001)", "argument 'orderId' must be str, not int")]
+    [Trait("Category", "Long")]
     public async Task A_mistake_is_reported_before_anything_runs(string mistake, string expected)
     {
         INotebook notebook = await StartAsync();
@@ -206,6 +207,7 @@ public sealed class NotebookTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_tool_that_hangs_raises_an_exception()
     {
         _tools.Add(AIFunctionFactory.Create((CancellationToken stop) => Task.Delay(Timeout.Infinite, stop), "hang"));
@@ -370,6 +372,7 @@ public sealed class NotebookTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Notebooks_that_wait_for_approval_leave_memory_and_hold_no_host_call()
     {
         var large = new NotebookToolOptions

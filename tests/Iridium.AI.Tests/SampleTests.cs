@@ -25,6 +25,7 @@ public sealed class SampleTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task An_agent_that_is_killed_while_it_waits_continues_its_script_after_the_approval()
     {
         Process first = Start("acme", Question);

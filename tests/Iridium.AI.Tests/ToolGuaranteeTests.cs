@@ -34,6 +34,7 @@ public sealed class ToolGuaranteeTests : IDisposable
     }
 
     [Theory, InlineData(false), InlineData(true)]
+    [Trait("Category", "Long")]
     public async Task An_interrupted_call_has_an_unknown_outcome_even_if_its_tool_is_missing(bool providerFails)
     {
         string path = Path.Combine(_folder.FullName, "tools.db");

@@ -66,6 +66,7 @@ public sealed class BadInputTests(TestApplication app) : IClassFixture<TestAppli
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task No_route_fails_with_500()
     {
         string[] segments = ["nobody", "%0A", "%FF%25", new string('x', 300), "test"];

@@ -3,6 +3,7 @@ namespace Iridium.AspNetCore.Tests;
 public sealed class JobRouteTests(SecuredApplication app) : IClassFixture<SecuredApplication>
 {
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_deletion_is_waited_for_or_followed_as_a_job_that_only_its_tenant_sees()
     {
         string owner = await app.CreateTokenAsync(IridiumRoles.Admin, "shop");

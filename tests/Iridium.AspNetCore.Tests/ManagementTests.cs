@@ -84,6 +84,7 @@ public sealed class ManagementTests(TestApplication app) : IClassFixture<TestApp
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task The_history_is_paged_from_the_latest_entry_while_the_program_continues()
     {
         static string[] Entries(Reply page) =>

@@ -10,6 +10,7 @@ public sealed class MemberEventsTests
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_node_that_shuts_down_reports_only_its_own_removal()
     {
         using ActorSystem stays = Start(),

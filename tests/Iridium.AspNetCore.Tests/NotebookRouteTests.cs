@@ -35,6 +35,7 @@ public sealed class NotebookRouteTests
         });
 
     [Fact]
+    [Trait("Category", "Long")]
     public Task A_cell_that_waits_for_an_approval_returns_202() =>
         _application.RunAsync(async app =>
         {

@@ -27,6 +27,7 @@ public sealed class EndingStories(ITestOutputHelper output) : NodeStories(output
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_daemon_whose_actor_system_fails_at_the_start_exits_with_an_error()
     {
         string config = File("never.conf", "akka.cluster.gossip-interval = 0s");

@@ -44,6 +44,7 @@ public sealed class BillingTests(BillingApplication application) : IClassFixture
     // end-snippet
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_merchant_reaches_only_its_own_tenant()
     {
         using HttpClient first = await SignUpAsync("first"),
@@ -93,6 +94,7 @@ public sealed class BillingTests(BillingApplication application) : IClassFixture
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task The_portal_embeds_the_dashboard_under_the_name_of_the_product()
     {
         using HttpClient merchant = await SignUpAsync("portal");

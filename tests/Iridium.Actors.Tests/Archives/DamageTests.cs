@@ -106,6 +106,7 @@ public sealed class DamageTests : IDisposable
     [InlineData("UPDATE iridium_program SET crashes = @bytes", "cannot be decoded")]
     [InlineData("DELETE FROM iridium_tenant", "no row in iridium_tenant")]
     [InlineData("DELETE FROM iridium_blob", "is missing")]
+    [Trait("Category", "Long")]
     public async Task A_broken_reference_is_reported(string damage, string problem)
     {
         await FillAsync(_ => Task.CompletedTask);
@@ -138,6 +139,7 @@ public sealed class DamageTests : IDisposable
     [InlineData("UPDATE iridium_blob SET data = @bytes WHERE hash IN (SELECT image FROM iridium_deployment)")]
     [InlineData("UPDATE iridium_blob SET data = @bytes WHERE hash IN (SELECT template FROM iridium_deployment)")]
     [InlineData("DELETE FROM iridium_blob")]
+    [Trait("Category", "Long")]
     public async Task Deploying_the_same_source_replaces_damaged_code(string damage)
     {
         await FillAsync(_ => Task.CompletedTask, crashes: false);
@@ -176,6 +178,7 @@ public sealed class DamageTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Running_nodes_cause_no_finding_and_no_inconsistent_export()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>

@@ -154,6 +154,7 @@ public sealed class ImportTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Any_records_with_valid_checksums_are_rejected_or_leave_a_consistent_store()
     {
         List<ArchiveRecord> original = await ArchiveFiles.RecordsOfAsync(await Sample.Value);
@@ -314,6 +315,7 @@ public sealed class ImportTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task An_import_of_which_the_store_has_lost_a_part_is_not_published()
     {
         byte[] archive = await ArchiveFiles.ForgeAsync(await ManyAsync(Many));

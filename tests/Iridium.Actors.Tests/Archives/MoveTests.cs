@@ -214,6 +214,7 @@ public sealed class MoveTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_program_that_is_larger_than_a_batch_arrives_whole()
     {
         const string Hoard = """

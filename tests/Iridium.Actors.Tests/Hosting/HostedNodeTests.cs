@@ -14,6 +14,7 @@ public sealed class HostedNodeTests
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Two_applications_run_each_others_scripts_and_keep_their_own_messages()
     {
         using IHost first = await StartAsync(

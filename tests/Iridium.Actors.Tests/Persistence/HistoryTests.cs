@@ -171,6 +171,7 @@ public sealed class HistoryTests : StoreTest
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_large_program_has_two_copies_and_its_space_is_returned()
     {
         const int Size = 20 << 20;

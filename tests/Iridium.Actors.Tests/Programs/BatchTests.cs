@@ -120,6 +120,7 @@ public sealed class BatchTests : IAsyncLifetime
     [InlineData(true, false)]
     [InlineData(false, false)]
     [InlineData(false, true)]
+    [Trait("Category", "Long")]
     public async Task An_order_that_is_paid_just_before_its_deletion_stays(bool isPassivated, bool byLabel)
     {
         await StartAsync(3, passivates: isPassivated);
@@ -171,6 +172,7 @@ public sealed class BatchTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Each_action_takes_only_the_programs_that_it_applies_to()
     {
         await StartAsync(6, passivates: true);
@@ -235,6 +237,7 @@ public sealed class BatchTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_bad_batch_is_rejected_and_a_filter_that_loops_fails_its_job()
     {
         await StartAsync(1);

@@ -94,6 +94,7 @@ public sealed class CallTests : IDisposable
     }
 
     [Theory, InlineData(true), InlineData(false)]
+    [Trait("Category", "Long")]
     public async Task A_deleted_instance_starts_again_on_the_latest_version_without_its_state_and_watches(
         bool isDurable
     )
@@ -127,6 +128,7 @@ public sealed class CallTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_passivated_parent_gets_the_result_of_a_child_that_has_deleted_itself()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: Passivate);

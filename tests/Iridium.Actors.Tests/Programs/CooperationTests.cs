@@ -37,6 +37,7 @@ public sealed class CooperationTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_send_waits_for_a_quota_and_one_that_has_no_recipient_is_reported()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);

@@ -42,6 +42,7 @@ public sealed class CutOffNodeSpec : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Category", "Long")]
     public async Task The_others_take_its_programs_and_the_scheduler_and_it_forwards_calls(bool isSilent)
     {
         IProgramHandle inDoubt = await StartOnOldestAsync("counter", "in-doubt");

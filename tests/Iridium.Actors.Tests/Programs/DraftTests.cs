@@ -66,6 +66,7 @@ public sealed class DraftTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Tests_run_in_a_worker_in_virtual_time_and_are_charged_to_the_tenant()
     {
         const string Tests = """

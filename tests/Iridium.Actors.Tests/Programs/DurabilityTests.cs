@@ -236,6 +236,7 @@ public sealed class DurabilityTests : IDisposable
     /// Cases 1 and 25. The sink throws on the VM's thread, where a shortage of memory or a bug would.
     /// </summary>
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_shortage_of_memory_is_never_a_result_and_never_counts_against_the_program()
     {
         var sink = new FailingSink { Failures = 2 * Actors.Node.Quarantine.MaxStrikes };
@@ -260,6 +261,7 @@ public sealed class DurabilityTests : IDisposable
         InlineData("UPDATE iridium_journal SET data = @bytes WHERE sequence = 2"),
         InlineData("DELETE FROM iridium_journal WHERE sequence = 2")
     ]
+    [Trait("Category", "Long")]
     public async Task A_program_that_cannot_be_recovered_is_faulted_and_can_be_described_and_deleted(string corruption)
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>

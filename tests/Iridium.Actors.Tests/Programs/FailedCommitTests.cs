@@ -80,6 +80,7 @@ public sealed class FailedCommitTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_commit_that_fails_because_of_its_own_data_leaves_the_node_ready()
     {
         IProgramHandle counter = await _node.DeployAsync("counter", Sources.Counter);

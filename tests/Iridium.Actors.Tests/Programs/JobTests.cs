@@ -96,6 +96,7 @@ public sealed class JobTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Instances_that_were_upgraded_just_before_a_crash_are_counted_after_the_restart()
     {
         var faults = new FaultyStore();
@@ -120,6 +121,7 @@ public sealed class JobTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_step_of_an_upgrade_waits_for_one_timeout_and_leaves_the_rest_to_the_next()
     {
         var faults = new FaultyStore();
@@ -170,6 +172,7 @@ public sealed class JobTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task An_upgrade_can_be_cancelled_or_fail_and_a_deletion_cannot_be_cancelled()
     {
         TestNode node = await StartAsync();
@@ -303,6 +306,7 @@ public sealed class JobTests : IAsyncLifetime
     [Theory]
     [InlineData("kv.set('key', 1)")]
     [InlineData("watch(instance('zombie', 'other'), act)")]
+    [Trait("Category", "Long")]
     public async Task A_program_that_still_runs_does_not_create_its_deleted_tenant_again(string action)
     {
         var faults = new FaultyStore();

@@ -177,6 +177,7 @@ public sealed class MultiNodeSpec : IAsyncLifetime
 
     /// <summary>Case 8, and row 23 of the reliability table.</summary>
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_program_runs_only_where_its_host_functions_are_and_otherwise_says_why_it_waits()
     {
         TestNode plain = await StartAsync("plain"),
@@ -267,6 +268,7 @@ public sealed class MultiNodeSpec : IAsyncLifetime
 
     /// <summary>Includes case 28.</summary>
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Nodes_without_a_cluster_share_no_store_until_they_join()
     {
         TestNode first = await StartAsync("a"),

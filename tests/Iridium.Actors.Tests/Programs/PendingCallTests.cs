@@ -177,6 +177,7 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
     }
 
     [Theory, InlineData("blocking"), InlineData("awaited")]
+    [Trait("Category", "Long")]
     public async Task A_decision_that_no_node_has_delivered_survives_a_crash(string style)
     {
         await DeployAsync(options => options.Node.PassivateAfter = TimeSpan.FromMilliseconds(50));

@@ -140,6 +140,7 @@ public sealed class RetryTests : IAsyncLifetime
     [InlineData("await asyncio.sleep(0.3)")]
     [InlineData("time.sleep(0.3); time.time()")]
     [InlineData("await asyncio.gather(asyncio.sleep(0.3), asyncio.sleep(0.1))")]
+    [Trait("Category", "Long")]
     public async Task A_sleep_just_before_the_failure_is_not_slept_again(string sleep)
     {
         string source = Charging.Replace("    raise", $"    {sleep}\n    raise");
@@ -640,6 +641,7 @@ public sealed class RetryTests : IAsyncLifetime
     [InlineData("await call(host.wire, 'money')")]
     [InlineData("host.wire('money')")]
     [InlineData("await call(host.fax, 'money')")]
+    [Trait("Category", "Long")]
     public async Task A_step_that_runs_at_most_once_keeps_its_failure_for_the_fix_to_handle(string step)
     {
         string source = $"async def place():\n    try: {step}\n    except KeyError: return 'unknown'\n";
@@ -822,6 +824,7 @@ public sealed class RetryTests : IAsyncLifetime
     [InlineData(JobAction.Delete, true, false)]
     [InlineData(JobAction.Terminate, true, true)]
     [InlineData(JobAction.Terminate, true, false)]
+    [Trait("Category", "Long")]
     public async Task A_batch_of_failed_programs_skips_one_whose_failure_is_closed_just_before_the_action(
         JobAction action,
         bool isPassivated,

@@ -188,6 +188,7 @@ public sealed class StoreMembershipTests
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task An_oldest_member_with_the_wrong_store_yields_and_applies_the_limits_of_the_cluster()
     {
         using TestStore store = new(),

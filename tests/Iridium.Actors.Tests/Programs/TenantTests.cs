@@ -327,6 +327,7 @@ public sealed class TenantTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_change_of_limits_does_not_start_the_programs_that_wait_for_memory()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
@@ -355,6 +356,7 @@ public sealed class TenantTests : IDisposable
     /// Otherwise, more callers than places can passivate each other's programs between their attempts for ever.
     /// </summary>
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_repeated_request_waits_for_the_memory_of_its_program()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
@@ -390,6 +392,7 @@ public sealed class TenantTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Skipped_occurrences_cost_fuel_and_stop_at_the_tenants_limit()
     {
         const string Source = """

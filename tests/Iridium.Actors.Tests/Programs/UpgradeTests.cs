@@ -317,6 +317,7 @@ public sealed class UpgradeTests : IDisposable
     [InlineData("while True: pass", "fuel")]
     [InlineData("hoard = [bytes(1000) for _ in range(10**9)]", "")]
     [InlineData("from iridium import migration\n@migration\ndef broken(old): raise KeyError('x')", "broken")]
+    [Trait("Category", "Long")]
     public async Task A_deploy_that_fails_changes_nothing(string addition, string word)
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>

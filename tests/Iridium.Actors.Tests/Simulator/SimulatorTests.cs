@@ -5,7 +5,7 @@ public sealed class SimulatorTests
     [Fact]
     public async Task The_cluster_keeps_its_guarantees_under_faults()
     {
-        (int exitCode, string output) = await SimulatorProcess.RunAsync("--seed", "1", "--seconds", "20");
+        (int exitCode, string output) = await SimulatorProcess.RunAsync("--seed", "1", "--count", "3");
 
         Assert.True(exitCode == 0, output);
     }

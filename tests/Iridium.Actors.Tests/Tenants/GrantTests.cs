@@ -84,6 +84,7 @@ public sealed class GrantTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Isolation_and_grants_reach_a_node_that_reads_tenants_through_another()
     {
         await using TestNode stored = await TestNode.StartAsync(_store.Location, "stored");

@@ -51,6 +51,7 @@ public sealed class WorkerTests
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Compiles_plans_upgrades_queries_the_debugger_restores_and_the_prompt_work_in_workers()
     {
         const string Source = """
@@ -206,6 +207,7 @@ public sealed class WorkerTests
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_worker_that_cannot_start_is_reported_and_never_replaced_by_the_node()
     {
         await using TestNode node = await WorkerNode.StartAsync(options =>

@@ -47,6 +47,7 @@ public sealed class ArchiveCommandTests(Daemon node) : IClassFixture<Daemon>
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Bad_files_and_names_get_errors_and_leave_the_earlier_archive()
     {
         string archive = await CreateAsync("backup");

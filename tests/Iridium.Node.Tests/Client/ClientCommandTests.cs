@@ -337,6 +337,7 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Pbm_shows_whose_each_worker_is()
     {
         (await node.RunAsync("tenants", "set", "listed", "--isolation", "dedicated")).Succeeded();

@@ -81,6 +81,7 @@ public sealed class FleetCommandTests(Daemon node) : IClassFixture<Daemon>
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_new_group_of_failures_is_followed()
     {
         using Process following = node.Start(["failures", "--follow", "--deployment", "followed"]);
@@ -102,6 +103,7 @@ public sealed class FleetCommandTests(Daemon node) : IClassFixture<Daemon>
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_batch_shows_its_count_and_acts_only_when_it_is_confirmed()
     {
         await PlaceAsync("batch", 5, -1, 7, 9);

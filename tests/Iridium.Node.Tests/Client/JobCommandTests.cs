@@ -17,6 +17,7 @@ public sealed class JobCommandTests(Daemon node) : IClassFixture<Daemon>
     private const string Rejected = "from iridium import migration\n@migration\ndef reject(old): assert False\n";
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_deletion_is_started_followed_and_not_cancelled()
     {
         await PopulateAsync("doomed");

@@ -51,6 +51,7 @@ public sealed class SecuredNodeTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Off_loopback_a_node_starts_only_with_https_and_a_token()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

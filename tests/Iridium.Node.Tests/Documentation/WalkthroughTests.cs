@@ -19,6 +19,7 @@ public sealed class WalkthroughTests : IAsyncLifetime
     [Theory]
     [InlineData("README.md")]
     [InlineData("docs/tutorial.md")]
+    [Trait("Category", "Long")]
     public async Task Commands_print_what_the_page_shows(string page)
     {
         int commands = 0;

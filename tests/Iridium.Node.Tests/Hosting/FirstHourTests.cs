@@ -48,6 +48,7 @@ public sealed class FirstHourTests : IAsyncLifetime
     [Theory]
     [InlineData("--daemon-mode=false", "Welcome")]
     [InlineData("--daemon-mode", "node1: cluster")]
+    [Trait("Category", "Long")]
     public async Task A_node_prints_its_process_id(string mode, string lastLine)
     {
         using Process node = StartNode("node1", mode);

@@ -25,6 +25,7 @@ public sealed class McpCommandTests : IAsyncLifetime
     public Task DisposeAsync() => _tool.DisposeAsync();
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task The_command_wraps_other_servers_asks_for_approvals_and_ends_with_its_input()
     {
         await using WebApplication other = await StartOtherServerAsync((string order) => $"refunded {order}");

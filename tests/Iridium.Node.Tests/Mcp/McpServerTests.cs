@@ -183,6 +183,7 @@ public sealed class McpServerTests(McpApplication app) : IClassFixture<McpApplic
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_long_call_becomes_a_task_that_can_be_cancelled()
     {
         await using McpClient client = await app.ConnectAsync(await app.CreateTokenAsync(IridiumRoles.Call));

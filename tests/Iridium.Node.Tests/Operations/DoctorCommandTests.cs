@@ -37,6 +37,7 @@ public sealed class DoctorCommandTests : IDisposable
     [InlineData("ours", "theirs", ExitCode.Stopped, "not valid under this node's authority")]
     [InlineData(null, "ours", ExitCode.Stopped, "it uses TLS, and this node does not")]
     [InlineData("ours", null, ExitCode.Stopped, "does not reply to a TLS handshake")]
+    [Trait("Category", "Long")]
     public async Task It_compares_this_nodes_tls_with_its_peers(
         string? own,
         string? peers,
@@ -66,6 +67,7 @@ public sealed class DoctorCommandTests : IDisposable
     [InlineData("akka.ssl.tcp://iridium@127.0.0.1:1", "on all nodes or on none")]
     [InlineData("akka.tcp://iridium@192.0.2.1:2254", "listens on the loopback address")]
     [InlineData("akka.tcp://iridium@127.0.0.1:1", "check that it runs")]
+    [Trait("Category", "Long")]
     public Task It_says_what_is_wrong_with_a_seed_node(string seed, string finding) =>
         ExpectAsync(ExitCode.Stopped, finding, Alone, $"akka.cluster.seed-nodes = [\"{seed}\"]");
 

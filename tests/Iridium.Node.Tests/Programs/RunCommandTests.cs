@@ -268,6 +268,7 @@ public sealed class RunCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public void A_script_starts_programs_and_ends_when_no_call_is_in_flight()
     {
         _folder.File(

@@ -22,6 +22,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_program_runs_on_another_node()
     {
         await using ShellNode one = ShellNode.InCluster("node1");
@@ -41,6 +42,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_node_that_leaves_is_reported_by_the_others()
     {
         await using ShellNode one = ShellNode.InCluster("node1");
@@ -51,6 +53,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task A_node_that_leaves_does_not_say_that_the_others_have_left()
     {
         await using ShellNode one = ShellNode.InCluster("node1");

@@ -114,6 +114,7 @@ public sealed class LimitAttackTests
     [InlineData("str(i * 7919 % 1000)", 8193)]
     [InlineData("(i * 7919 % 10, 'a')", 20_001)]
     [InlineData("Key(i * 7919 % 10) if i > 9000 else i % 10", 9010)]
+    [Trait("Category", "Long")]
     public void A_long_list_is_sorted_in_steps_and_stably(string key, int count) =>
         PythonScript
             .Compile(

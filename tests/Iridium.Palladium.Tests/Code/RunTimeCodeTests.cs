@@ -124,6 +124,7 @@ public sealed class RunTimeCodeTests
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public void Code_that_nothing_refers_to_is_released()
     {
         var program = new UpgradedProgram(

@@ -34,6 +34,7 @@ public sealed class CompiledCodeTests
     [InlineData(false, 400_000)]
     [InlineData(true, 400_000)]
     [InlineData(true, 64 << 20)]
+    [Trait("Category", "Long")]
     public void Both_engines_agree_when_operands_change_and_calls_end_unusually(bool isEager, int heapBytes) =>
         Assert.Equal(
             File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Engines", "transitions.out"))
@@ -134,6 +135,7 @@ public sealed class CompiledCodeTests
     [Theory]
     [MemberData(nameof(Language))]
     [MemberData(nameof(Library))]
+    [Trait("Category", "Long")]
     public unsafe void No_register_is_live_before_it_is_written(string file)
     {
         PythonScript script = PythonScript.Compile(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, file)));

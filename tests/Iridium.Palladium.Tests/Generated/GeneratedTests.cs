@@ -7,6 +7,7 @@ namespace Iridium.Palladium.Tests.Generated;
 public sealed class GeneratedTests
 {
     [Fact]
+    [Trait("Category", "Long")]
     public void Random_programs_print_what_they_print_in_CPython()
     {
         string[] stored = File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "Generated", "programs.jsonl"));

@@ -79,6 +79,7 @@ public sealed class CompilerWorkTests
 
     [Theory]
     [MemberData(nameof(CaseNames))]
+    [Trait("Category", "Long")]
     public void A_source_compiles_or_meets_a_limit(string name)
     {
         (Func<string> source, string? error) = Cases[name];

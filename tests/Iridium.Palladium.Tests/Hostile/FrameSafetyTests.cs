@@ -86,6 +86,7 @@ public sealed class FrameSafetyTests
         );
 
     [Fact]
+    [Trait("Category", "Long")]
     public void An_exit_whose_message_exits_again_pays_for_its_tracebacks() =>
         Assert.IsAssignableFrom<PythonException>(
             Record.Exception(() =>

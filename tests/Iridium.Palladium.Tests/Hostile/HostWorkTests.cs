@@ -13,6 +13,7 @@ public sealed class HostWorkTests
     [Theory]
     [InlineData("[[[]] * 1000] * 2000")]
     [InlineData("[{i * (2**61 - 1) for i in range(500)}] * 200")]
+    [Trait("Category", "Long")]
     public void A_short_result_that_expands_in_the_client_is_rejected(string expression)
     {
         byte[] data = DataWriter.ToBytes(Evaluate(expression), maxBytes: 16 << 20);

@@ -103,6 +103,7 @@ public sealed class SnapshotTests
     /// <summary>IRIDIUM_FUZZ raises the number of snapshots.</summary>
     [Theory]
     [MemberData(nameof(Programs))]
+    [Trait("Category", "Long")]
     public void A_corrupt_snapshot_is_rejected_or_can_run(string name)
     {
         int rounds = int.TryParse(Environment.GetEnvironmentVariable("IRIDIUM_FUZZ"), out int asked) ? asked : 2000;

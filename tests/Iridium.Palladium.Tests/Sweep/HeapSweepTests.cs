@@ -12,6 +12,7 @@ public sealed class HeapSweepTests
     private const int Size = 20_000;
 
     [Fact]
+    [Trait("Category", "Long")]
     public void Every_heap_type_is_covered_and_reports_its_size()
     {
         var machine = new SweepMachine(fuel: 50_000_000);

@@ -74,6 +74,7 @@ public sealed class HostileSourceTests
 
     /// <summary>IRIDIUM_SOURCES raises the number of sources.</summary>
     [Fact]
+    [Trait("Category", "Long")]
     public void Mutated_sources_never_throw_and_their_images_can_run()
     {
         string? asked = Environment.GetEnvironmentVariable("IRIDIUM_SOURCES");

@@ -18,6 +18,7 @@ public sealed class EngineDifferenceTests
         int.TryParse(Environment.GetEnvironmentVariable(variable), out int asked) ? asked : otherwise;
 
     [Fact]
+    [Trait("Category", "Long")]
     public void Generated_programs_run_the_same_on_both_engines()
     {
         int first = Asked("IRIDIUM_SEED", 0);
