@@ -1,5 +1,4 @@
 using System.Reflection;
-using System.Runtime.CompilerServices;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Isa;
 using Iridium.Vm.Values;
@@ -37,10 +36,10 @@ internal sealed unsafe class InstructionTrace(Predicate<FunctionBody> isCounted)
         FastPath path = values is { Continuation.HasPending: false, Stopped: Stop.OutOfFuel, Function.Code.Module: 0 }
             ? Record(values, values.Next)
             : FastPath.None;
-        uint nativeCalls = NativeCalls(values);
+        uint nativeCalls = values.NativeCallCount;
         Interpreter.Step(machine, 1, effects);
         // A fast path that declines its arguments leaves the call to the native function.
-        if (NativeCalls(values) == nativeCalls)
+        if (values.NativeCallCount == nativeCalls)
             _fastPaths.Add(path);
     }
 
@@ -89,7 +88,4 @@ internal sealed unsafe class InstructionTrace(Predicate<FunctionBody> isCounted)
             yield return ((byte)code, $"Special.{named[first]}{(code == first ? "" : $" + {code - first}")}");
         }
     }
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_nativeCalls")]
-    private static extern ref uint NativeCalls(ValueMachine machine);
 }

@@ -55,7 +55,8 @@ internal static unsafe class NameAccess
             ? ThrowUnbound(machine, op)
             : machine.Throw(
                 ErrorKind.NameError,
-                $"cannot access free variable '{machine.NameOf(op)}' where it is not associated with a value in enclosing scope"
+                $"cannot access free variable '{machine.NameOf(op)}' where it is not associated with a value "
+                    + $"in enclosing scope"
             );
     }
 

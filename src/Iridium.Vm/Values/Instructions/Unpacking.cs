@@ -129,15 +129,7 @@ internal static unsafe class Unpacking
     private static bool Merge(ValueMachine machine, Op* op, DictObject target, Value source)
     {
         if (source.Ref is not DictObject more || !more.Class.IsBuiltIn && Iteration.HasOwnIterator(machine, more))
-            return machine.Members.FindMember(source, "keys").IsBound
-                ? Calls.Invoke(machine, ReturnKind.Extend, machine.Prelude.Get("collect_pairs"), [source])
-                : machine.Throw(
-                    ErrorKind.TypeError,
-                    op->C == 1
-                        ? (ErrorText)
-                            $"{NameOfCallee(machine, op)} argument after ** must be a mapping, not {Classes.Of(source).FullName}"
-                        : (ErrorText)$"'{Classes.Of(source).FullName}' object is not a mapping"
-                );
+            return MergeOther(machine, op, source);
         if (more.Count == 0 || target.TryCopyFrom(machine.Meter, more))
             return true;
         machine.Meter.Work(HashTable.LookupFuel * more.Count);
@@ -157,5 +149,19 @@ internal static unsafe class Unpacking
                 return Calls.Invoke(machine, ReturnKind.Discard, machine.Prelude.Get("dict_update"), [target, source]);
         }
         return true;
+    }
+
+    /// <summary>MERGE of a value that is not a plain dict.</summary>
+    private static bool MergeOther(ValueMachine machine, Op* op, Value source)
+    {
+        if (machine.Members.FindMember(source, "keys").IsBound)
+            return Calls.Invoke(machine, ReturnKind.Extend, machine.Prelude.Get("collect_pairs"), [source]);
+        ClassObject type = Classes.Of(source);
+        return op->C == 1
+            ? machine.Throw(
+                ErrorKind.TypeError,
+                $"{NameOfCallee(machine, op)} argument after ** must be a mapping, not {type.FullName}"
+            )
+            : machine.Throw(ErrorKind.TypeError, $"'{type.FullName}' object is not a mapping");
     }
 }
