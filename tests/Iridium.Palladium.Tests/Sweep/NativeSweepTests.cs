@@ -23,7 +23,12 @@ public sealed class NativeSweepTests(ITestOutputHelper output)
     [Fact]
     public void Every_native_function_is_covered_and_charged_for_its_memory()
     {
-        string[] problems = [.. Sweep(new NativeSweep([8192]), 0, 1, output.WriteLine)];
+        var sweep = new NativeSweep([8192]);
+        IEnumerable<string> functions = Natives().Concat(sweep.Instructions).Select(function => function.Name);
+        IEnumerable<string> names = functions.Concat(HostileLoop.All.Select(loop => loop.Name));
+        Assert.True(names.Any(IsWanted), "IRIDIUM_SWEEP matches no function, instruction or loop.");
+
+        string[] problems = [.. Sweep(sweep, 0, 1, output.WriteLine)];
         Assert.True(problems.Length == 0, string.Join('\n', problems));
     }
 
