@@ -96,6 +96,7 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
         await Until(() => nodes[0].Services.Session.HasLease || !nodes[0].Services.Session.IsConfigured);
         foreach (TestNode node in nodes.Skip(1).Where(node => !node.Services.Membership.View.IsMember))
             await node.Cluster.JoinAsync("127.0.0.1", nodes[0].Port);
+        await UntilUp([.. nodes.Select(node => node.System)]);
         await Until(() =>
             nodes.All(node =>
                 node.Services.Membership.View is { IsUp: true } view
@@ -107,6 +108,19 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
                 )
             )
         );
+    }
+
+    /// <summary>Waits until every system sees all of them as Up.</summary>
+    /// <remarks>A member can be Up in its own view while gossip has not yet told the others.</remarks>
+    public static Task UntilUp(params ActorSystem[] systems)
+    {
+        Akka.Cluster.Cluster[] clusters = [.. systems.Select(Akka.Cluster.Cluster.Get)];
+        return Until(() => clusters.All(observer => clusters.All(subject => SeesUp(observer, subject))));
+
+        static bool SeesUp(Akka.Cluster.Cluster observer, Akka.Cluster.Cluster subject) =>
+            observer.State.Members.Any(member =>
+                member.UniqueAddress == subject.SelfUniqueAddress && member.Status == Akka.Cluster.MemberStatus.Up
+            );
     }
 
     /// <summary>Waits for a condition that no event announces.</summary>

@@ -71,6 +71,7 @@ internal sealed class MemberNode : IAsyncDisposable
         await nodes[0].Membership.StartClusterAsync();
         foreach (MemberNode node in nodes[1..])
             await node.Membership.JoinAsync("127.0.0.1", nodes[0].Address.Port!.Value);
+        await TestNode.UntilUp([.. nodes.Select(node => node.System)]);
         foreach (MemberNode node in nodes)
             await node.WaitForViewAsync(view => view.IsUp && view.Nodes.Length == nodes.Length);
     }

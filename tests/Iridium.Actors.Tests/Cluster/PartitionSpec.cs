@@ -82,7 +82,7 @@ public sealed class PartitionSpec
             two = await Start("two"),
             lost = await Start("lost");
         TestNode[] majority = [one, two];
-        await TestNode.Until(() => majority.Append(lost).All(node => CountUp(node) == 3));
+        await TestNode.UntilUp(one.System, two.System, lost.System);
 
         using (store.Begin(TestStore.IsPostgreSql ? "LOCK TABLE iridium_member" : "SELECT 1"))
         {
