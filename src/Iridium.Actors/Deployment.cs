@@ -10,7 +10,6 @@ namespace Iridium.Actors;
 /// <param name="Version">The version number, from 1.</param>
 /// <param name="File">The file name of the main module.</param>
 /// <param name="Kind">Whether the instances are services, or the deployment is a durable script.</param>
-/// <param name="IsDurable">Whether the instances survive the failure of their node.</param>
 /// <param name="DeployedAt">When the version was deployed.</param>
 public sealed record Deployment(
     string Tenant,
@@ -18,7 +17,6 @@ public sealed record Deployment(
     int Version,
     string File,
     ProgramKind Kind,
-    bool IsDurable,
     DateTimeOffset DeployedAt
 )
 {
@@ -75,12 +73,6 @@ public sealed record DeployOptions
 
     /// <summary>One line that says why the version is deployed. Lists of versions show it.</summary>
     public string? Note { get; init; }
-
-    /// <summary>
-    /// Whether instances are journaled, and so survive the failure of their node. In-memory instances are faster. A
-    /// later version cannot change it. By default a new deployment is durable, and an existing one keeps its setting.
-    /// </summary>
-    public bool? IsDurable { get; init; }
 
     /// <summary>
     /// What every instance finds in <c>sys.argv</c>, after the file name. By default an existing deployment keeps its

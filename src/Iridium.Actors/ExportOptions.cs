@@ -11,8 +11,7 @@ public sealed record ExportOptions
 
     /// <summary>
     /// Whether to suspend what is exported first, so that it can continue elsewhere without losing or repeating a call.
-    /// It stays suspended, even if the export fails, until it is resumed or deleted. In-memory programs cannot move,
-    /// and are deleted when everything else has been written.
+    /// It stays suspended, even if the export fails, until it is resumed or deleted.
     /// </summary>
     public bool Move { get; init; }
 
@@ -54,9 +53,6 @@ public sealed record ArchiveSummary(string Tenant, DateTimeOffset ExportedAt)
 
     /// <summary>The number of programs.</summary>
     public long Programs { get; init; }
-
-    /// <summary>The number of programs that were left out, because they are in memory only.</summary>
-    public long InMemoryPrograms { get; init; }
 }
 
 /// <summary>An import that has completed. Its programs are suspended.</summary>

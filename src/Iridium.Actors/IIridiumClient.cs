@@ -255,15 +255,13 @@ public interface IIridiumClient
     /// <summary>Writes the tenant, a deployment or a program to an archive, with its state and its history.</summary>
     /// <remarks>
     /// Programs keep running unless <see cref="ExportOptions.Move"/> is set. Each is exported as of one of its commits,
-    /// but not all as of the same moment. The archive has no limits, usage or tokens, and no in-memory programs.
+    /// but not all as of the same moment. The archive has no limits, usage or tokens, and no unnamed scripts.
     /// </remarks>
     /// <param name="destination">Receives the archive as it is written. It is flushed, and not closed.</param>
     /// <param name="options">What to export; <see langword="null"/> for the whole tenant.</param>
     /// <param name="cancellationToken">Cancels the export, which leaves an archive that no import accepts.</param>
     /// <exception cref="ProgramNotFoundException">There is no such tenant, deployment or program.</exception>
-    /// <exception cref="ProgramRejectedException">
-    /// The program is in memory only, or was resumed during a move.
-    /// </exception>
+    /// <exception cref="ProgramRejectedException">A program was resumed during a move.</exception>
     /// <exception cref="StoreDamagedException">A program is damaged in the store.</exception>
     Task<ArchiveSummary> ExportAsync(
         Stream destination,

@@ -38,7 +38,7 @@ public interface IIridiumCluster
     /// </summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="JoinFailedException">
-    /// The node has no cluster endpoint, runs in-memory services, or cannot join the cluster that uses its store.
+    /// The node has no cluster endpoint, or cannot join the cluster that uses its store.
     /// </exception>
     Task<JoinResult> StartClusterAsync(CancellationToken cancellationToken = default);
 

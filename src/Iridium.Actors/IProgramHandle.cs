@@ -165,7 +165,7 @@ public interface IProgramHandle
     /// Loads a copy of a durable program that can move through its retained history. The program is not affected.
     /// </summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <exception cref="ProgramRejectedException">The program is not durable, or its history is corrupt.</exception>
+    /// <exception cref="ProgramRejectedException">The program is unnamed, or its history is corrupt.</exception>
     Task<IProgramHistory> OpenHistoryAsync(CancellationToken cancellationToken = default);
 
     /// <summary>
@@ -176,7 +176,7 @@ public interface IProgramHandle
     /// <exception cref="NodeUnavailableException">
     /// The node is not a reachable member, or cannot host the program.
     /// </exception>
-    /// <exception cref="ProgramRejectedException">The program is not durable.</exception>
+    /// <exception cref="ProgramRejectedException">The program is unnamed.</exception>
     Task MoveAsync(string node, CancellationToken cancellationToken = default);
 
     /// <summary>
@@ -225,7 +225,7 @@ public interface IProgramHandle
     /// <param name="point">The point.</param>
     /// <param name="cancellationToken">Cancels the operation until the program has been stopped.</param>
     /// <exception cref="ProgramRejectedException">
-    /// The program is not durable, or its history does not have the point.
+    /// The program is unnamed, or its history does not have the point.
     /// </exception>
     Task RestoreAsync(RestorePoint point, CancellationToken cancellationToken = default);
 

@@ -314,7 +314,7 @@ public sealed class IsolationOptions
     public TimeSpan Deadline { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// The number of workers above which the least recently used are stopped, unless they have in-memory programs.
+    /// The number of workers above which the least recently used are stopped, unless they have unnamed scripts.
     /// </summary>
     [Range(1, int.MaxValue)]
     public int MaxWorkers { get; set; } = 256;

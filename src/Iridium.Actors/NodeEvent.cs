@@ -88,9 +88,6 @@ public enum JoinFailure
     /// <summary>Another join is in progress.</summary>
     Busy = 10,
 
-    /// <summary>This node runs in-memory services, whose names the cluster may already use.</summary>
-    InMemoryServices = 11,
-
     /// <summary>The store belongs to a running cluster, which this node could not join.</summary>
-    StoreInUse = 12,
+    StoreInUse = 11,
 }

@@ -30,8 +30,8 @@ public sealed record ProgramDescription
     /// <summary>Whether it is a script or a service.</summary>
     public ProgramKind Kind { get; init; }
 
-    /// <summary>Whether it survives the failure of its node.</summary>
-    public bool IsDurable { get; init; }
+    /// <summary>Whether it survives the failure of its node, as every named program does.</summary>
+    public bool IsDurable => Id.Node is null;
 
     /// <summary>What it is doing.</summary>
     public ProgramStatus Status { get; init; }

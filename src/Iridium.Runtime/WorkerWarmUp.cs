@@ -64,7 +64,6 @@ internal static class WorkerWarmUp
         var images = new ImageCache();
         var image = Blob.Of(PythonScript.Compile(Source, "warm_up.py").Image);
         var template = Template.For(images.Verify(image), image.Hash, "warm_up.py", ProgramKind.Service);
-        template.IsDurable = true;
         var id = new ProgramId(ProgramId.DefaultTenant, "warm-up");
         var limits = new RecordedLimits
         {

@@ -159,17 +159,12 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
     public async Task<IProgramHandle> DeployAsync(
         string name,
         string source,
-        bool isDurable = true,
         string tenant = ProgramId.DefaultTenant,
         params (string Name, string Source)[] modules
     )
     {
         IIridiumClient client = Client.ForTenant(tenant);
-        await client.DeployAsync(
-            name,
-            Source(source, $"{name}.py", modules),
-            new DeployOptions { IsDurable = isDurable }
-        );
+        await client.DeployAsync(name, Source(source, $"{name}.py", modules));
         return client.GetProgram(name);
     }
 

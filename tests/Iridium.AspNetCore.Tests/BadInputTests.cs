@@ -32,6 +32,7 @@ public sealed class BadInputTests(TestApplication app) : IClassFixture<TestAppli
         400,
         "at $.maxProgram. Its properties are maxPrograms"
     )]
+    [InlineData("PUT /deployments/x", """{"source": "", "isDurable": false}""", 400, "Remove isDurable")]
     [InlineData("PUT /deployments/x", "{}", 400, "source (required)")]
     [InlineData(
         "PUT /deployments/x",

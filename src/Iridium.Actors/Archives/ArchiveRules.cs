@@ -43,7 +43,6 @@ internal sealed class ArchiveRules
             IsMove = _header.IsMove,
             Deployments = _deployments.Count,
             Programs = Programs,
-            InMemoryPrograms = _end?.InMemoryPrograms ?? 0,
         };
 
     public static void Require(bool condition, string problem)
@@ -148,7 +147,6 @@ internal sealed class ArchiveRules
             hash,
             new BlobHash(template.Image),
             (ProgramKind)template.Kind,
-            template.IsDurable,
             CreatedAt: default
         );
         Require(_templates.TryAdd(hash.Hex, origin), "a template is repeated");

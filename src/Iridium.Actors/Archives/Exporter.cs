@@ -13,10 +13,6 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
     private readonly ProgramScanner _scanner = new(store.Database);
     private readonly HashSet<BlobHash> _blobs = [];
     private readonly Dictionary<string, int> _latestVersions = [];
-    private long _inMemoryPrograms;
-
-    /// <summary>Stops the activations of deleted programs. Otherwise they stop at their node's next renewal.</summary>
-    public Func<Task> EvictDeleted { get; init; } = () => Task.CompletedTask;
 
     /// <param name="announce">
     /// Tells the nodes that a move has suspended deployments, or has taken the given programs from their owners.
@@ -37,9 +33,7 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
             await WriteAllAsync(now, total, cancellationToken).ConfigureAwait(false);
             if (store.HasGoneBack || store.Generation != generation)
                 throw new StoreUnavailableException("The store has gone back in time during the export. Export again.");
-            if (options.Move && _inMemoryPrograms > 0)
-                await DeleteInMemoryProgramsAsync(cancellationToken).ConfigureAwait(false);
-            var end = new ArchiveEnd { Programs = _rules.Programs, InMemoryPrograms = _inMemoryPrograms };
+            var end = new ArchiveEnd { Programs = _rules.Programs };
             await WriteAsync(new() { End = end }, cancellationToken).ConfigureAwait(false);
             await _writer.FlushAsync(cancellationToken).ConfigureAwait(false);
             return _rules.Summary;
@@ -61,11 +55,9 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
             throw new ArgumentException("Export either a program or a deployment, not both.", nameof(options));
         if (options.Program is { } name)
         {
-            ProgramRecord program = await store.FindProgramAsync(ProgramId.Parse(tenant, name)).ConfigureAwait(false)
-                ?? throw new ProgramNotFoundException($"There is no program '{name}' in the tenant {tenant}.");
-            return program.Origin.IsDurable
-                ? 1
-                : throw new ProgramRejectedException($"'{name}' is in memory only, so it has no state to export.");
+            return await store.FindProgramAsync(ProgramId.Parse(tenant, name)).ConfigureAwait(false) is null
+                ? throw new ProgramNotFoundException($"There is no program '{name}' in the tenant {tenant}.")
+                : 1;
         }
         if (options.Deployment is { } deployment)
         {
@@ -117,7 +109,7 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
         }
     }
 
-    private static bool CanRun(ProgramRecord program) => program is { Origin.IsDurable: true, Suspension: null };
+    private static bool CanRun(ProgramRecord program) => program.Suspension is null;
 
     private async Task WriteAllAsync(DateTimeOffset now, long total, CancellationToken cancellationToken)
     {
@@ -135,9 +127,8 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
         await WriteDeploymentsAsync(cancellationToken).ConfigureAwait(false);
         await foreach (ProgramRecord[] page in ListAsync(cancellationToken).Chunk(Page).ConfigureAwait(false))
         {
-            long[] durable = [.. page.Where(program => program.Origin.IsDurable).Select(program => program.Instance)];
-            _inMemoryPrograms += page.Length - durable.Length;
-            await foreach (ProgramRows rows in _scanner.ReadAsync(durable, cancellationToken).ConfigureAwait(false))
+            long[] instances = [.. page.Select(program => program.Instance)];
+            await foreach (ProgramRows rows in _scanner.ReadAsync(instances, cancellationToken).ConfigureAwait(false))
                 await WriteProgramAsync(rows, now, cancellationToken).ConfigureAwait(false);
             options.Progress?.Report(new StoreProgress(_rules.Programs, Math.Max(total, _rules.Programs)));
         }
@@ -150,20 +141,6 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
             throw new ProgramRejectedException(
                 $"'{late.Id}' was created or resumed during the move, so two copies could act. Export again."
             );
-    }
-
-    /// <summary>
-    /// An in-memory program cannot move, and the target creates a new one under its name. So the original must be gone
-    /// before the archive is complete.
-    /// </summary>
-    private async Task DeleteInMemoryProgramsAsync(CancellationToken cancellationToken)
-    {
-        IAsyncEnumerable<long> instances = ListAsync(cancellationToken)
-            .Where(program => !program.Origin.IsDurable)
-            .Select(program => program.Instance);
-        await foreach (long[] page in instances.Chunk(Page).ConfigureAwait(false))
-            await Deletions.DeleteProgramsAsync(store.Database, page).ConfigureAwait(false);
-        await EvictDeleted().ConfigureAwait(false);
     }
 
     private IAsyncEnumerable<ProgramRecord> ListAsync(CancellationToken cancellationToken) =>

@@ -26,7 +26,6 @@ internal sealed class ProgramRules
         _program = program;
         _origin = origin;
         _archive = archive;
-        Require(origin.IsDurable, "is not durable");
         Require(program.Sender != 0, "has no id");
         Require(program.CalculateSize() <= MaxTextBytes, "has too long a description");
         var status = (ProgramStatus)program.Status;

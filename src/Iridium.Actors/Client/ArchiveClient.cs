@@ -17,10 +17,7 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
     )
     {
         (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        var exporter = new Exporter(store, tenant, options, destination)
-        {
-            EvictDeleted = () => context.EvictAsync(tenant, new EvictDeleted(), CancellationToken.None),
-        };
+        var exporter = new Exporter(store, tenant, options, destination);
         return await exporter
             .RunAsync(node.Clock.Now, fenced => AnnounceAsync(node, fenced), cancellationToken)
             .ConfigureAwait(false);

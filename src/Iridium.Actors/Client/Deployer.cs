@@ -314,9 +314,8 @@ internal sealed class Deployer(
         StoredVersion? previous = current is null
             ? null
             : await LoadPreviousAsync(current.Latest, image, summary, options).ConfigureAwait(false);
-        settings ??= previous?.Template ?? new Template { Kind = (int)ProgramKind.Service, IsDurable = true };
+        settings ??= previous?.Template ?? new Template { Kind = (int)ProgramKind.Service };
         var template = Template.For(summary, blob.Hash, image.File, settings.ProgramKind);
-        template.IsDurable = options.IsDurable ?? settings.IsDurable;
         template.Restart = settings.Restart;
         template.IsInputClosed = settings.IsInputClosed;
         template.Deployment = name;
@@ -358,7 +357,6 @@ internal sealed class Deployer(
         if (isDamaged)
         {
             var original = Template.For(summary, hash.Hex, image.File, ProgramKind.Service);
-            original.IsDurable = options.IsDurable ?? true;
             original.Deployment = name;
             original.Version = latest.Version;
             original.Prunes = options.Prune;
@@ -412,9 +410,6 @@ internal sealed class Deployer(
             summary.IsPython && (await ExamineAsync(image!, cancellationToken).ConfigureAwait(false)).IsPython;
         return previous.ProgramKind != candidate.Template.ProgramKind
                 ? $"The name '{name}' is taken by a service, which cannot become a script. {Advice}"
-            : previous.IsDurable != candidate.Template.IsDurable
-                ? $"The instances of '{name}' are {(previous.IsDurable ? "durable" : "in memory only")}, which "
-                    + $"an upgrade cannot change. {Advice}"
             : !arePython
                 ? $"The name '{name}' is taken by a program with other source or options, and only Python can be "
                     + $"upgraded. {Advice}"

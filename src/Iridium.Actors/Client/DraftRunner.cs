@@ -32,9 +32,6 @@ internal sealed class DraftRunner(string tenant, string name, ClientContext cont
         ProgramRecord? program = await store.FindProgramAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false);
         if (program?.State.Status >= ProgramStatus.Completed)
             throw new ProgramEndedException($"'{id.Name}' has ended, so it has no state to copy. Choose another key.");
-        StoredHistory? inMemory = program is { Origin.IsDurable: false }
-            ? await CopyAsync(node, id, cancellationToken).ConfigureAwait(false)
-            : null;
         long? bytes = CopiesPerTrial * program?.State.MemoryBytes;
         DraftTried tried = await AskAsync<DraftTried>(PrepareAsync, bytes, answer => answer.Fuel, cancellationToken)
             .ConfigureAwait(false);
@@ -42,11 +39,9 @@ internal sealed class DraftRunner(string tenant, string name, ClientContext cont
 
         async Task<WorkerRequest> PrepareAsync(RecordedLimits limits)
         {
-            RecordedHistory? history = null;
-            if (program is { Origin.IsDurable: true })
-                history = await HistoryLoader.LoadAsync(node, store, program).ConfigureAwait(false);
-            else if (program is not null && inMemory is not null)
-                history = await HistoryLoader.AddCodeAsync(node, program, inMemory).ConfigureAwait(false);
+            RecordedHistory? history = program is null
+                ? null
+                : await HistoryLoader.LoadAsync(node, store, program).ConfigureAwait(false);
             OfferedVersion offer = await node.Upgrades.OfferAsync(id, candidate.Code).ConfigureAwait(false);
             return new TryDraft(id, history, offer, limits, node.RuntimeOptions, function, bound, node.Clock.Now);
         }
@@ -90,17 +85,6 @@ internal sealed class DraftRunner(string tenant, string name, ClientContext cont
         return candidate.Template.ProgramKind == ProgramKind.Service
             ? candidate
             : throw new ProgramRejectedException($"'{name}' is a script, so it has no functions to call.");
-    }
-
-    /// <returns>Null if the instance is no longer in memory.</returns>
-    private async Task<StoredHistory?> CopyAsync(NodeServices node, ProgramId id, CancellationToken cancellationToken)
-    {
-        IResponse response = await node
-            .Outbox.SendAsync(id, new CopyState(), context.Options.Limits.CallTimeout, cancellationToken)
-            .ConfigureAwait(false);
-        return response is StateCopied copied
-            ? new StoredHistory([new StoredEntry(0, default, copied.Snapshot)], [])
-            : null;
     }
 
     /// <summary>Runs a request when the tenant has the fuel and the memory for it, as an instance would.</summary>

@@ -225,7 +225,6 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         {
             File = image.File,
             Kind = (int)ProgramKind.Script,
-            IsDurable = options.Name is not null,
             Restart = (int)options.Restart,
             IsInputClosed = options.IsInputClosed,
             Arguments = { context.CheckStrings(options.Arguments, nameof(options)) },

@@ -158,11 +158,9 @@ internal sealed class IridiumCluster : IIridiumCluster
             if (wasStandalone)
             {
                 var vacate = new NodeActor.Vacate(IsStopping: false);
-                IResponse response = await node
+                await node
                     .Routes.LocalNode.Ask<IResponse>(vacate, Timeout.InfiniteTimeSpan, cancellationToken)
                     .ConfigureAwait(false);
-                if (response is Failed service)
-                    throw new JoinFailedException(JoinFailure.InMemoryServices, service.Message);
                 await node.Session.SuspendAsync().ConfigureAwait(false);
             }
             return await enter(node).ConfigureAwait(false);

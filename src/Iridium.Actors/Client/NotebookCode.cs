@@ -132,7 +132,6 @@ internal sealed class NotebookCode(NotebookOptions options)
             .AskAsync<Examined>(Compiler, Owner, new Examine(image), CancellationToken.None)
             .ConfigureAwait(false);
         var template = Template.For(examined.Summary, image.Hash, File, ProgramKind.Service);
-        template.IsDurable = true;
         return new StoredVersion(template, image);
     }
 }

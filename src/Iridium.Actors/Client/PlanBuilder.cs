@@ -48,7 +48,7 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
     }
 
     /// <summary>Adds the trial of one instance.</summary>
-    public void Add(ProgramId program, bool isDurable, UpgradeTried tried)
+    public void Add(ProgramId program, UpgradeTried tried)
     {
         Fuel += Bounded(tried.Fuel);
         if (tried.Rejection is { } reason)
@@ -59,7 +59,7 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
             Skip(program, "It is not waiting at a point where it can be upgraded.");
         if (tried.Replay is not { } replay)
             return;
-        _hasTriedReplay |= isDurable;
+        _hasTriedReplay = true;
         Add(replay);
         Add(PlanItemKind.Warning, tried.Warnings);
     }

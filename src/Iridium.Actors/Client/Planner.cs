@@ -179,29 +179,19 @@ internal sealed class Planner(
 
     private async Task TryAsync(ProgramRecord program, PlanBuilder plan, CancellationToken cancellationToken)
     {
-        StoredHistory? copy = null;
-        if (!program.Origin.IsDurable)
-        {
-            IResponse response = await node
-                .Outbox.SendAsync(program.Id, new CopyState(), context.Options.Limits.CallTimeout, cancellationToken)
-                .ConfigureAwait(false);
-            if (response is not StateCopied copied)
-                return;
-            copy = new StoredHistory([new StoredEntry(0, default, copied.Snapshot)], []);
-        }
         bool hasHistory = false;
         TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
         UpgradeTried tried = await tools.AskAsync<UpgradeTried>(PrepareAsync, cancellationToken).ConfigureAwait(false);
         // A program that has been deleted meanwhile is not worth a warning.
         if (hasHistory)
-            plan.Add(program.Id, program.Origin.IsDurable, tried);
+            plan.Add(program.Id, tried);
 
         async Task<WorkerRequest> PrepareAsync()
         {
-            Task<RecordedHistory> loading = copy is null
-                ? HistoryLoader.LoadAsync(node, store, program)
-                : HistoryLoader.AddCodeAsync(node, program, copy);
-            RecordedHistory history = await loading.WaitAsync(cancellationToken).ConfigureAwait(false);
+            RecordedHistory history = await HistoryLoader
+                .LoadAsync(node, store, program)
+                .WaitAsync(cancellationToken)
+                .ConfigureAwait(false);
             hasHistory = history.Stored.Entries.Count + history.Stored.Snapshots.Count > 0;
             OfferedVersion offer = await node.Upgrades.OfferAsync(program.Id, candidate.Code).ConfigureAwait(false);
             return new TryUpgrade(history, offer, options.ReplayCalls, node.Clock.Now);

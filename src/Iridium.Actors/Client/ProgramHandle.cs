@@ -161,7 +161,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
 
     public async Task<IProgramHistory> OpenHistoryAsync(CancellationToken cancellationToken = default)
     {
-        ProgramRecord record = await FindDurableAsync("have a history", cancellationToken).ConfigureAwait(false);
+        ProgramRecord record = await FindNamedAsync("have a history", cancellationToken).ConfigureAwait(false);
         (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         long reached = (await DescribeAsync(cancellationToken).ConfigureAwait(false)).Fuel;
         try
@@ -187,7 +187,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     public async Task MoveAsync(string node, CancellationToken cancellationToken = default)
     {
         Cluster.Peer target = await RequireNodeAsync(node, cancellationToken).ConfigureAwait(false);
-        ProgramRecord record = await FindDurableAsync("can move", cancellationToken).ConfigureAwait(false);
+        ProgramRecord record = await FindNamedAsync("can move", cancellationToken).ConfigureAwait(false);
         if (record.State.Status >= ProgramStatus.Completed)
             throw Failed.Ended(id, record.State.Status).ToException();
         (NodeServices self, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
@@ -204,7 +204,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
 
     public async Task ResumeAsync(bool skip = false, CancellationToken cancellationToken = default)
     {
-        ProgramRecord record = await FindDurableAsync("can be faulted", cancellationToken).ConfigureAwait(false);
+        ProgramRecord record = await FindNamedAsync("can be faulted", cancellationToken).ConfigureAwait(false);
         (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         if (record.Suspension is not null)
         {
@@ -277,7 +277,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     public async Task RestoreAsync(RestorePoint point, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(point);
-        ProgramRecord record = await FindDurableAsync("can be restored", cancellationToken).ConfigureAwait(false);
+        ProgramRecord record = await FindNamedAsync("can be restored", cancellationToken).ConfigureAwait(false);
         (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         await new Restorer(id, context, node, store)
             .RestoreAsync(record, point, cancellationToken)
@@ -529,10 +529,10 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         return await store.FindProgramAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false) ?? throw NotFound();
     }
 
-    private async Task<ProgramRecord> FindDurableAsync(string ability, CancellationToken cancellationToken) =>
-        id.Node is null && await FindAsync(cancellationToken).ConfigureAwait(false) is { Origin.IsDurable: true } record
-            ? record
-            : throw new ProgramRejectedException($"'{id}' is in memory only, and only durable programs {ability}.");
+    private Task<ProgramRecord> FindNamedAsync(string ability, CancellationToken cancellationToken) =>
+        id.Node is null
+            ? FindAsync(cancellationToken)
+            : throw new ProgramRejectedException($"'{id}' is an unnamed script, and only named programs {ability}.");
 
     private ProgramNotFoundException NotFound() => new($"There is no program '{id}'.");
 }

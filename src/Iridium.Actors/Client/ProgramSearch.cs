@@ -218,7 +218,7 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
         return matches.DrainToImmutable();
     }
 
-    /// <summary>Reads what a recovery would read. Only an in-memory program is asked for its state.</summary>
+    /// <summary>Reads what a recovery would read.</summary>
     public static async Task<Copy> CopyAsync(
         ClientContext context,
         ProgramRecord program,
@@ -228,29 +228,14 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
         (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            StoredHistory history;
-            if (program.Origin.IsDurable)
-            {
-                StoredProgram stored = await store.LoadAsync(program.Instance).ConfigureAwait(false);
-                history = new StoredHistory(stored.Snapshot is { } snapshot ? [snapshot] : [], stored.Entries);
-            }
-            else if (
-                program.State.Owner is not null
-                && await RequestCopyAsync().ConfigureAwait(false) is StateCopied copied
-            )
-                history = new StoredHistory([new StoredEntry(0, default, copied.Snapshot)], []);
-            else
-                return new Copy(null, "It was in memory only, and its state is gone.");
+            StoredProgram stored = await store.LoadAsync(program.Instance).ConfigureAwait(false);
+            var history = new StoredHistory(stored.Snapshot is { } snapshot ? [snapshot] : [], stored.Entries);
             return new Copy(await HistoryLoader.AddCodeAsync(node, program, history).ConfigureAwait(false), "");
         }
-        catch (Exception unreadable)
-            when (unreadable is InvalidDataException or StoreDamagedException or IridiumTimeoutException)
+        catch (Exception unreadable) when (unreadable is InvalidDataException or StoreDamagedException)
         {
             return new Copy(null, unreadable.Message);
         }
-
-        Task<IResponse> RequestCopyAsync() =>
-            node.Outbox.SendAsync(program.Id, new CopyState(), context.Options.Node.ListTimeout, cancellationToken);
     }
 
     /// <param name="History">Null if the program cannot be read.</param>

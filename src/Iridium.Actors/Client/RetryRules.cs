@@ -12,7 +12,6 @@ internal static class RetryRules
     {
         string? obstacle = program switch
         {
-            { Origin.IsDurable: false } => "it is in memory only, and has no history",
             { Origin.Kind: not ProgramKind.Service } => "it is a script, and has no calls",
             { State.Status: >= ProgramStatus.Completed } => "it has ended",
             { State.Status: ProgramStatus.Faulted } => "it is faulted, and must be resumed first",

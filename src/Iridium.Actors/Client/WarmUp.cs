@@ -41,7 +41,7 @@ internal static class WarmUp
 
     private static async Task ExerciseAsync(NodeServices node, IProgramStore store)
     {
-        var template = new Template { Image = Template.HashOf([]), IsDurable = true };
+        var template = new Template { Image = Template.HashOf([]) };
         // No such program or deployment exists, so the commit is fenced and the call is not found.
         ProgramRecord record = Activation.NewRecord(Id, template, template.Image, null, node.Clock);
         await store.LoadAsync(record.Instance).ConfigureAwait(false);

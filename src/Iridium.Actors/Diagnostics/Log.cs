@@ -157,6 +157,14 @@ internal static partial class Log
     )]
     public static partial void StoreWentBack(this ILogger logger, string store);
 
+    [LoggerMessage(
+        155,
+        LogLevel.Warning,
+        "Deleted {Count} programs that an earlier build kept in memory only, so the store has no state for them. "
+            + "The next call to such an instance creates a durable one"
+    )]
+    public static partial void ObsoleteProgramsDeleted(this ILogger logger, long count);
+
     [LoggerMessage(10, LogLevel.Information, "Recovering {Count} programs of node {Node}, which has failed")]
     public static partial void Recovering(this ILogger logger, int count, string node);
 
@@ -164,7 +172,7 @@ internal static partial class Log
         80,
         LogLevel.Warning,
         "The worker {Process} of {Owner} has ended, because {Reason}. "
-            + "Durable programs continue in another, and in-memory ones are lost"
+            + "Named programs continue in another, and unnamed scripts are lost"
     )]
     public static partial void WorkerFailed(this ILogger logger, int process, string owner, string reason);
 

@@ -95,7 +95,6 @@ internal sealed class KvModule(NodeAccessor accessor)
                 .AskBesideProgramsAsync<Examined>(new Examine(image), cancellationToken)
                 .ConfigureAwait(false);
             var template = Template.For(examined.Summary, image.Hash, "kv.py", ProgramKind.Service);
-            template.IsDurable = true;
             response = await SendAsync(
                     new Creation(
                         (

@@ -152,7 +152,6 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
             new BlobHash(templateHash),
             new BlobHash(template.Image),
             template.ProgramKind,
-            template.IsDurable,
             createdAt
         );
 
@@ -186,7 +185,6 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
             Version = record.Origin.Version,
             File = template.File,
             Kind = record.Origin.Kind,
-            IsDurable = record.Origin.IsDurable,
             CreatedAt = record.Origin.CreatedAt,
             Status = state switch
             {

@@ -1,5 +1,3 @@
-using Iridium.Actors.Persistence;
-
 namespace Iridium.Actors.Node;
 
 /// <summary>What the parts of a node tell one of its <see cref="VmActor"/>s.</summary>
@@ -14,7 +12,7 @@ internal abstract record ActivationCommand
     public sealed record Discard(ProgramStatus Status) : ActivationCommand;
 
     /// <inheritdoc cref="ActivationMachine.OnDrop"/>
-    public sealed record Drop(Forfeiture Programs) : ActivationCommand;
+    public sealed record Drop : ActivationCommand;
 
     /// <summary>The requests that follow this message wait until the program has tried the version.</summary>
     public sealed record Offer(OfferedVersion Version) : ActivationCommand;
@@ -35,8 +33,6 @@ internal sealed record ActiveProgram(Activation Activation, object Address)
     public ProgramId Id => Activation.Id;
 
     public bool IsNamed => Id.Node is null;
-
-    public bool IsDurable => Activation.Template.IsDurable;
 
     /// <summary>For an unnamed script: the sender and number of the request that has spawned it.</summary>
     public (long Sender, long Number)? SpawnedBy { get; init; }

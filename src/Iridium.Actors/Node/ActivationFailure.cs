@@ -49,7 +49,7 @@ internal sealed record ActivationFailure(
             Crashes = state.Crashes is null ? null : state.Crashes with { IsOnProbation = false },
         };
 
-    /// <summary>Returns the row of a durable program after this failure.</summary>
+    /// <summary>Returns the row of a program after this failure.</summary>
     public CatalogState Apply(CatalogState state, DateTimeOffset now)
     {
         if (IsPermanent)
@@ -70,15 +70,4 @@ internal sealed record ActivationFailure(
                 now
             );
     }
-
-    /// <summary>Returns the row of an in-memory program, which cannot be recovered.</summary>
-    public CatalogState Lose(CatalogState state, DateTimeOffset now) =>
-        state.Status >= ProgramStatus.Completed
-            ? state
-            : state with
-            {
-                Status = ProgramStatus.Lost,
-                EndedAt = now,
-                LastFailure = new ProgramFailure(now, "", "Fault", Reason, ""),
-            };
 }

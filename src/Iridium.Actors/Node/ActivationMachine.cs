@@ -151,8 +151,7 @@ internal sealed class ActivationMachine
     /// <summary>Whether the activation has given up its program, and only turns requests away.</summary>
     public bool IsClosed => _phase >= Phase.Releasing;
 
-    private bool IsDurable => _activation.Template.IsDurable;
-
+    /// <summary>A named program is durable. An unnamed script or a prompt has no row and no journal.</summary>
     private bool IsNamed => _activation.Id.Node is null;
 
     /// <summary>
@@ -210,8 +209,8 @@ internal sealed class ActivationMachine
     {
         if (isAdmitted)
             Load();
-        // A durable program follows its tenant to another worker. An in-memory one cannot.
-        if (isInWrongWorker && IsDurable)
+        // A named program follows its tenant to another worker. An unnamed one cannot.
+        if (isInWrongWorker && IsNamed)
             OnPassivate(Passivation.Ordinary);
         Continue();
     }
@@ -260,7 +259,7 @@ internal sealed class ActivationMachine
         bool mayBeRepeated = request is { Attempt: > 1, Body: Invoke } or { Body: BatchRequest };
         _mustCommitFirst |= mayBeRepeated && !_row.IsClaimed;
         // A retry may have taken the row and left work in it. Only a commit reveals that, and ends this activation.
-        if (request.Body is Wake && IsDurable && _row.IsClaimed)
+        if (request.Body is Wake && IsNamed && _row.IsClaimed)
             _row.RequireWrite();
         if (FindRejection(requester) is { } rejection)
             _callers.TurnAway(requester, rejection);
@@ -335,10 +334,6 @@ internal sealed class ActivationMachine
                 Coverage.Reach(RareBranch.PassivationTimedOut);
                 Fail(new ActivationFailure("its worker did not hand it over in time"), TimeSpan.Zero);
                 break;
-            case ActivationTimer.RetryCommit:
-                Coverage.Reach(RareBranch.InMemoryCommitRepeated);
-                _host.Write(_gate.InFlight!, isRepeated: true);
-                break;
         }
         Continue();
     }
@@ -412,11 +407,7 @@ internal sealed class ActivationMachine
     public void OnCommitFailed(Exception cause)
     {
         Coverage.Reach(RareBranch.CommitFailed);
-        // An in-memory program has no journal to recover from, so it waits for the store instead.
-        if (!IsClosed && !IsDurable && cause is StoreUnavailableException)
-            _host.StartTimer(ActivationTimer.RetryCommit, StoreSession.RetryInterval);
-        else
-            Fail(cause);
+        Fail(cause);
     }
 
     public void OnPassivate(Passivation reason)
@@ -439,7 +430,7 @@ internal sealed class ActivationMachine
         Continue();
     }
 
-    /// <summary>The program's row was deleted, or its node is stopping. The activation ends without a commit.</summary>
+    /// <summary>The program was deleted, or is unnamed and cannot continue. It ends without a commit.</summary>
     public void OnDiscard(ProgramStatus status)
     {
         if (_phase == Phase.Releasing)
@@ -454,26 +445,21 @@ internal sealed class ActivationMachine
         _subscriptions?.Add(new StepEffect.Exited(exit, IsFinal: true), replaces: false);
         NotifySubscribers();
         _activation.Description = _activation.Description with { Status = status, Detail = null, EndedAt = _host.Now };
-        if (!IsNamed && _subscriptions is not null && status == ProgramStatus.Lost)
+        if (_subscriptions is not null && status == ProgramStatus.Lost)
             Retire();
         else
             Deactivate();
     }
 
-    /// <summary>
-    /// The node has forfeited programs. If this is one of them, its activation ends without a commit.
-    /// </summary>
-    public void OnDrop(Forfeiture programs)
+    /// <summary>The node has forfeited its named programs. The activation ends without a commit.</summary>
+    public void OnDrop()
     {
         if (_phase >= Phase.Retired)
             return;
         Coverage.Reach(RareBranch.ActivationDropped);
         // The callers get no response, because a commit in flight may have succeeded. They repeat their calls, and the
-        // next activation recognizes those that it has. Nothing has left an in-memory program before its claim either.
-        if (IsDurable || !_row.IsClaimed || _phase == Phase.Releasing)
-            Deactivate();
-        else if (programs == Forfeiture.All)
-            OnDiscard(ProgramStatus.Lost);
+        // next activation recognizes those that it has.
+        Deactivate();
     }
 
     /// <param name="state">What was written; null if the row is no longer this activation's.</param>
@@ -616,12 +602,12 @@ internal sealed class ActivationMachine
         );
         _inputs.Open(opening);
         long outputEnd = stored?.OutputEnd ?? 0;
-        _check = new StepCheck(IsDurable, stored?.SequenceNr ?? 0, outputEnd, _activation.Record.State.Fuel);
+        _check = new StepCheck(IsNamed, stored?.SequenceNr ?? 0, outputEnd, _activation.Record.State.Fuel);
         _subscriptions = new Subscriptions(
             outputEnd,
             new Updates(0, [], null, 0, 0, _node.NodeId, new ProgramAttached(_node.Alias, _node.ProcessId))
             {
-                StoredAs = IsDurable ? _activation.Record.Instance : 0,
+                StoredAs = IsNamed ? _activation.Record.Instance : 0,
                 Restarts = _activation.Template.ProgramKind == ProgramKind.Script,
             }
         );
@@ -741,7 +727,7 @@ internal sealed class ActivationMachine
     }
 
     private bool NeedsAnotherActivation(Request request) =>
-        (request.Body is MoveTo move && move.Node != _node.Alias && IsDurable)
+        (request.Body is MoveTo move && move.Node != _node.Alias && IsNamed)
         || (_program?.End is not null && request.ReplacesEnded(_activation.Template.ProgramKind));
 
     /// <returns>Null for a request that no program handles.</returns>
@@ -811,7 +797,7 @@ internal sealed class ActivationMachine
         if (IsLive)
             _host.SpendFuel(fuel);
         CheckProbation();
-        bool mayBeReplaced = IsDurable && IsNamed && result.Commit is null;
+        bool mayBeReplaced = IsNamed && result.Commit is null;
         ImmutableArray<StepEffect> effects = mayBeReplaced
             ? _gate.HoldForNextCommit(result.Effects, _needsOwnership)
             : result.Effects;
@@ -889,7 +875,7 @@ internal sealed class ActivationMachine
         );
         _gate.Begin(prepared, commit.Results);
         _activation.IsCommitting = true;
-        _host.Write(prepared, isRepeated: false);
+        _host.Write(prepared);
     }
 
     private void ReleaseHeldEffects()
@@ -986,7 +972,7 @@ internal sealed class ActivationMachine
     private void Reserve()
     {
         ProgramState program = _program!;
-        bool isPinned = !IsDurable || !_row.IsClaimed || !program.IsLive || program.IsCallingHost;
+        bool isPinned = !IsNamed || !_row.IsClaimed || !program.IsLive || program.IsCallingHost;
         bool isIdle = !HasWork && _step is null && !IsInExchange;
         MemoryBudget.Activity activity =
             isPinned ? MemoryBudget.Activity.Pinned
@@ -1055,10 +1041,9 @@ internal sealed class ActivationMachine
     {
         if (!IsNamed || HasWork || _program is not { IsLive: true } program)
             return false;
-        bool needsNoMemory = IsDurable || program is { End: not null, NextWakeUp: null };
         // The scheduler would activate a program again at once for a timer that is nearly due.
         bool isTimerNear = program.NextWakeUp <= _host.Now + 2 * SchedulerMachine.ReadAhead;
-        return needsNoMemory && !isTimerNear && !_subscriptions!.HasSubscribers(_host.Milliseconds);
+        return !isTimerNear && !_subscriptions!.HasSubscribers(_host.Milliseconds);
     }
 
     private void OnExited()
@@ -1124,7 +1109,7 @@ internal sealed class ActivationMachine
         }
         bool isAtRest =
             IsSettled && _row.IsClaimed && _program is { IsLive: true, IsIdle: true, HasUnstoredOutput: false };
-        if (IsDurable && isAtRest && !_row.IsChanged)
+        if (IsNamed && isAtRest && !_row.IsChanged)
         {
             Coverage.Reach(RareBranch.WorkerLostAtRest);
             // The store has everything, so this is a passivation like any other, and the program need not be woken.
@@ -1150,13 +1135,7 @@ internal sealed class ActivationMachine
         }
         if (delay > TimeSpan.Zero)
             Stall(failure.Reason);
-        Release(
-            state =>
-                IsDurable
-                    ? failure.Apply(ActivationFailure.Interrupted(state, _host.Now), _host.Now)
-                    : failure.Lose(state, _host.Now),
-            delay
-        );
+        Release(state => failure.Apply(ActivationFailure.Interrupted(state, _host.Now), _host.Now), delay);
     }
 
     private void Release(Func<CatalogState, CatalogState> change, TimeSpan delay = default)

@@ -33,10 +33,6 @@ internal sealed class ActivationTable(int maxRetired)
         orderby program.Activation.Number
         select program;
 
-    /// <summary>Returns a named program that would be lost if the node gave up its lease; null if none would.</summary>
-    public ActiveProgram? FindInMemoryService() =>
-        Named.FirstOrDefault(program => !program.IsDurable && !program.Activation.Published.HasEnded);
-
     /// <summary>Returns the script that a request has spawned; null if it is not a repetition.</summary>
     public ProgramId? FindSpawned((long Sender, long Number) request) => _spawned.GetValueOrDefault(request);
 

@@ -19,12 +19,6 @@ internal sealed class CatalogRow(
     ILogger logger
 )
 {
-    /// <summary>
-    /// Marks an in-memory instance that has ended with <c>delete=True</c>. A durable one is activated, and starts
-    /// again.
-    /// </summary>
-    public const string FreeNameDetail = "its name is free";
-
     /// <summary>How often a program that commits anyway also updates its row, in milliseconds.</summary>
     private const long StateInterval = 10_000;
 
@@ -94,7 +88,7 @@ internal sealed class CatalogRow(
         new(record, kind)
         {
             MaxPrograms = maxPrograms,
-            JournalEnd = record.Origin.IsDurable ? taken.SequenceNr : 0,
+            JournalEnd = record.Id.Node is null ? taken.SequenceNr : 0,
             Entry = taken.Entry is null ? null : new StoredEntry(taken.SequenceNr, now, taken.Entry),
             Snapshot = taken.Snapshot is null ? null : new StoredEntry(taken.SequenceNr, now, taken.Snapshot),
             Output = taken.Output,
@@ -206,9 +200,7 @@ internal sealed class CatalogRow(
         if (!raised.IsLive)
             return;
         activation.Tenant.Activity.AddFailure(activation.Id, raised.Failure, now);
-        // An in-memory program commits rarely, and the first failure of its activation should not wait for that.
-        _isStateChanged |=
-            IsNamed && (_state.LastFailure is null || (_failures is null && !activation.Template.IsDurable));
+        _isStateChanged |= IsNamed && _state.LastFailure is null;
         Tally(raised.Failure, now);
         _state = _state with { LastFailure = raised.Failure };
     }
@@ -404,8 +396,6 @@ internal sealed class CatalogRow(
         state with
         {
             Status = program.End is null ? StoredStatus.Passivated : state.Status,
-            Detail =
-                program.End is { IsNameFree: true } && !activation.Template.IsDurable ? FreeNameDetail : state.Detail,
             Owner = null,
             Tasks = Tasks.IsEmpty ? null : Tasks,
             WaitsAt = program.WaitsAt,

@@ -82,9 +82,9 @@ internal sealed class HostCallLedger(
                 result = result with { IsUnrepeatable = true };
             return _hasRows || _error is not null ? (_error ?? result) with { HasRows = _hasRows } : result;
         }
-        catch (StoreUnavailableException) when (!activation.Template.IsDurable)
+        catch (StoreUnavailableException) when (activation.Id.Node is not null)
         {
-            // An in-memory program would be lost with its activation.
+            // An unnamed script would be lost with its activation.
             return HostResultData.Error("HostFailure", "the store is unavailable") with { HasRows = _hasRows };
         }
     }
@@ -130,8 +130,8 @@ internal sealed class HostCallLedger(
     public Task StartAtMostOnceAsync(string function) =>
         WriteAsync(async () =>
         {
-            // No other activation continues a program that is in memory only.
-            if (_isStarted || !activation.Template.IsDurable)
+            // No other activation continues an unnamed script.
+            if (_isStarted || activation.Id.Node is not null)
                 return;
             if (!effect.MayHaveStarted)
             {

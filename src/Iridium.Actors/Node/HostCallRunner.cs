@@ -214,7 +214,7 @@ internal sealed class HostCallRunner(
     /// </summary>
     private bool IsHostFailure(Failed failed) =>
         failed.Kind == FailureKind.NodeUnavailable
-        || (failed.Kind == FailureKind.StoreUnavailable && activation.Template.IsDurable);
+        || (failed.Kind == FailureKind.StoreUnavailable && activation.Id.Node is null);
 
     /// <exception cref="InvalidOperationException">The node holds too much for the tenant.</exception>
     private void Hold(long bytes)

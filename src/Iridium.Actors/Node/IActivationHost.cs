@@ -50,8 +50,7 @@ internal interface IActivationHost
     /// <summary>
     /// Calls <see cref="ActivationMachine.OnCommitted"/> or <see cref="ActivationMachine.OnCommitFailed"/>.
     /// </summary>
-    /// <param name="isRepeated">Whether an earlier attempt has failed with an unknown outcome.</param>
-    void Write(ProgramCommit commit, bool isRepeated);
+    void Write(ProgramCommit commit);
 
     /// <summary>
     /// Gives up the program's row, and calls <see cref="ActivationMachine.OnReleased"/> or
@@ -147,7 +146,6 @@ internal enum ActivationTimer
 
     /// <summary>The program's row is given up now.</summary>
     Release,
-    RetryCommit,
     StoreOutput,
 }
 

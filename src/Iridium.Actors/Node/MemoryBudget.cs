@@ -31,7 +31,7 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
 
     public enum Activity
     {
-        /// <summary>It cannot be passivated: it is starting, in memory only, or in a host function.</summary>
+        /// <summary>It cannot be passivated: it is starting, unnamed, or in a host function.</summary>
         Pinned,
         Busy,
         Idle,

@@ -18,7 +18,6 @@ internal sealed class ModuleTemplates(ProgramCatalog catalog, StoreSession sessi
         long Generation,
         string Tenant,
         string Module,
-        bool IsDurable,
         string Deployment,
         int Version
     );
@@ -47,7 +46,6 @@ internal sealed class ModuleTemplates(ProgramCatalog catalog, StoreSession sessi
             session.Generation,
             starter.Tenant,
             start.Module,
-            start.IsDurable,
             parent.Deployment,
             parent.Version
         );
@@ -62,7 +60,6 @@ internal sealed class ModuleTemplates(ProgramCatalog catalog, StoreSession sessi
             }
         }
         var template = Template.For(call.Module!, image.Hash, $"{start.Module}.py", ProgramKind.Service, start.Module);
-        template.IsDurable = start.IsDurable;
         template.Deployment = parent.Deployment;
         template.Version = parent.Version;
         template.Grants = parent.Grants;

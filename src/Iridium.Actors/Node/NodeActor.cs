@@ -39,7 +39,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
         Receive<OpenSession>(open => Sender.Tell(StartPrompt(open.Tenant)));
         Receive<Vacate>(OnVacate);
         Receive<Drained>(OnDrained);
-        Receive<DropActivations>(drop => _machine.Drop(drop.Programs, new(Sender, new ActivationsDropped())));
+        Receive<DropActivations>(_ => _machine.Drop(new(Sender, new ActivationsDropped())));
         Receive<LeaseChanged>(changed => _machine.OnLeaseChanged(changed.Status));
         Receive<TenantRegistry.Changed>(changed => OnTenantChanged(changed.Tenant));
         Receive<Offered>(OnOffered);
@@ -69,19 +69,14 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
     /// <summary>Starts the VM of a prompt. The reply is its <see cref="ActiveProgram"/>.</summary>
     public sealed record OpenSession(string Tenant);
 
-    /// <summary>
-    /// Passivates all durable programs. The reply is <see cref="Done"/>, or a <see cref="Failed"/> if that is not
-    /// enough.
-    /// </summary>
-    /// <param name="IsStopping">
-    /// Whether in-memory programs are ended too. Otherwise an in-memory service makes the request fail.
-    /// </param>
+    /// <summary>Passivates all named programs. The reply is <see cref="Done"/>.</summary>
+    /// <param name="IsStopping">Whether unnamed scripts are ended too.</param>
     public sealed record Vacate(bool IsStopping);
 
     private sealed record Placed(ProgramId Program, Placement Placement);
 
     /// <summary>The node no longer advertises that it accepts named programs.</summary>
-    /// <param name="Vacate">Null if its in-memory programs stay.</param>
+    /// <param name="Vacate">Null for a drain that an operator has asked for.</param>
     private sealed record Drained(Vacate? Vacate, Acknowledgement Done);
 
     /// <param name="Announcement">Null if the node has found the new versions by itself.</param>
@@ -243,10 +238,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
     private void OnVacate(Vacate vacate)
     {
         var done = new Acknowledgement(Sender, new Done());
-        if (!vacate.IsStopping && _programs.FindInMemoryService() is { } service)
-            Sender.Tell(new Failed(FailureKind.Rejected, service.Id.Name));
-        else
-            _parts.Session.DrainAsync().PipeTo(Self, success: () => new Drained(vacate, done));
+        _parts.Session.DrainAsync().PipeTo(Self, success: () => new Drained(vacate, done));
     }
 
     private void OnDrained(Drained drained)
@@ -254,7 +246,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
         if (drained.Vacate is { } vacate)
             _machine.Vacate(vacate.IsStopping, drained.Done);
         else
-            _machine.Passivate(_programs.Named.Where(one => one.IsDurable), Passivation.Shutdown, drained.Done);
+            _machine.Passivate(_programs.Named, Passivation.Shutdown, drained.Done);
     }
 
     private void OfferUpgrades(ActiveProgram[] programs, Request? announcement, IActorRef? sender) =>

@@ -152,7 +152,7 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
 
     /// <summary>
     /// Finds the orphans: rows that name this node as the owner of a program that it does not run. Waking one has it
-    /// activated like any other, or marked as lost if it was in memory.
+    /// activated like any other.
     /// </summary>
     /// <param name="owned">Null if the store could not be read.</param>
     public void OnOwnedListed(IReadOnlyList<(long Instance, ProgramId Id)>? owned)
@@ -182,7 +182,7 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
     public void Passivate(IEnumerable<ActiveProgram> leaving, Passivation reason, Acknowledgement? done) =>
         End(leaving, _ => new ActivationCommand.Passivate(reason), done);
 
-    /// <summary>Passivates all durable programs, and ends the in-memory ones that have a name.</summary>
+    /// <summary>Passivates all named programs.</summary>
     /// <param name="isStopping">Whether the node shuts down. Its unnamed scripts then end too.</param>
     public void Vacate(bool isStopping, Acknowledgement done)
     {
@@ -190,7 +190,7 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
         End(
             isStopping ? programs.All : programs.Named,
             program =>
-                program.IsDurable
+                program.IsNamed
                     ? new ActivationCommand.Passivate(Passivation.Shutdown)
                     : new ActivationCommand.Discard(ProgramStatus.Lost),
             done
@@ -198,26 +198,20 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
     }
 
     /// <summary>Ends the activations of programs that the node has forfeited, without a commit.</summary>
-    public void Drop(Forfeiture forfeited, Acknowledgement done)
+    public void Drop(Acknowledgement done)
     {
         // The placements in flight have read rows that are no longer valid, and the store may still name this node in
         // others.
         foreach (Attempt attempt in _attempts.Values)
             attempt.IsObsolete = true;
         _audits.NoteDoubt(host.Milliseconds);
-        var drop = new ActivationCommand.Drop(forfeited);
-        ILookup<bool, ActiveProgram> mustEnd = programs.Named.ToLookup(program =>
-            forfeited == Forfeiture.All || program.IsDurable
-        );
-        foreach (ActiveProgram program in mustEnd[false])
-            host.Tell(program.Address, drop);
-        End(mustEnd[true], _ => drop, done);
+        End(programs.Named, _ => new ActivationCommand.Drop(), done);
     }
 
     public void OnLeaseChanged(LeaseStatus status)
     {
         if (status == LeaseStatus.None)
-            Passivate(programs.Named.Where(program => program.IsDurable), Passivation.Shutdown, done: null);
+            Passivate(programs.Named, Passivation.Shutdown, done: null);
     }
 
     public void OnTenantChanged(Tenant tenant)
@@ -225,7 +219,7 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
         foreach (ActiveProgram program in programs.All.Where(program => program.Activation.Tenant == tenant))
         {
             ActivationCommand command =
-                tenant.IsSuspended && program.IsDurable
+                tenant.IsSuspended && program.IsNamed
                     ? new ActivationCommand.Passivate(Passivation.Ordinary)
                     : new ActivationCommand.Continue();
             host.Tell(program.Address, command);

@@ -81,8 +81,6 @@ internal static class PlacementPolicy
         }
         if (state.Owner is { } owner && owner != request.ReleasedBy && owner != deadNode)
             return ToOwner(request, owner, view);
-        if (!record.Origin.IsDurable && (state.Status < ProgramStatus.Completed || state.Owner is not null))
-            return new Placement.Overwrite(WithoutMemory(state, now));
         if (GivesUpName(record, request.Creation))
         {
             Coverage.Reach(RareBranch.EndedProgramReplaced);
@@ -91,7 +89,7 @@ internal static class PlacementPolicy
         if (state.Status == ProgramStatus.Faulted)
             return new Placement.Refuse(Faulted(record));
         // A program that was terminated while it could not run has a detail, and its journal does not know of its end.
-        if (!record.Origin.IsDurable || state is { Status: >= ProgramStatus.Completed, Detail: not null })
+        if (state is { Status: >= ProgramStatus.Completed, Detail: not null })
             return new Placement.Refuse(Failed.Ended(record.Id, state.Status));
         return CheckCrashes(request, state, now);
     }
@@ -175,7 +173,7 @@ internal static class PlacementPolicy
     public static Failed NoRoom(string alias) =>
         new(
             FailureKind.Rejected,
-            $"Node {alias} has no room for another in-memory program (iridium.node.max-active-programs, "
+            $"Node {alias} has no room for another unnamed script (iridium.node.max-active-programs, "
                 + $"iridium.node.memory-budget-bytes, or the tenant's memory limit)."
         );
 
@@ -196,16 +194,6 @@ internal static class PlacementPolicy
         return Wait($"its node {peer.Profile.Alias} is unreachable");
     }
 
-    /// <summary>Returns the row of an in-memory program that no node runs any more.</summary>
-    /// <remarks>The sweep deletes a program that has ended only if it has no owner.</remarks>
-    private static CatalogState WithoutMemory(CatalogState state, DateTimeOffset now)
-    {
-        if (state.Status >= ProgramStatus.Completed)
-            return state with { Owner = null };
-        Coverage.Reach(RareBranch.InMemoryProgramLost);
-        return state with { Status = ProgramStatus.Lost, Owner = null, WakeAt = null, EndedAt = now };
-    }
-
     /// <summary>
     /// A service that never started does not keep its name, and <c>start()</c> takes over the name of one that has
     /// ended.
@@ -215,7 +203,6 @@ internal static class PlacementPolicy
         && creation is not null
         && (
             record.State.Status == ProgramStatus.Failed
-            || record.State.Detail == CatalogRow.FreeNameDetail
             || (record.State.Status >= ProgramStatus.Completed && creation.Template is not null)
         );
 

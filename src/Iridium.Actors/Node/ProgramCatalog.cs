@@ -110,7 +110,6 @@ internal sealed class ProgramCatalog(StoreSession session)
             record.Version,
             template.File,
             template.ProgramKind,
-            template.IsDurable,
             record.DeployedAt
         )
         {

@@ -42,7 +42,7 @@ internal sealed class ProgramEffects(
     public Pause? FindPause()
     {
         Tenant tenant = activation.Tenant;
-        if (tenant.Limits.MaxStoredBytes is { } maxStored && activation.Template.IsDurable)
+        if (tenant.Limits.MaxStoredBytes is { } maxStored && activation.Id.Node is null)
         {
             // Timers and sends need no client, whose calls would keep the tenant's usage current.
             tenants.Refresh(tenant);

@@ -11,7 +11,7 @@ internal sealed class ProgramMemory(Activation activation, MemoryBudget budget, 
 {
     private readonly MemoryBudget.Reservation _reservation = new(
         activation.Tenant.Memory,
-        activation.Template.IsDurable,
+        activation.Id.Node is null,
         notice => actor.Tell(CommandFor(notice), ActorRefs.NoSender)
     );
 

@@ -22,8 +22,8 @@ internal sealed class ProgramOperations(
 {
     private SourceHold? _hold;
 
-    /// <summary>The history of the store that the program acts in; null for an in-memory program.</summary>
-    public long? Generation { get; } = activation.Template.IsDurable ? session.Generation : null;
+    /// <summary>The history of the store that the program acts in; null for an unnamed script.</summary>
+    public long? Generation { get; } = activation.Id.Node is null ? session.Generation : null;
 
     private ProgramId Id => activation.Id;
 
@@ -71,7 +71,7 @@ internal sealed class ProgramOperations(
                 return HostResultData.LimitExceeded(exceeded.Message);
             }
             // An outage of the store is never a durable program's result.
-            catch (IridiumException outage) when (activation.Template.IsDurable && IsOutage(outage))
+            catch (IridiumException outage) when (activation.Id.Node is null && IsOutage(outage))
             {
                 await session.PauseAsync(stopped).ConfigureAwait(false);
             }

@@ -146,8 +146,6 @@ internal sealed class ProgramPlacer(
         Needs needs = await NeedsOfAsync(tenant, template, creation.Node).ConfigureAwait(false);
         if (FindOtherNode(request, needs, membership.View) is { } elsewhere)
             return elsewhere;
-        if (!template.IsDurable && memory.IsExhausted(tenant.Memory))
-            return new Placement.Refuse(NoRoom(membership.Alias));
         // A program that is behind starts its children on its own version.
         bool mayBeBehind = template.Module.Length > 0;
         if (!await TryLoadImagesAsync(tenant, template, mayBeBehind ? rollout?.For(id) : null).ConfigureAwait(false))

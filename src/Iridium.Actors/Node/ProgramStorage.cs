@@ -52,9 +52,7 @@ internal sealed class ProgramStorage(
     /// <summary>Ends the waits of an activation that has given up its program.</summary>
     public void Stop() => _stopped.Cancel();
 
-    /// <summary>
-    /// Reads stored results. It waits for the end of an outage, which an in-memory program must survive.
-    /// </summary>
+    /// <summary>Reads stored results. It waits for the end of an outage.</summary>
     public async Task<CallResult?[]> FindResultsAsync(string[] keys)
     {
         if (!IsNamed)
@@ -104,14 +102,11 @@ internal sealed class ProgramStorage(
         return finished;
     }
 
-    /// <param name="isRepeated">Whether an earlier attempt has failed with an unknown outcome.</param>
-    public async Task<CommitOutcome> WriteAsync(ProgramCommit commit, bool isRepeated)
+    public async Task<CommitOutcome> WriteAsync(ProgramCommit commit)
     {
         try
         {
-            CommitOutcome outcome = await (isRepeated ? RewriteAsync(commit) : WriteAsync(commit)).ConfigureAwait(
-                false
-            );
+            CommitOutcome outcome = await CommitAsync(commit).ConfigureAwait(false);
             // A first commit is fenced if the program's deployment has been deleted or replaced.
             if (outcome == CommitOutcome.Fenced && commit.Kind != CommitKind.Append)
                 catalog.InvalidateDeployments();
@@ -125,7 +120,7 @@ internal sealed class ProgramStorage(
     }
 
     /// <remarks>It completes synchronously for an unnamed script.</remarks>
-    private Task<CommitOutcome> WriteAsync(ProgramCommit commit)
+    private Task<CommitOutcome> CommitAsync(ProgramCommit commit)
     {
         if (IsNamed)
             return session.Store?.CommitAsync(commit) ?? Task.FromResult(CommitOutcome.Fenced);
@@ -133,20 +128,6 @@ internal sealed class ProgramStorage(
         if (isBilled && session.Store is { } store)
             _ = RecordUsageAsync(store, commit);
         return Task.FromResult(CommitOutcome.Committed);
-    }
-
-    /// <summary>
-    /// Repeats a commit of an in-memory program, whose earlier attempt has failed with an unknown outcome.
-    /// </summary>
-    private async Task<CommitOutcome> RewriteAsync(ProgramCommit commit)
-    {
-        CommitOutcome outcome = await WriteAsync(commit).ConfigureAwait(false);
-        if (outcome == CommitOutcome.Committed || commit.Kind != CommitKind.Create || session.Store is not { } store)
-            return outcome;
-        // If the earlier attempt has created the row, this one was rejected because of it.
-        ProgramRecord? current = await store.FindProgramAsync(activation.Id).ConfigureAwait(false);
-        bool isOwn = current?.Instance == commit.Program.Instance && current.Epoch == commit.Program.Epoch;
-        return isOwn ? CommitOutcome.Committed : outcome;
     }
 
     /// <summary>

@@ -155,8 +155,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
             case ActivationCommand.Discard discard:
                 _machine.OnDiscard(discard.Status);
                 break;
-            case ActivationCommand.Drop drop:
-                _machine.OnDrop(drop.Programs);
+            case ActivationCommand.Drop:
+                _machine.OnDrop();
                 break;
 
             // Failures, after which it gives up the program's row.
@@ -201,9 +201,9 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     void IActivationHost.Distrust(string reason) => _parts.Worker.Distrust(reason);
 
-    void IActivationHost.Write(ProgramCommit commit, bool isRepeated) =>
+    void IActivationHost.Write(ProgramCommit commit) =>
         _parts
-            .Storage.WriteAsync(commit, isRepeated)
+            .Storage.WriteAsync(commit)
             .PipeTo(_self, success: outcome => new Committed(outcome), failure: cause => new CommitFailed(cause));
 
     void IActivationHost.Release(Func<CatalogState, CatalogState> change) =>

@@ -23,7 +23,7 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, IActorR
     /// <summary>The answer to a step.</summary>
     public sealed record Answered(WorkerResponse Response);
 
-    public bool IsPinned => !activation.Template.IsDurable;
+    public bool IsPinned => activation.Id.Node is not null;
 
     /// <summary>Whether the tenant's isolation or memory limit has changed since the activation began.</summary>
     public bool IsInWrongWorker => _worker is not null && _worker.Key != activation.Tenant.ProgramsWorker;

@@ -10,7 +10,7 @@ internal static class CatalogTable
 {
     /// <summary>What <see cref="Read"/> needs from a program <c>p</c> and its origin <c>o</c>.</summary>
     public const string Columns = """
-        p.instance, p.name, o.deployment, o.version, o.template, o.image, o.kind, o.is_durable, p.created_at, p.epoch,
+        p.instance, p.name, o.deployment, o.version, o.template, o.image, o.kind, p.created_at, p.epoch,
         p.status, p.owner,
         p.wake_at, p.ended_at, p.exit_code, p.restarts, p.calls, p.fuel, p.memory_bytes, p.failures, p.crashes,
         p.detail, p.last_failure,
@@ -151,7 +151,6 @@ internal static class CatalogTable
                 new BlobHash(row.Text()),
                 new BlobHash(row.Text()),
                 (ProgramKind)row.Int(),
-                row.Bool(),
                 row.Time()
             ),
             row.Long(),

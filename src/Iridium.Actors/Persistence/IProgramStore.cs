@@ -249,16 +249,15 @@ internal interface IProgramStore : IAsyncDisposable
     Task<IReadOnlyList<(long Instance, ProgramId Id)>> ListOwnedAsync(long node);
 
     /// <summary>
-    /// Releases one page of a node's durable programs, and fences their activations, if its lease is revoked. They
+    /// Releases one page of a node's programs, and fences their activations, if its lease is revoked. They
     /// become due at <paramref name="now"/>.
     /// </summary>
     /// <returns>The number of programs released.</returns>
     Task<int> ReleaseRevokedAsync(long node, DateTimeOffset now, int limit);
 
     /// <summary>
-    /// Releases one page of the programs that a node owns, and fences their activations. Durable programs keep their
-    /// status and become due at <paramref name="now"/>. In-memory programs that had not ended become lost, which makes
-    /// their watches due. If none is left, the node's lease is removed.
+    /// Releases one page of the programs that a node owns, and fences their activations. They keep their status and
+    /// become due at <paramref name="now"/>. If none is left, the node's lease is removed.
     /// </summary>
     /// <returns>The number of programs released.</returns>
     Task<int> ReleaseNodeAsync(long node, DateTimeOffset now, int limit);

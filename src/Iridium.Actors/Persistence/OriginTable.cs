@@ -9,8 +9,7 @@ internal sealed record OriginKey(
     int Version,
     BlobHash Template,
     BlobHash Image,
-    ProgramKind Kind,
-    bool IsDurable
+    ProgramKind Kind
 )
 {
     public static OriginKey Of(ProgramRecord program)
@@ -22,8 +21,7 @@ internal sealed record OriginKey(
             origin.Version,
             origin.Template,
             origin.Image,
-            origin.Kind,
-            origin.IsDurable
+            origin.Kind
         );
     }
 
@@ -33,8 +31,11 @@ internal sealed record OriginKey(
     /// <summary>Whether a new program gets the origin, which a suspended deployment does not allow.</summary>
     public bool IsForCreation { get; init; }
 
-    /// <summary>The first seven arguments of a statement that uses <see cref="OriginTable.ByKey"/>.</summary>
-    public SqlValue[] ToArguments() => [Tenant, Deployment, Version, Template.Hex, Image.Hex, (long)Kind, IsDurable];
+    /// <summary>
+    /// The first seven arguments of a statement that uses <see cref="OriginTable.ByKey"/>. The last is for the column
+    /// <c>is_durable</c>; see <see cref="ObsoletePrograms"/>.
+    /// </summary>
+    public SqlValue[] ToArguments() => [Tenant, Deployment, Version, Template.Hex, Image.Hex, (long)Kind, true];
 }
 
 /// <summary>

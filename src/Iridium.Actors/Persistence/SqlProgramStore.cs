@@ -14,6 +14,7 @@ internal sealed class SqlProgramStore : IProgramStore
     private readonly HistoryReader _history;
     private readonly Sweeper _sweeper;
     private readonly StoreOptions _options;
+    private readonly ILogger _logger;
 
     /// <exception cref="StoreUnavailableException">
     /// The location is invalid. The database is not contacted yet.
@@ -27,6 +28,7 @@ internal sealed class SqlProgramStore : IProgramStore
         _writer = new CommitWriter(database, options, logger);
         _history = new HistoryReader(database, logger);
         _options = options;
+        _logger = logger;
         _sweeper = new Sweeper(database, options);
         Members = new MembershipTable(database);
         Jobs = new JobTable(database);
@@ -58,7 +60,12 @@ internal sealed class SqlProgramStore : IProgramStore
 
     public SqlDatabase Database => _database;
 
-    public Task<string> OpenAsync() => _database.OpenAsync();
+    public async Task<string> OpenAsync()
+    {
+        string id = await _database.OpenAsync().ConfigureAwait(false);
+        await ObsoletePrograms.DeleteAsync(_database, _logger).ConfigureAwait(false);
+        return id;
+    }
 
     public Task<CommitOutcome> CommitAsync(ProgramCommit commit) =>
         commit.Kind == CommitKind.Create ? CreateAsync(commit) : _writer.CommitAsync(commit);

@@ -61,9 +61,12 @@ internal sealed record ProgramOrigin(
     BlobHash Template,
     BlobHash Image,
     ProgramKind Kind,
-    bool IsDurable,
     DateTimeOffset CreatedAt
-);
+)
+{
+    /// <summary>Always true; see <see cref="ObsoletePrograms"/>. Only <see cref="LeaseTable"/> reads it.</summary>
+    public bool IsDurable { get; } = true;
+}
 
 /// <summary>The part of a catalog row that activations write.</summary>
 internal sealed record CatalogState

@@ -186,6 +186,10 @@ internal sealed class ApiRequest : IDisposable
             if (body?.RootElement.ValueKind == JsonValueKind.Object)
                 return body.Deserialize<T>(ApiJson.Options)!;
         }
+        catch (JsonException invalid) when (invalid.Path == "$.isDurable")
+        {
+            throw ApiProblem.BadRequest("Every deployment is durable. Remove isDurable from the body.");
+        }
         catch (JsonException invalid)
         {
             // The serializer's own message names .NET types.

@@ -21,7 +21,6 @@ internal sealed record DeployRequest(
     string? File = null,
     Dictionary<string, string>? Modules = null,
     Dictionary<string, byte[]>? Files = null,
-    bool? IsDurable = null,
     string[]? Arguments = null,
     Grants? Grants = null
 ) : RolloutRequest
@@ -29,7 +28,6 @@ internal sealed record DeployRequest(
     public override DeployOptions ToOptions(string author) =>
         base.ToOptions(author) with
         {
-            IsDurable = IsDurable,
             Arguments = Arguments,
             Grants = Grants,
         };

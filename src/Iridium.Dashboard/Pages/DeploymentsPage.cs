@@ -24,9 +24,8 @@ internal static class DeploymentsPage
                     "deployment",
                     ("name", deployment.Name)
                 )}">{deployment.Name}</a></td><td>{VersionBadge(deployment)}</td>
-                  <td class="wide">{deployment.Kind}, {(
-                    deployment.IsDurable ? "durable" : "in memory"
-                )}</td><td class="wide grow"><code class="muted">{deployment.File}</code></td>
+                  <td class="wide">{deployment.Kind}</td>
+                  <td class="wide grow"><code class="muted">{deployment.File}</code></td>
                   <td>{Time(deployment.DeployedAt)}</td><td class="num"><a class="button small" href="{visit.Link(
                     "programs",
                     ("deployment", deployment.Name)

@@ -131,8 +131,7 @@ internal static class FailuresPage
             ("status", query.Status)
         );
         Html retry = When(
-            visit.Can(IridiumRoles.Admin)
-                && await DeploymentOfAsync(visit, group) is { IsDurable: true, Kind: ProgramKind.Service },
+            visit.Can(IridiumRoles.Admin) && await DeploymentOfAsync(visit, group) is { Kind: ProgramKind.Service },
             $"""<a class="button small" href="{batch}">Retry all</a>"""
         );
         string programs = ProgramsLink(visit, group, ProgramStatus.Failed);
@@ -153,7 +152,7 @@ internal static class FailuresPage
                 period,
                 tenant
             )}<strong class="num">{group.Count:N0}</strong>
-              {DebugButton(visit, group, current, "small")}</li>
+              {DebugButton(visit, group, "small")}</li>
             """
         );
     }
@@ -227,13 +226,10 @@ internal static class FailuresPage
         return H($"""<span class="row" data-keep data-path="{group.Id}" data-part="{part}"></span>""");
     }
 
-    private static Html DebugButton(Visit visit, FailureGroup group, Deployment? current, string style)
+    private static Html DebugButton(Visit visit, FailureGroup group, string style)
     {
         string debug = visit.Link("debug", ("name", group.LastProgram), ("do", "failure"));
-        return When(
-            current is not { IsDurable: false } && group.LastProgram.Length > 0,
-            $"""<a class="button {style}" href="{debug}">Debug</a>"""
-        );
+        return When(group.LastProgram.Length > 0, $"""<a class="button {style}" href="{debug}">Debug</a>""");
     }
 
     private static Html Buttons(Visit visit, FailureGroup group, Deployment? current, string style)
@@ -243,7 +239,7 @@ internal static class FailuresPage
             current is not null && group.Line > 0 && visit.Can(IridiumRoles.Deploy),
             $"""<a class="button {style}" href="{editor}">Edit</a>"""
         );
-        return H($"{DebugButton(visit, group, current, style)}{edit}");
+        return H($"{DebugButton(visit, group, style)}{edit}");
     }
 
     /// <summary>Renders the lines around the failure, in the latest version that has failed there.</summary>

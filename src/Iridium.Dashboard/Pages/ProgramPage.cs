@@ -232,7 +232,7 @@ internal static class ProgramPage
             return Empty(
                 program.IsDurable
                     ? H($"There is nothing here.")
-                    : H($"This program is in memory only. Deploy it as a durable one to record its history.")
+                    : H($"An unnamed script has no history. Spawn it with a name to record one.")
             );
         Html newer = skip > 0 ? PageButton("Newer", Math.Max(0, skip - TimelinePage)) : None;
         Html older = entries.Count > TimelinePage ? PageButton("Older", skip + TimelinePage) : None;

@@ -175,12 +175,6 @@ internal static class ArchiveCommands
         string deployments = ClientSession.Count(archive.Deployments, "deployment");
         string target = path == StandardStream ? "standard output" : path;
         List<string> lines = [$"Exported {programs} and {deployments} of the tenant {archive.Tenant} to {target}."];
-        if (archive.InMemoryPrograms > 0)
-        {
-            string action = archive.IsMove ? "Deleted" : "Left out";
-            string inMemory = ClientSession.Count(archive.InMemoryPrograms, "in-memory program");
-            lines.Add($"{action} {inMemory}, whose state is not stored.");
-        }
         if (archive is { IsMove: true } and not { Deployment: null, Program: null })
             lines.Add("Messages between these programs and those that stay behind will no longer arrive.");
         string scope = archive.Program ?? (archive.Deployment is { } name ? $"--deployment {name}" : "--all");

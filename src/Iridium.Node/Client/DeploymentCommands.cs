@@ -110,7 +110,6 @@ internal static partial class DeploymentCommands
             ("NAME", row => row.Text("name")),
             ("VERSION", VersionOf),
             ("KIND", row => row.Text("kind")),
-            ("STATE", row => row.Flag("isDurable") ? "durable" : "in memory"),
             ("FILE", row => row.Text("file")),
             ("DEPLOYED", row => ClientSession.Format(row.Time("deployedAt"))),
             ("INSTANCES", InstancesOf)

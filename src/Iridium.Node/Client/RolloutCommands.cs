@@ -58,10 +58,6 @@ internal sealed class RolloutCommands
             Description = "The deployment's name; the default is the file's name without .py",
             HelpName = "name",
         };
-        var inMemory = new Option<bool>("--in-memory")
-        {
-            Description = "Keep instances in memory only: faster, but lost with their node",
-        };
         var watch = new Option<bool>("--watch")
         {
             Description = "Deploy again whenever the file, a module that it imports or a data file is saved",
@@ -91,8 +87,6 @@ internal sealed class RolloutCommands
         )
         {
             JsonObject body = sources.Read();
-            if (words.GetValue(inMemory))
-                body["isDurable"] = false;
             if (words.GetValue(grants) is { Length: > 0 } changes)
                 body["grants"] = GrantArguments.Apply([], changes, "--grant");
             string path = PathOf(
@@ -106,7 +100,7 @@ internal sealed class RolloutCommands
             commands.Define(
                 "deploy",
                 "Deploy a Python module, or upgrade its instances to changed source",
-                [file, name, .. _dependencies.All, inMemory, grants, watch, .. Shared],
+                [file, name, .. _dependencies.All, grants, watch, .. Shared],
                 (words, session) =>
                 {
                     var sources = new SourceBundle(words.GetRequiredValue(file), _dependencies.Read(words));

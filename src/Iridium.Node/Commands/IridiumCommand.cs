@@ -487,6 +487,8 @@ public sealed class IridiumCommand
         string called = FullName(command);
         if (name == "--server" && called.StartsWith("iridium store", StringComparison.Ordinal))
             return new($"`{called}` uses the store itself, and asks no node", "option --server", "give --store");
+        if (name == "--in-memory")
+            return new("every deployment is durable", "option --in-memory", "remove the option");
         Command? owner = _root
             .Subcommands.Except(_operators.All)
             .FirstOrDefault(other => other.Options.Any(option => option.Name == name));

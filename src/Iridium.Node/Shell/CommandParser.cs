@@ -66,6 +66,8 @@ public static class CommandParser
             }
             else if (!quoted && !optionsEnded && word.StartsWith("--", StringComparison.Ordinal))
             {
+                if (entry.Command == ShellCommand.Start && word == "--memory")
+                    return Invalid(entry, "Every service is durable. Remove --memory.");
                 if (OptionOf(entry, word) is not { } option)
                     return Invalid(entry, $"There is no option {word}.");
                 if (values.ContainsKey(option.Name))

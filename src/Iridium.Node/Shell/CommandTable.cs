@@ -132,7 +132,6 @@ public static class CommandTable
             the upgrade is tried on copies first, and every instance keeps its state.
             --name    the deployment's name; the default is the file's name
             --on      the alias of the singleton's preferred node
-            --memory  keep instances in memory only: faster, but they are lost with their node
             --dry-run print the plan of the upgrade, and deploy nothing
             --force   deploy even if copies reject the upgrade
             --allow-failures  deploy even if recent calls would newly fail, or a name is undefined
@@ -141,7 +140,6 @@ public static class CommandTable
             OptionalFile,
             Name,
             On,
-            Flag("memory"),
             Flag("dry-run"),
             Flag("force"),
             Flag("allow-failures"),

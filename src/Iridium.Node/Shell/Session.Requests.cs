@@ -145,7 +145,6 @@ internal sealed partial class Session
         }
         var options = new DeployOptions
         {
-            IsDurable = command["memory"] is null ? null : false,
             Arguments = command.Rest,
             Force = command["force"] is not null,
             AllowFailures = command["allow-failures"] is not null,

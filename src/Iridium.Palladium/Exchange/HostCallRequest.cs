@@ -36,7 +36,7 @@ internal abstract record HostCallRequest
 
     /// <param name="Name">Empty for a generated name.</param>
     /// <param name="Node">Empty for any node.</param>
-    public sealed record Start(string Module, string Name, string Node, bool IsDurable) : HostCallRequest;
+    public sealed record Start(string Module, string Name, string Node) : HostCallRequest;
 
     public sealed record Find(string Program) : HostCallRequest;
 
@@ -82,7 +82,11 @@ internal abstract record HostCallRequest
             {
                 "me" => new Me(),
                 "info" => new Info(),
-                "start" => new Start(Text(0), Text(1), Text(2), given.Items[3].Bits != 0),
+                // The argument `durable` is obsolete, but stored images and the checksums in journals have it.
+                "start" when given.Items[3].Bits == 0 => new Invalid(
+                    HostResultData.Error("ValueError", "start() always starts a durable program. Remove durable=False")
+                ),
+                "start" => new Start(Text(0), Text(1), Text(2)),
                 "find" => new Find(Text(0)),
                 "call" => new Call(Text(0), Text(1), Bytes(2)),
                 "send" => new Send(

@@ -56,7 +56,7 @@ public enum ProgramStatus
     /// <summary>It was stopped.</summary>
     Terminated = 10,
 
-    /// <summary>It was in memory only, and its node failed.</summary>
+    /// <summary>It was an unnamed script, and its node or its worker failed.</summary>
     Lost = 11,
 
     /// <summary>It was imported or moved elsewhere, and does not run until it is resumed. It has not ended.</summary>

@@ -30,7 +30,7 @@ public enum RetryRejection
     UpgradeRejected,
 
     /// <summary>
-    /// The program cannot be retried at all, for example because it has ended, is a script or is in memory only.
+    /// The program cannot be retried at all, for example because it has ended or is a script.
     /// </summary>
     NotRetryable,
 }

@@ -42,6 +42,7 @@ internal sealed partial class Template
             Image = hash,
             Module = module,
             Kind = (int)kind,
+            WasDurable = true,
             SourceHash = image.SourceHash,
             HostFunctions = { image.HostFunctions },
             Migrations = { image.Migrations },
@@ -62,7 +63,6 @@ internal sealed partial class Template
             File = File,
             Module = Module,
             Kind = Kind,
-            IsDurable = IsDurable,
             Restart = Restart,
             IsInputClosed = IsInputClosed,
             SourceHash = sourceHash,
@@ -76,8 +76,8 @@ internal sealed partial class Template
     /// Returns whether two templates have the same source and settings, whichever compiler made their images.
     /// </summary>
     public bool IsEquivalentTo(Template other) =>
-        (SourceHash, Kind, IsDurable, Restart, IsInputClosed, Grants)
-            == (other.SourceHash, other.Kind, other.IsDurable, other.Restart, other.IsInputClosed, other.Grants)
+        (SourceHash, Kind, Restart, IsInputClosed, Grants)
+            == (other.SourceHash, other.Kind, other.Restart, other.IsInputClosed, other.Grants)
         && Arguments.Equals(other.Arguments)
         && Environment.Equals(other.Environment);
 

@@ -206,7 +206,7 @@ internal sealed class Operations
             TraceParent = operation.TraceParent is "" ? null : operation.TraceParent,
             Cause = Causes.FromBytes(operation.Cause),
             Chain = operation.Chain.Count > 0 ? [.. operation.Chain] : null,
-            Caller = _context.Template.IsDurable && _context.Id.Node is null ? _context.Id.Name : null,
+            Caller = _context.IsDurable ? _context.Id.Name : null,
         };
         _gate.Emit(
             new ProgramEffect.Send(

@@ -14,6 +14,9 @@ internal sealed record ProgramContext(ProgramId Id, Template Template, VerifiedI
 
     public VerifiedImage? Image { get; set; } = Image;
 
+    /// <summary>Whether the program has a journal. A named one has, except in the tests of scripts.</summary>
+    public bool IsDurable { get; init; } = Id.Node is null;
+
     /// <summary>The alias of the owner node; empty for a copy.</summary>
     public string Node { get; init; } = "";
 

@@ -53,11 +53,11 @@ internal sealed class ProgramRuntime
     {
         Template template = context.Template;
         _context = context;
-        _gate = new OutputGate(template.IsDurable);
+        _gate = new OutputGate(context.IsDurable);
         _log = new EventLog(_gate, snapshot, sequenceNr);
         _inbox = new Inbox(_gate, snapshot);
         _input = new ScriptInput(snapshot, template.IsInputClosed || template.ProgramKind == ProgramKind.Service);
-        _output = new ProgramOutput(_gate, template.IsDurable, snapshot.OutputEnd, storedOutputEnd);
+        _output = new ProgramOutput(_gate, context.IsDurable, snapshot.OutputEnd, storedOutputEnd);
         _host = new HostCallBroker(context, _log, _gate, _inbox, snapshot);
         _requests = new RequestHandler(context, _inbox, _host.Schedule, _host.Ending, _log.Clock);
         _executor = new RuntimeExecutor(context, _log, _gate, _inbox, _input, _output, _host, snapshot);
@@ -222,7 +222,7 @@ internal sealed class ProgramRuntime
     /// </summary>
     public bool IsCautious
     {
-        set => _executor.Service.IsCautious = value && _context.Template.IsDurable;
+        set => _executor.Service.IsCautious = value && _context.IsDurable;
     }
 
     /// <summary>
@@ -563,16 +563,15 @@ internal sealed class ProgramRuntime
     {
         _inbox.ConfirmAccepted();
         Upgrades.CommitTaken();
-        withSnapshot = _context.Template.IsDurable && (_executor.Service.TakeSnapshotRequest() || withSnapshot);
+        withSnapshot = _context.IsDurable && (_executor.Service.TakeSnapshotRequest() || withSnapshot);
         byte[]? snapshot = withSnapshot ? TakeSnapshot() : null;
         if (withSnapshot)
             _log.RequireEntry();
         // A termination must not overtake a call whose result or output this commit stores.
-        else if (_context.Template.IsDurable)
+        else if (_context.IsDurable)
             _log.RecordProgress();
         byte[]? entry = _log.TakeEntry();
-        // An in-memory program has no journal.
-        if (!_context.Template.IsDurable)
+        if (!_context.IsDurable)
             entry = null;
         return _inFlight = new RuntimeCommit(_log.SequenceNr, entry, snapshot, _inbox.TakeResults(), _output.Take())
         {
@@ -768,8 +767,6 @@ internal sealed class ProgramRuntime
         // The store must have seen the end, because that notifies the watchers.
         if (_gate.NeedsCommit)
             return new Busy("it is being deleted");
-        // The same holds for the new beginning, also of an in-memory program.
-        _gate.RequireCommit();
         Record(new ProgramEvent { Restarted = true });
         return null;
     }

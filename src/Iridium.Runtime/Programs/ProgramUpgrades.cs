@@ -280,7 +280,7 @@ internal sealed class ProgramUpgrades(
             new ProgramEffect.CallHost(
                 deferred.Number,
                 deferred.Module.Length > 0
-                    ? new HostCallRequest.Start(deferred.Module, deferred.Program, deferred.Node, deferred.IsDurable)
+                    ? new HostCallRequest.Start(deferred.Module, deferred.Program, deferred.Node)
                     : new HostCallRequest.Watch(
                         deferred.Watched,
                         deferred.Program is "" ? null : deferred.Program,

@@ -184,7 +184,7 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
 
     public void RequireSnapshot()
     {
-        if (!_log.IsLive || !_context.Template.IsDurable)
+        if (!_log.IsLive || !_context.IsDurable)
             return;
         _needsSnapshot = true;
         _gate.RequireCommit();
@@ -455,7 +455,7 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
         _log.Step(result.Failure == 0 ? result.Value.Span : Encoding.UTF8.GetBytes(result.Type), current.Fuel);
         // A result leaves only once the journal proves its call, so that nothing after a crash can overtake it: a
         // query, a skip or an upgrade.
-        if (_log.IsLive && _context.Template.IsDurable)
+        if (_log.IsLive && _context.IsDurable)
             _log.RecordProgress();
         // No replay should have to reproduce the exact instruction at which a limit was reached.
         if (result.FailureKind == FailureKind.Limit)

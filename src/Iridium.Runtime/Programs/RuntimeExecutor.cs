@@ -590,7 +590,7 @@ internal sealed class RuntimeExecutor : IExecutionState
         if (exit.RestartDue > 0)
             _log.RecordTime();
         _log.Record(new ProgramEvent { Exited = exit });
-        // The catalog must have an in-memory program's end, too, before it is reported.
+        // An unnamed script commits too, so that its usage is recorded before its end is reported.
         _gate.RequireCommit();
         Exit(exit);
         return true;

@@ -108,7 +108,7 @@ internal sealed class RuntimeMachine
         Template template = context.Template;
         VerifiedImage image = context.Image!;
         string tenant = context.Id.Tenant;
-        bool isEndless = template is { IsDurable: true, ProgramKind: ProgramKind.Script };
+        bool isEndless = context.IsDurable && template.ProgramKind == ProgramKind.Script;
         var machineLimits = new Vm.Isa.Limits
         {
             HeapBytes = limits.HeapBytes,

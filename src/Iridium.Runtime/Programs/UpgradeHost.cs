@@ -164,7 +164,6 @@ internal sealed class UpgradeHost(
             Module = start.Module,
             Program = start.Name,
             Node = start.Node,
-            IsDurable = start.IsDurable,
         };
         return (step == UpgradeStep.OldTopLevel ? null : Defer(request)) ?? HostResultData.OfProgram(start.Name);
     }

@@ -216,11 +216,6 @@ internal sealed record CheckHostCall(long Number) : IRequest;
 /// </summary>
 internal sealed record Upgrade : IRequest;
 
-/// <summary>Copies an in-memory program for a plan. The reply is <see cref="StateCopied"/>.</summary>
-internal sealed record CopyState : IRequest;
-
-internal sealed record StateCopied(byte[] Snapshot) : IResponse;
-
 /// <summary>The request is committed. It is final unless the sender waits for a result.</summary>
 internal sealed record Accepted : IResponse;
 
@@ -263,7 +258,7 @@ internal sealed record Failed(FailureKind Kind, string Message, string Type = ""
         {
             ProgramStatus.Completed => "has completed",
             ProgramStatus.Failed => "has failed",
-            ProgramStatus.Lost => "was in memory only, and was lost with its node or its worker",
+            ProgramStatus.Lost => "was lost with its node or its worker",
             _ => "was terminated",
         };
         string advice = program.Node is null && !isNameFree ? " Delete it to use its name again." : "";

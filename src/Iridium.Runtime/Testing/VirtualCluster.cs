@@ -159,7 +159,7 @@ internal sealed class VirtualCluster(
             CallTimeout = (long)RuntimeOptions.DefaultCallTimeout.TotalMilliseconds,
         };
         var program = ProgramRuntime.Create(
-            new ProgramContext(id, template, image, RuntimeOptions.Default),
+            new ProgramContext(id, template, image, RuntimeOptions.Default) { IsDurable = false },
             RandomNumberGenerator.GetBytes(16),
             recorded
         );

@@ -223,8 +223,6 @@ internal sealed class HostedProgram
                 return new Done();
             case Upgrade:
                 return UpgradeNow(now);
-            case CopyState:
-                return new StateCopied(_runtime.Fork().Snapshot);
             case Inspect inspect when _runtime.Execution.Current is not null:
                 return ProgramInspector.Inspect(
                     _runtime,
@@ -311,7 +309,7 @@ internal sealed class HostedProgram
         _runtime.NeedsCommit || IsSnapshotDue(now) || _runtime.UnstoredOutput >= OutputBatch;
 
     private bool IsSnapshotDue(DateTimeOffset now) =>
-        _context.Template.IsDurable && _snapshots.IsDue(_runtime.Execution.Fuel, _liveBytes, now);
+        _context.IsDurable && _snapshots.IsDue(_runtime.Execution.Fuel, _liveBytes, now);
 
     /// <summary>
     /// Takes the effects whose causes are in commits that the node has, because the node holds them from here on.

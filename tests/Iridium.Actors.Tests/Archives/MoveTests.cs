@@ -41,8 +41,6 @@ public sealed class MoveTests : IDisposable
         IIridiumClient old = source.Client.ForTenant("acme");
         IIridiumClient moved = target.Client.ForTenant("globex");
         await source.DeployAsync("shop", Shop, tenant: "acme");
-        await source.DeployAsync("cache", Sources.Counter, isDurable: false, tenant: "acme");
-        await old.GetProgram("cache").Call("add", 1);
         var once = new CallOptions { IdempotencyKey = "once" };
         await old.GetProgram("shop", "ada").CallAsync<int>("note", ["first"], once);
         await old.GetProgram("shop", "bob").Call("visit");
@@ -55,7 +53,7 @@ public sealed class MoveTests : IDisposable
 
         ImportSummary import = await moved.ImportAsync(await old.ExportAsync(new ExportOptions { Move = true }));
 
-        Assert.Equal((3, 2, 1), (import.Archive.Programs, import.Archive.Deployments, import.Archive.InMemoryPrograms));
+        Assert.Equal((3, 1), (import.Archive.Programs, import.Archive.Deployments));
         foreach (IIridiumClient client in new[] { old, moved })
         {
             await Assert.ThrowsAsync<ProgramSuspendedException>(() => client.GetProgram("shop", "ada").Call("show"));
@@ -85,10 +83,7 @@ public sealed class MoveTests : IDisposable
         Assert.Equal("first\n", await old.GetProgram("shop", "ada").OutputAsync(follow: false));
         await target.AssertIntactAsync();
 
-        // The in-memory program has not continued beside the one that the target would create.
-        await Assert.ThrowsAsync<ProgramSuspendedException>(() => old.GetProgram("cache").Call("add", 1));
         Assert.Equal(3, await old.ResumeAsync());
-        Assert.Equal(1, await old.GetProgram("cache").Call<int>("add", 1));
         Assert.Equal(1, await old.GetProgram("shop", "new").Call<int>("note", "again"));
     }
 

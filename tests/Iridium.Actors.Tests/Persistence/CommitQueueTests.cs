@@ -63,7 +63,7 @@ public sealed class CommitQueueTests
 
     private PendingCommit Add(string tenant)
     {
-        var origin = new ProgramOrigin("", 0, BlobHash.Of([]), BlobHash.Of([]), ProgramKind.Service, true, default);
+        var origin = new ProgramOrigin("", 0, BlobHash.Of([]), BlobHash.Of([]), ProgramKind.Service, default);
         var program = new ProgramRecord(++_instance, ProgramId.Parse(tenant, "p"), origin, 1, new CatalogState(), null);
         var commit = new PendingCommit(new ProgramCommit(program, CommitKind.Append));
         _queue.Add(commit);

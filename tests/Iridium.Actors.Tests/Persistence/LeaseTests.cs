@@ -80,14 +80,8 @@ public sealed class LeaseTests : StoreTest
         var running = new CatalogState { Status = ProgramStatus.Running, Owner = 1 };
         await Store.RenewLeaseAsync(Node(1), _ => true);
         ProgramRecord durable = await CreateAsync("durable", running);
-        ProgramRecord inMemory = await CreateAsync(
-            NewProgram("memory", running) with
-            {
-                Origin = durable.Origin with { IsDurable = false },
-            }
-        );
+        ProgramRecord second = await CreateAsync("second", running);
         ProgramRecord elsewhere = await CreateAsync("elsewhere", running with { Owner = 2 });
-        await Store.AddWatchAsync(new WatchRecord("w", inMemory.Id, "durable", "f", []));
 
         Assert.Equal((1, 1), (await Store.ReleaseNodeAsync(1, Now, 1), Database.Count("iridium_node")));
         Assert.Equal((1, 0), (await Store.ReleaseNodeAsync(1, Now, 1), Database.Count("iridium_node")));
@@ -101,12 +95,8 @@ public sealed class LeaseTests : StoreTest
             },
             await Store.FindProgramAsync(durable.Id)
         );
-        Assert.Equal(
-            new CatalogState { Status = ProgramStatus.Lost, EndedAt = Now },
-            (await Store.FindProgramAsync(inMemory.Id))!.State
-        );
+        Assert.Equal(running with { Owner = null, WakeAt = Now }, (await Store.FindProgramAsync(second.Id))!.State);
         Assert.Equal(elsewhere, await Store.FindProgramAsync(elsewhere.Id));
-        Assert.Single(await Store.ListDueWatchesAsync(Tenant, null, 10));
         Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Append(durable, 2)));
     }
 
@@ -131,17 +121,11 @@ public sealed class LeaseTests : StoreTest
     }
 
     [Fact]
-    public async Task A_node_loses_only_its_durable_programs_and_only_while_its_lease_is_revoked()
+    public async Task A_node_loses_its_programs_only_while_its_lease_is_revoked()
     {
         var running = new CatalogState { Status = ProgramStatus.Running, Owner = 1 };
         NodeRecord node = (await Store.RenewLeaseAsync(Node(1), null)).Nodes.Single();
         ProgramRecord durable = await CreateAsync("durable", running);
-        ProgramRecord inMemory = await CreateAsync(
-            NewProgram("memory", running) with
-            {
-                Origin = durable.Origin with { IsDurable = false },
-            }
-        );
         Assert.Equal(0, await Store.ReleaseRevokedAsync(1, Now, 10));
 
         await Store.RevokeLeaseAsync(node);
@@ -152,7 +136,7 @@ public sealed class LeaseTests : StoreTest
             (await Store.FindProgramAsync(durable.Id))!.State
         );
         Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Append(durable, 2)));
-        Assert.Equal([(inMemory.Instance, inMemory.Id)], await Store.ListOwnedAsync(1));
+        Assert.Empty(await Store.ListOwnedAsync(1));
     }
 
     [PostgreSqlFact]

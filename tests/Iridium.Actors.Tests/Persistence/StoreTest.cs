@@ -56,7 +56,7 @@ public abstract class StoreTest : IAsyncLifetime
         new(sequenceNr, time ?? Now, Bytes(length, sequenceNr));
 
     private protected static ProgramCommit Creation(ProgramRecord program) =>
-        new(program, CommitKind.Create) { State = program.State, Entry = program.Origin.IsDurable ? Entry(1) : null };
+        new(program, CommitKind.Create) { State = program.State, Entry = Entry(1) };
 
     private protected static ProgramCommit Append(ProgramRecord program, long sequenceNr) =>
         new(program, CommitKind.Append) { Entry = Entry(sequenceNr) };
@@ -99,7 +99,6 @@ public abstract class StoreTest : IAsyncLifetime
                 of?.Template ?? BlobHash.Of([1]),
                 of?.Image ?? BlobHash.Of([2]),
                 ProgramKind.Service,
-                true,
                 Now
             ),
             Epoch: 1,

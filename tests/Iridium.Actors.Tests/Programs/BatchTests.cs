@@ -45,12 +45,10 @@ public sealed class BatchTests : IAsyncLifetime
         _store.Dispose();
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_call_reaches_each_match_once_and_keeps_each_outcome(bool isDurable)
+    [Fact]
+    public async Task A_call_reaches_each_match_once_and_keeps_each_outcome()
     {
-        await StartAsync(40, isDurable: isDurable);
+        await StartAsync(40);
         Batch batch = Note with { Where = "cents % 3 == 0", IdempotencyKey = "first" };
 
         BatchPreview preview = await Jobs.PreviewAsync(batch);
@@ -362,7 +360,7 @@ public sealed class BatchTests : IAsyncLifetime
         TestNode.Until(() => _store.Scalar("SELECT COUNT(*) FROM iridium_program WHERE owner IS NOT NULL") == 0);
 
     /// <summary>Starts a node with orders whose amounts are their keys.</summary>
-    private async Task StartAsync(int orders, bool passivates = false, bool isDurable = true)
+    private async Task StartAsync(int orders, bool passivates = false)
     {
         _node = await TestNode.StartAsync(
             _store.Location,
@@ -370,7 +368,7 @@ public sealed class BatchTests : IAsyncLifetime
                 options.Node.PassivateAfter = passivates ? TimeSpan.FromMilliseconds(200) : TimeSpan.FromHours(1),
             build: iridium => _faults.Install(iridium, _store.Location)
         );
-        await _node.DeployAsync("order", Order, isDurable: isDurable);
+        await _node.DeployAsync("order", Order);
         await Task.WhenAll(Enumerable.Range(0, orders).Select(key => Program(key).Call("place", key)));
         if (passivates)
             await UntilPassivatedAsync();

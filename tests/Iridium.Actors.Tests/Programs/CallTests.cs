@@ -93,14 +93,12 @@ public sealed class CallTests : IDisposable
         Assert.Equal(["waits", "finally"], await node.Client.GetProgram("app", "child").QueryAsync<string[]>("log"));
     }
 
-    [Theory, InlineData(true), InlineData(false)]
+    [Fact]
     [Trait("Category", "Long")]
-    public async Task A_deleted_instance_starts_again_on_the_latest_version_without_its_state_and_watches(
-        bool isDurable
-    )
+    public async Task A_deleted_instance_starts_again_on_the_latest_version_without_its_state_and_watches()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: Passivate);
-        IProgramHandle app = await node.DeployAsync("app", Source, isDurable);
+        IProgramHandle app = await node.DeployAsync("app", Source);
         IProgramHandle child = node.Client.GetProgram("app", "child");
         IProgramHandle other = node.Client.GetProgram("app", "other");
         await other.CallAsync<object>("note", ["exists"]);
@@ -113,11 +111,7 @@ public sealed class CallTests : IDisposable
 
         Assert.Contains("had started", (await Assert.ThrowsAsync<ProgramEndedException>(() => waiting)).Message);
         await app.CallAsync<object>("has", ["child ended"]);
-        await node.DeployAsync(
-            "app",
-            Source.Replace("VERSION = 1", "VERSION = 2", StringComparison.Ordinal),
-            isDurable
-        );
+        await node.DeployAsync("app", Source.Replace("VERSION = 1", "VERSION = 2", StringComparison.Ordinal));
         await TestNode.Until(async () =>
             (await node.Services.Session.Store!.FindProgramAsync(child.Id))!.State.Owner is null
         );

@@ -26,11 +26,11 @@ public sealed class CooperationTests : IDisposable
 
     public void Dispose() => _store.Dispose();
 
-    [Theory, InlineData(true), InlineData(false)]
-    public async Task Sends_and_calls_arrive_once_and_in_order(bool isDurable)
+    [Fact]
+    public async Task Sends_and_calls_arrive_once_and_in_order()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        await node.DeployAsync("peer", Peer, isDurable);
+        await node.DeployAsync("peer", Peer);
 
         Assert.Equal(100, await node.Client.GetProgram("peer", "a").Call<int>("flood", "b", 100));
         Assert.Equal(Enumerable.Range(0, 100), await node.Client.GetProgram("peer", "b").Call<int[]>("show"));
@@ -71,12 +71,12 @@ public sealed class CooperationTests : IDisposable
     }
 
     /// <summary>Case 15.</summary>
-    [Theory, InlineData(true), InlineData(false)]
-    public async Task Two_programs_that_wait_for_each_other_get_a_timeout_that_they_can_catch(bool isDurable)
+    [Fact]
+    public async Task Two_programs_that_wait_for_each_other_get_a_timeout_that_they_can_catch()
     {
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
         await using TestNode node = await TestNode.StartAsync(_store.Location, time: time);
-        await node.DeployAsync("peer", Peer, isDurable);
+        await node.DeployAsync("peer", Peer);
         IProgramHandle[] peers = [node.Client.GetProgram("peer", "a"), node.Client.GetProgram("peer", "b")];
         CallId[] calls = [await peers[0].SendAsync("cross", ["b"]), await peers[1].SendAsync("cross", ["a"])];
 
@@ -96,15 +96,15 @@ public sealed class CooperationTests : IDisposable
             Assert.Equal("pong", await peer.Call<string>("ping"));
     }
 
-    [Theory, InlineData("True"), InlineData("False")]
-    public async Task A_script_starts_finds_and_ends_services(string isDurable)
+    [Fact]
+    public async Task A_script_starts_finds_and_ends_services()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         IProgramHandle script = await node.SpawnAsync(
-            $"""
+            """
             import counter, other
             from iridium import Ended, end, find, start
-            first = start(counter, name="the counter", durable={isDurable})
+            first = start(counter, name="the counter")
             print(first.add(2), start(counter, name="the counter").add(3), find("the counter").add(4), start(counter).add(1), find("nobody"))
             try: first.fail()
             except KeyError as error: print("raised", error)
@@ -114,13 +114,19 @@ public sealed class CooperationTests : IDisposable
             try: first.add(1)
             except Ended: print("ended", find("the counter"))
             print(start(counter, name="the counter").add(1))
+            try: start(counter, durable=False)
+            except ValueError as error: print(error)
             """,
             null,
             ("counter", Sources.Counter),
             ("other", "def add(number): pass")
         );
 
-        Assert.Equal("2 5 9 1 None\nraised 'country'\ntaken\nended None\n1\n", await script.OutputAsync());
+        Assert.Equal(
+            "2 5 9 1 None\nraised 'country'\ntaken\nended None\n1\n"
+                + "start() always starts a durable program. Remove durable=False\n",
+            await script.OutputAsync()
+        );
     }
 
     [Theory, InlineData(true), InlineData(false)]

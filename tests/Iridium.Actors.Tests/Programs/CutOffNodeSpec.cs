@@ -27,7 +27,6 @@ public sealed class CutOffNodeSpec : IAsyncLifetime
         _other = await StartAsync("other", _faults[1]);
         await TestNode.JoinAsync(_oldest, _other);
         await _oldest.DeployAsync("counter", Sources.Counter);
-        await _oldest.DeployAsync("volatile", Sources.Counter, isDurable: false);
     }
 
     public async Task DisposeAsync()
@@ -47,7 +46,6 @@ public sealed class CutOffNodeSpec : IAsyncLifetime
     {
         IProgramHandle inDoubt = await StartOnOldestAsync("counter", "in-doubt");
         IProgramHandle idle = await StartOnOldestAsync("counter", "idle");
-        IProgramHandle inMemory = await StartOnOldestAsync("volatile", "kept");
         IProgramHandle alarm = await _oldest.DeployAsync("alarm", Alarm);
         await alarm.StartAsync("oldest");
         await alarm.Call("arm");
@@ -73,7 +71,6 @@ public sealed class CutOffNodeSpec : IAsyncLifetime
         _faults[0].Before = _faults[0].After = FaultyStore.Pass;
         _silence.SetResult();
         await TestNode.Until(() => _other.Services.Membership.View.Find("oldest")!.Profile.AcceptsNamedPrograms);
-        Assert.Equal(2, await inMemory.Call<int>("add", 1));
         await idle.MoveAsync("oldest");
         Assert.Equal(3, await idle.Call<int>("add", 1));
     }
@@ -110,7 +107,6 @@ public sealed class CutOffNodeSpec : IAsyncLifetime
     public async Task Nothing_moves_after_a_general_outage_even_if_one_node_returns_later()
     {
         IProgramHandle durable = await StartOnOldestAsync("counter", "kept");
-        IProgramHandle inMemory = await StartOnOldestAsync("volatile", "kept");
         long epochs = _store.Scalar("SELECT SUM(epoch % 1000003) FROM iridium_program");
 
         _faults[0].Before = _faults[1].Before = FaultyStore.Refuse;
@@ -122,7 +118,6 @@ public sealed class CutOffNodeSpec : IAsyncLifetime
         await TestNode.Until(() => _oldest.Services.Session.HasLease);
 
         Assert.Equal(2, await durable.Call<int>("add", 1));
-        Assert.Equal(2, await inMemory.Call<int>("add", 1));
         Assert.Equal(epochs, _store.Scalar("SELECT SUM(epoch % 1000003) FROM iridium_program"));
         Assert.DoesNotContain(_faults[1].Operations, one => one.Name == nameof(IProgramStore.RevokeLeaseAsync));
     }

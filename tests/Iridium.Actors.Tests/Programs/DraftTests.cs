@@ -25,11 +25,11 @@ public sealed class DraftTests : IDisposable
 
     public void Dispose() => _store.Dispose();
 
-    [Theory, InlineData(true), InlineData(false)]
-    public async Task A_call_runs_on_a_copy_that_has_the_state_of_the_instance_and_the_code_of_the_draft(bool isDurable)
+    [Fact]
+    public async Task A_call_runs_on_a_copy_that_has_the_state_of_the_instance_and_the_code_of_the_draft()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle counter = await node.DeployAsync("counter", Counter, isDurable);
+        IProgramHandle counter = await node.DeployAsync("counter", Counter);
         await counter.Call("add", 5);
 
         DraftResult copy = await TryAsync(node, Counter.Replace("* 1", "* 10"), "", "add", "[2]");

@@ -45,8 +45,7 @@ public sealed class DurabilityTests : IDisposable
         await using (TestNode first = await TestNode.StartAsync(_store.Location, time: _time))
         {
             IProgramHandle counter = await first.DeployAsync("counter", Sources.Counter);
-            await first.DeployAsync("volatile", Sources.Counter, isDurable: false);
-            await Task.WhenAll(counter.Call("add", 1), first.Client.GetProgram("volatile").Call("add", 1));
+            await counter.Call("add", 1);
             sent = await counter.SendAsync("add", [10], new CallOptions { Delay = TimeSpan.FromDays(3) });
             await (await first.SpawnAsync(Sources.Till, new SpawnOptions { Name = "till" })).WriteLineAsync("5");
             if (crashes)
@@ -63,18 +62,32 @@ public sealed class DurabilityTests : IDisposable
             node.Client.GetProgram("till").WriteLineAsync("")
         );
         Assert.Equal("5\n11\ndone\n", await node.Client.GetProgram("till").OutputAsync());
-        Assert.Contains(
-            "lost with its node",
-            (
-                await Assert.ThrowsAsync<ProgramEndedException>(() => node.Client.GetProgram("volatile").Call("add", 1))
-            ).Message,
-            StringComparison.Ordinal
-        );
+    }
+
+    [Fact]
+    public async Task An_instance_that_an_earlier_build_kept_in_memory_is_replaced_by_a_durable_one()
+    {
+        await using (TestNode earlier = await TestNode.StartAsync(_store.Location))
+        {
+            await (await earlier.DeployAsync("cache", Sources.Counter)).Call("add", 1);
+            await (await earlier.DeployAsync("counter", Sources.Counter)).Call("add", 1);
+        }
+        _store.Execute("UPDATE iridium_origin SET is_durable = 0 WHERE deployment = 'cache'");
+
+        await using (TestNode node = await TestNode.StartAsync(_store.Location))
+        {
+            Assert.Equal(5, await node.Client.GetProgram("cache").Call<int>("add", 5));
+            Assert.Equal(6, await node.Client.GetProgram("counter").Call<int>("add", 5));
+            Assert.Single(node.Log, line => line.Contains("Deleted 1 programs", StringComparison.Ordinal));
+        }
+
+        await using TestNode later = await TestNode.StartAsync(_store.Location);
+        Assert.Equal(10, await later.Client.GetProgram("cache").Call<int>("add", 5));
     }
 
     /// <summary>Case 10.</summary>
-    [Theory, InlineData(true), InlineData(false)]
-    public async Task An_exception_in_a_timer_is_logged_once_and_shown(bool isDurable)
+    [Fact]
+    public async Task An_exception_in_a_timer_is_logged_once_and_shown()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: Restless, time: _time);
         IProgramHandle daily = await node.DeployAsync(
@@ -84,8 +97,7 @@ public sealed class DurabilityTests : IDisposable
             def begin(): send(_tick, after=86400)
             def _tick(): raise ValueError("just\x1b once")
             def ping(): pass
-            """,
-            isDurable
+            """
         );
         await (await node.DeployAsync("counter", Sources.Counter)).StartAsync();
         await daily.Call("begin");
@@ -95,8 +107,7 @@ public sealed class DurabilityTests : IDisposable
         await TestNode.Until(async () =>
             await node.Client.ListProgramsAsync(new ProgramQuery { HasFailure = true }).AnyAsync()
         );
-        if (isDurable)
-            await TestNode.Until(daily, described => described.Node is null);
+        await TestNode.Until(daily, described => described.Node is null);
         await daily.Call("ping");
 
         ProgramDescription failed = Assert.Single(

@@ -28,9 +28,9 @@ public sealed class FailedCommitTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_in_memory_program_survives_the_loss_of_the_reply_to_its_creation()
+    public async Task A_program_survives_the_loss_of_the_reply_to_its_creation()
     {
-        IProgramHandle counter = await _node.DeployAsync("volatile", Sources.Counter, isDurable: false);
+        IProgramHandle counter = await _node.DeployAsync("counter", Sources.Counter);
         int commits = 0;
         _faults.After = operation =>
             operation.Commit is not null && ++commits == 1 ? FaultyStore.Refuse(operation) : Task.CompletedTask;

@@ -53,13 +53,11 @@ public sealed class FailureTests : IDisposable
         Assert.Equal(1, await node.Client.CountProgramsAsync(members));
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_subscriber_gets_each_new_group_once_and_can_continue(bool isDurable)
+    [Fact]
+    public async Task A_subscriber_gets_each_new_group_once_and_can_continue()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle order = await node.DeployAsync("order", Order, isDurable);
+        IProgramHandle order = await node.DeployAsync("order", Order);
         using var patience = new CancellationTokenSource(TestNode.Patience);
         await using var groups = node.Client.Failures.SubscribeAsync(0, patience.Token).GetAsyncEnumerator();
 

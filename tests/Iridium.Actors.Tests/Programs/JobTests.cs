@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
+using Iridium.Palladium;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
@@ -215,7 +216,7 @@ public sealed class JobTests : IAsyncLifetime
     public async Task Active_programs_stop_although_the_deleting_node_told_nobody(bool isTenant)
     {
         TestNode node = await StartAsync(passivates: false);
-        await node.DeployAsync("counter", Sources.Counter, isDurable: false);
+        await node.DeployAsync("counter", Sources.Counter);
         IProgramHandle[] old = [.. Enumerable.Range(0, 3).Select(key => node.Client.GetProgram("counter", $"{key}"))];
         foreach (IProgramHandle program in old)
             await program.Call("add", 5);
@@ -233,7 +234,7 @@ public sealed class JobTests : IAsyncLifetime
                 1,
                 DateTimeOffset.UtcNow
             );
-        await node.DeployAsync("counter", $"{Sources.Counter}\ntotal = 100", isDurable: false);
+        await node.DeployAsync("counter", $"{Sources.Counter}\ntotal = 100");
         IProgramHandle successor = node.Client.GetProgram("counter", "new");
         Assert.Equal(101, await successor.Call<int>("add", 1));
 
@@ -312,7 +313,7 @@ public sealed class JobTests : IAsyncLifetime
         var faults = new FaultyStore();
         TestNode node = await StartAsync(passivates: false, build: iridium => faults.Install(iridium, _store.Location));
         string source = $"import kv\nfrom iridium import instance, watch\ndef act(): {action}";
-        IProgramHandle zombie = await node.DeployAsync("zombie", source, isDurable: false, tenant: "acme");
+        IProgramHandle zombie = await node.DeployAsync("zombie", source, tenant: "acme");
         await zombie.StartAsync();
 
         // The node learns of the deletion with its next renewal.
@@ -326,8 +327,20 @@ public sealed class JobTests : IAsyncLifetime
             return renewals.Task;
         };
         await held.Task.WaitAsync(TestNode.Patience);
-        await node.Services.Session.Store!.DeletionJobs.DeleteTenantAsync("acme", null, DateTimeOffset.UtcNow);
+
+        // The tenant is deleted between the commit of the call and its effect.
+        var deleted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Func<FaultyStore.Operation, Task> holdRenewals = faults.After;
+        faults.After = async operation =>
+        {
+            await holdRenewals(operation);
+            if (operation.Commit?.Program.Id != zombie.Id || deleted.Task.IsCompleted)
+                return;
+            await node.Services.Session.Store!.DeletionJobs.DeleteTenantAsync("acme", null, DateTimeOffset.UtcNow);
+            deleted.SetResult();
+        };
         Task acting = zombie.Call("act");
+        await deleted.Task.WaitAsync(TestNode.Patience);
         await Task.WhenAny(acting, TestNode.Until(() => node.Services.Session.IsCutOff));
         renewals.SetResult();
 
@@ -411,7 +424,7 @@ public sealed class JobTests : IAsyncLifetime
             """;
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
         TestNode node = await StartAsync(time: time);
-        IProgramHandle hub = await node.DeployAsync("hub", Sources.Counter);
+        IProgramHandle hub = await node.DeployAsync("hub", $"{Sources.Counter}\ndef overflow(): return [0] * 10**9");
         await node.DeployAsync("caller", Caller);
         IProgramHandle[] callers =
         [
@@ -431,9 +444,13 @@ public sealed class JobTests : IAsyncLifetime
 
         async Task<int> CountCallersAsync()
         {
-            var copy = (StateCopied)
-                await node.Services.Outbox.SendAsync(hub.Id, new CopyState(), TestNode.Patience, default);
-            return ProgramSnapshot.Parser.ParseFrom(copy.Snapshot).Senders.Count(sender => sender.IsNamedProgram);
+            // A call that exceeds a limit forces a snapshot.
+            await Assert.ThrowsAsync<LimitException>(() => hub.Call("overflow"));
+            IProgramStore store = node.Services.Session.Store!;
+            StoredProgram stored = await store.LoadAsync((await store.FindProgramAsync(hub.Id))!.Instance);
+            return ProgramSnapshot
+                .Parser.ParseFrom(stored.Snapshot!.Value.Data.Span)
+                .Senders.Count(sender => sender.IsNamedProgram);
         }
     }
 

@@ -102,11 +102,8 @@ public sealed class KeyedRetryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_in_memory_program_survives_a_lookup_that_fails()
+    public async Task A_program_survives_a_lookup_that_fails()
     {
-        _counter = await _node.DeployAsync("volatile", Sources.Counter, isDurable: false);
-        await AddAsync("first");
-        await TestNode.Until(() => _store.Count("iridium_call") == 2);
         await _counter.Call("add", 1);
         _faults.Before = operation =>
             operation.Keys.Count > 0 && Lookups.Length == 1 ? FaultyStore.Refuse(operation) : Task.CompletedTask;

@@ -51,13 +51,11 @@ public sealed class LabelTests : IDisposable
         Assert.Equal(3, _store.Count("iridium_label"));
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_workflow_that_only_waits_afterward_stores_its_label(bool isDurable)
+    [Fact]
+    public async Task A_workflow_that_only_waits_afterward_stores_its_label()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle order = await node.DeployAsync("order", Order, isDurable);
+        IProgramHandle order = await node.DeployAsync("order", Order);
 
         await order.SendAsync("place", []);
 

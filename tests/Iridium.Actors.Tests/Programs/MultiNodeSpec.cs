@@ -26,10 +26,10 @@ public sealed class MultiNodeSpec : IAsyncLifetime
     public async Task A_name_is_one_program_everywhere_and_every_vm_is_a_child_of_its_node_actor()
     {
         TestNode[] nodes = await FormAsync("a", "b");
-        await Task.WhenAll(nodes.Select(node => node.DeployAsync("volatile", Sources.Counter, isDurable: false)));
-        await nodes[0].DeployAsync("durable", Sources.Counter);
+        await Task.WhenAll(nodes.Select(node => node.DeployAsync("raced", Sources.Counter)));
+        await nodes[0].DeployAsync("counter", Sources.Counter);
 
-        foreach (string name in new[] { "volatile", "durable" })
+        foreach (string name in new[] { "raced", "counter" })
         {
             int[] totals = await Task.WhenAll(
                 from round in Enumerable.Range(0, 10)
@@ -51,7 +51,7 @@ public sealed class MultiNodeSpec : IAsyncLifetime
                 ((ActorIdentity)identity).Subject.Path.Name.Split('-', 3)[2]
             ),
         ];
-        Assert.Equal(["a", "b", "durable", "volatile"], names.Select(name => name.Split('.')[0]).Order());
+        Assert.Equal(["a", "b", "counter", "raced"], names.Select(name => name.Split('.')[0]).Order());
     }
 
     [Fact]
@@ -273,21 +273,15 @@ public sealed class MultiNodeSpec : IAsyncLifetime
     {
         TestNode first = await StartAsync("a"),
             second = await StartAsync("b");
-        IProgramHandle counter = await first.DeployAsync("counter", Sources.Counter),
-            inMemory = await first.DeployAsync("volatile", Sources.Counter, isDurable: false);
-        await Task.WhenAll(counter.Call("add", 1), inMemory.StartAsync());
+        IProgramHandle counter = await first.DeployAsync("counter", Sources.Counter);
+        await counter.Call("add", 1);
 
         Task<int> blocked = second.Client.GetProgram("counter").Call<int>("add", 1);
         await TestNode.Until(() =>
             second.Services.Session.Problem?.Contains("another cluster", StringComparison.Ordinal) == true
         );
-        Assert.Equal(
-            JoinFailure.InMemoryServices,
-            (await Assert.ThrowsAsync<JoinFailedException>(() => first.Cluster.StartClusterAsync())).Reason
-        );
         Assert.False(second.Services.Session.HasLease);
         await second.Cluster.StartClusterAsync();
-        await inMemory.DeleteAsync();
         await first.Cluster.JoinAsync("127.0.0.1", second.Port);
 
         // If the join takes long, the call is rejected and does not run.

@@ -35,11 +35,11 @@ public sealed class QueryTests : IDisposable
 
     public void Dispose() => _store.Dispose();
 
-    [Theory, InlineData(true), InlineData(false)]
-    public async Task A_query_evaluates_any_expression_and_changes_nothing(bool isDurable)
+    [Fact]
+    public async Task A_query_evaluates_any_expression_and_changes_nothing()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle shop = await node.DeployAsync("shop", Shop, isDurable);
+        IProgramHandle shop = await node.DeployAsync("shop", Shop);
         await shop.Call("add", "tea");
         long fuel = (await shop.DescribeAsync()).Fuel;
 

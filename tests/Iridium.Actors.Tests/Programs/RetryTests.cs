@@ -606,20 +606,14 @@ public sealed class RetryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_call_without_its_history_or_in_memory_cannot_be_retried()
+    public async Task A_call_without_its_history_cannot_be_retried()
     {
         await FailAsync(Charging);
         await FixAsync(Charging);
         await TestNode.Until(Order, order => order.Version == 2);
         _shop.Store.Execute("DELETE FROM iridium_journal WHERE sequence = 1");
-        IProgramHandle cache = await _shop.Node.DeployAsync("cache", "def fail(): 1 / 0", isDurable: false);
-        await Assert.ThrowsAsync<UncaughtException>(() => cache.Call("fail"));
 
         await RejectedAsync(RetryRejection.HistoryGone);
-        Assert.Equal(
-            RetryRejection.NotRetryable,
-            (await Assert.ThrowsAsync<RetryRejectedException>(() => cache.RetryAsync())).Reason
-        );
     }
 
     [Fact]

@@ -50,12 +50,10 @@ public sealed class SearchTests : IDisposable
         Assert.Equal(["01", "03"], (await SearchAsync(node, "cents < 4  # small", waiting)).Keys);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_search_sees_active_programs_and_changes_only_its_copies(bool isDurable)
+    [Fact]
+    public async Task A_search_sees_active_programs_and_changes_only_its_copies()
     {
-        await using TestNode node = await StartAsync(isDurable);
+        await using TestNode node = await StartAsync();
 
         Assert.Equal(["07"], (await SearchAsync(node, "items.pop() == 7")).Keys);
         Assert.Equal(["08"], (await SearchAsync(node, "[item for item in items if item == 8]")).Keys);
@@ -120,10 +118,10 @@ public sealed class SearchTests : IDisposable
         return ([.. updates.SelectMany(update => update.Matches).Select(match => match.Id.Key)], updates[^1].Progress);
     }
 
-    private async Task<TestNode> StartAsync(bool isDurable = true)
+    private async Task<TestNode> StartAsync()
     {
         TestNode node = await TestNode.StartAsync(_store.Location);
-        await node.DeployAsync("order", Order, isDurable);
+        await node.DeployAsync("order", Order);
         await Task.WhenAll(Enumerable.Range(0, Orders).Select(PlaceAsync));
         return node;
 

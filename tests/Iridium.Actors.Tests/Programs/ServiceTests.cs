@@ -5,7 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace Iridium.Actors.Tests.Programs;
 
 /// <summary>
-/// Deployments, instances and calls on one node without a cluster. Durable and in-memory services behave alike.
+/// Deployments, instances and calls on one node without a cluster.
 /// </summary>
 public sealed class ServiceTests : IDisposable
 {
@@ -18,15 +18,13 @@ public sealed class ServiceTests : IDisposable
         Task Fail();
     }
 
-    public static TheoryData<bool> Durability => [true, false];
-
     public void Dispose() => _store.Dispose();
 
-    [Theory, MemberData(nameof(Durability))]
-    public async Task An_instance_is_created_by_its_first_call_and_has_its_own_state(bool isDurable)
+    [Fact]
+    public async Task An_instance_is_created_by_its_first_call_and_has_its_own_state()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        await node.DeployAsync("counter", Sources.Counter, isDurable);
+        await node.DeployAsync("counter", Sources.Counter);
         string[] keys = ["ada", "a/b/c", "ä ?#%:", new string('é', 128), ""];
 
         foreach (string key in keys)
@@ -36,10 +34,7 @@ public sealed class ServiceTests : IDisposable
         List<ProgramDescription> listed = await node.Client.ListProgramsAsync().ToListAsync();
         Assert.Equal(keys.Order(StringComparer.Ordinal), listed.Select(one => one.Id.Key));
         Assert.All(listed, one =>
-            Assert.Equal(
-                (ProgramStatus.Idle, "local", 1, isDurable),
-                (one.Status, one.Node, one.Version, one.IsDurable)
-            )
+            Assert.Equal((ProgramStatus.Idle, "local", 1, true), (one.Status, one.Node, one.Version, one.IsDurable))
         );
         Assert.Equal(
             new ProgramVariable("total", "10") { Type = "int" },
@@ -47,21 +42,21 @@ public sealed class ServiceTests : IDisposable
         );
     }
 
-    [Theory, MemberData(nameof(Durability))]
-    public async Task A_flood_of_calls_runs_once_each_and_in_order(bool isDurable)
+    [Fact]
+    public async Task A_flood_of_calls_runs_once_each_and_in_order()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
             (options.Limits.MaxQueuedCalls, options.Limits.MaxPendingCalls) = (50, 500)
         );
-        IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter, isDurable);
+        IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
 
         int[] totals = await Task.WhenAll(Enumerable.Range(0, 3000).Select(_ => counter.Call<int>("add", 1)).ToArray());
 
         Assert.Equal(Enumerable.Range(1, 3000), totals);
     }
 
-    [Theory, MemberData(nameof(Durability))]
-    public async Task What_a_function_does_wrong_is_a_python_exception_and_the_program_continues(bool isDurable)
+    [Fact]
+    public async Task What_a_function_does_wrong_is_a_python_exception_and_the_program_continues()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
             (options.Vm.MaxCallFuel, options.Vm.MaxHeapBytes) = (500_000, 1 << 20)
@@ -69,8 +64,7 @@ public sealed class ServiceTests : IDisposable
         IProgramHandle program = await node.DeployAsync(
             "counter",
             $"{Sources.Counter}\ndef spin():\n    while True: pass\ndef grow():\n    add(100)\n"
-                + $"    return 'x' * 5_000_000",
-            isDurable
+                + $"    return 'x' * 5_000_000"
         );
         await program.Call("add", 1);
 
@@ -141,9 +135,8 @@ public sealed class ServiceTests : IDisposable
     }
 
     /// <summary>Cases 4 and 5.</summary>
-    [Theory]
-    [InlineData(true, true), InlineData(true, false), InlineData(false, true), InlineData(false, false)]
-    public async Task A_timeout_ends_the_wait_and_not_the_call(bool isDurable, bool hasKey)
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_timeout_ends_the_wait_and_not_the_call(bool hasKey)
     {
         var mailed = new TaskCompletionSource();
         await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
@@ -163,8 +156,7 @@ public sealed class ServiceTests : IDisposable
                     steps.append("finally")
                 return len(steps)
             def status(): return steps
-            """,
-            isDurable
+            """
         );
         await program.StartAsync();
         var impatient = new CallOptions
@@ -221,12 +213,12 @@ public sealed class ServiceTests : IDisposable
     }
 
     /// <summary>Case 6.</summary>
-    [Theory, MemberData(nameof(Durability))]
-    public async Task An_idempotency_key_stands_for_one_request_until_it_expires(bool isDurable)
+    [Fact]
+    public async Task An_idempotency_key_stands_for_one_request_until_it_expires()
     {
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
         await using TestNode node = await TestNode.StartAsync(_store.Location, time: time);
-        IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter, isDurable);
+        IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
         var once = new CallOptions { IdempotencyKey = "order 17" };
 
         Assert.All(
@@ -254,16 +246,13 @@ public sealed class ServiceTests : IDisposable
     }
 
     /// <summary>Case 19.</summary>
-    [Theory, MemberData(nameof(Durability))]
-    public async Task A_program_that_ends_itself_returns_its_result_and_keeps_its_name_until_it_is_deleted(
-        bool isDurable
-    )
+    [Fact]
+    public async Task A_program_that_ends_itself_returns_its_result_and_keeps_its_name_until_it_is_deleted()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         IProgramHandle program = await node.DeployAsync(
             "counter",
-            $"from iridium import end, me\n{Sources.Counter}\ndef close():\n    end(me())\n    return total",
-            isDurable
+            $"from iridium import end, me\n{Sources.Counter}\ndef close():\n    end(me())\n    return total"
         );
         await program.Call("add", 4);
 
@@ -276,8 +265,8 @@ public sealed class ServiceTests : IDisposable
         Assert.Equal(1, await program.Call<int>("add", 1));
     }
 
-    [Theory, MemberData(nameof(Durability))]
-    public async Task Failed_top_level_code_releases_the_name(bool isDurable)
+    [Fact]
+    public async Task Failed_top_level_code_releases_the_name()
     {
         int attempts = 0;
         await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
@@ -285,8 +274,7 @@ public sealed class ServiceTests : IDisposable
         );
         IProgramHandle program = await node.DeployAsync(
             "counter",
-            $"from host import attempt\nassert attempt() > 2, 'not yet'\n{Sources.Counter}",
-            isDurable
+            $"from host import attempt\nassert attempt() > 2, 'not yet'\n{Sources.Counter}"
         );
 
         Assert.Equal("AssertionError", (await Assert.ThrowsAsync<UncaughtException>(() => program.StartAsync())).Type);
@@ -295,13 +283,11 @@ public sealed class ServiceTests : IDisposable
         Assert.Equal(1, await program.Call<int>("add", 1));
     }
 
-    [Theory, MemberData(nameof(Durability))]
-    public async Task Terminating_or_deleting_a_program_fails_the_calls_that_wait_and_does_not_run_them_again(
-        bool isDurable
-    )
+    [Fact]
+    public async Task Terminating_or_deleting_a_program_fails_the_calls_that_wait_and_does_not_run_them_again()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        await node.DeployAsync("slow", "import time\ndef nap(): time.sleep(3600)", isDurable);
+        await node.DeployAsync("slow", "import time\ndef nap(): time.sleep(3600)");
         (IProgramHandle terminated, IProgramHandle deleted) = (
             node.Client.GetProgram("slow", "a"),
             node.Client.GetProgram("slow", "b")
@@ -319,15 +305,12 @@ public sealed class ServiceTests : IDisposable
     }
 
     [Fact]
-    public async Task Deploying_the_same_source_changes_nothing_and_other_source_is_rejected()
+    public async Task Deploying_the_same_source_changes_nothing_and_invalid_source_is_rejected()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
 
         Assert.True((await node.Client.DeployAsync("counter", TestNode.Source(Sources.Counter, "counter.py"))).IsNew);
         Assert.False((await node.Client.DeployAsync("counter", TestNode.Source(Sources.Counter, "counter.py"))).IsNew);
-        await Assert.ThrowsAsync<DeploymentRejectedException>(() =>
-            node.DeployAsync("counter", Sources.Counter, isDurable: false)
-        );
         await Assert.ThrowsAsync<InvalidScriptException>(() => node.DeployAsync("broken", "def ("));
 
         await node.Client.GetProgram("counter", "ada").Call("add", 1);
@@ -396,8 +379,8 @@ public sealed class ServiceTests : IDisposable
     }
 
     /// <summary>Cases 13 and 29.</summary>
-    [Theory, MemberData(nameof(Durability))]
-    public async Task A_program_can_use_much_of_the_library_and_its_secrets_are_its_own(bool isDurable)
+    [Fact]
+    public async Task A_program_can_use_much_of_the_library_and_its_secrets_are_its_own()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         await node.DeployAsync(
@@ -408,8 +391,7 @@ public sealed class ServiceTests : IDisposable
             async def make():
                 await asyncio.sleep(0)
                 return [info().key, secrets.token_hex(), str(uuid.uuid4()), str(statistics.mean([1, 2]))]
-            """,
-            isDurable
+            """
         );
 
         string[][] made = await Task.WhenAll(

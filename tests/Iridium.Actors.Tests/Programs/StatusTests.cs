@@ -50,13 +50,11 @@ public sealed class StatusTests : IDisposable
         );
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_failed_service_serves_calls_and_is_failed_until_it_is_dismissed(bool isDurable)
+    [Fact]
+    public async Task A_failed_service_serves_calls_and_is_failed_until_it_is_dismissed()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle order = await node.DeployAsync("order", Order, isDurable);
+        IProgramHandle order = await node.DeployAsync("order", Order);
         await order.SendAsync("place", [true]);
         await order.SendAsync("place", [true]);
         await TestNode.Until(order, described => described.OpenFailures == 2);

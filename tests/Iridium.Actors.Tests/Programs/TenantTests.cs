@@ -239,7 +239,8 @@ public sealed class TenantTests : IDisposable
             options.Node.MaxActivePrograms = 2
         );
         foreach (string tenant in (string[])["hostile", "greedy"])
-            await (await node.DeployAsync("counter", Sources.Counter, isDurable: false, tenant)).StartAsync();
+            await node.Client.ForTenant(tenant).SpawnAsync(TestNode.Source("input()", "script.py"));
+        await TestNode.Until(() => node.Services.Memory.Programs == 2);
         await node.DeployAsync("counter", Sources.Counter);
 
         int[] totals = await Task.WhenAll(
@@ -439,7 +440,7 @@ public sealed class TenantTests : IDisposable
     }
 
     [Fact]
-    public async Task In_memory_programs_are_rejected_when_the_node_is_full()
+    public async Task Unnamed_scripts_are_rejected_when_the_node_is_full()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
             options.Node.MaxActivePrograms = 2
@@ -448,9 +449,6 @@ public sealed class TenantTests : IDisposable
         await TestNode.Until(() => node.Services.Memory.Programs == 2);
 
         await Assert.ThrowsAsync<ProgramRejectedException>(() => node.SpawnAsync("pass"));
-        await Assert.ThrowsAsync<ProgramRejectedException>(async () =>
-            await (await node.DeployAsync("counter", Sources.Counter, isDurable: false)).StartAsync()
-        );
 
         await scripts[0].TerminateAsync();
         await TestNode.Until(() => node.Services.Memory.Programs == 1);

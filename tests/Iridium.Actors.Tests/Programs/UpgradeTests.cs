@@ -54,21 +54,20 @@ public sealed class UpgradeTests : IDisposable
             )
         );
 
-    [Theory, InlineData(true), InlineData(false)]
-    public async Task An_active_instance_keeps_its_state_through_a_deploy_and_a_rollback(bool isDurable)
+    [Fact]
+    public async Task An_active_instance_keeps_its_state_through_a_deploy_and_a_rollback()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle counter = await node.DeployAsync("counter", Counter(1), isDurable);
+        IProgramHandle counter = await node.DeployAsync("counter", Counter(1));
         await counter.Call("add", 5);
 
         Deployment second = await DeployAsync(node, Counter(2));
         Assert.Equal((2, 1L, 1L), (second.Version, second.Plan!.Tried, second.Plan.Instances));
-        if (isDurable)
-            Assert.EndsWith(
-                "Replayed 1 recent call: 1 different\n  counter  add(5)  5 -> 10",
-                second.Plan.ToText(),
-                StringComparison.Ordinal
-            );
+        Assert.EndsWith(
+            "Replayed 1 recent call: 1 different\n  counter  add(5)  5 -> 10",
+            second.Plan.ToText(),
+            StringComparison.Ordinal
+        );
         Assert.Equal(7, await counter.Call<int>("add", 1));
         Assert.False((await DeployAsync(node, Counter(2))).IsNew);
 

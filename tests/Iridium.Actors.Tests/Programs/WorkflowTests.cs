@@ -57,10 +57,10 @@ public sealed class WorkflowTests : IDisposable
     public void Dispose() => _store.Dispose();
 
     [Fact]
-    public async Task An_in_memory_workflow_is_approved_cancelled_or_expires()
+    public async Task A_workflow_is_approved_cancelled_or_expires()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, time: _time);
-        await node.DeployAsync("order", Order, isDurable: false);
+        await node.DeployAsync("order", Order);
         Dictionary<string, CallId> placed = [];
         foreach (string key in new[] { "approved", "cancelled", "expired" })
         {

@@ -53,12 +53,7 @@ internal sealed class RuntimeDriver
 
     public DrivenProgram Add(string name, string source, ProgramKind kind = ProgramKind.Service)
     {
-        var template = new Template
-        {
-            File = "program.py",
-            Kind = (int)kind,
-            IsDurable = true,
-        };
+        var template = new Template { File = "program.py", Kind = (int)kind };
         return Add(name, new ProgramVersion(template, DrivenHost.Compile(source)));
     }
 

@@ -91,7 +91,7 @@ internal sealed partial class StoryRunner
             $"{Name}.py",
             kind
         );
-        (template.Deployment, template.Version, template.IsDurable) = (Name, number, true);
+        (template.Deployment, template.Version) = (Name, number);
         return new ProgramVersion(template, script.Verified);
     }
 
@@ -300,11 +300,7 @@ internal sealed partial class StoryRunner
                 Calls: 20,
                 _driver.Now
             );
-            builder.Add(
-                context.Id,
-                context.Template.IsDurable,
-                (UpgradeTried)_tools.Handle(trial, CancellationToken.None)
-            );
+            builder.Add(context.Id, (UpgradeTried)_tools.Handle(trial, CancellationToken.None));
         }
         _plan = builder.Build().ToText();
         if (builder.Rejected > 0 && !forces)

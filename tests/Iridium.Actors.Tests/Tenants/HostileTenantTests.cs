@@ -74,23 +74,25 @@ public sealed class HostileTenantTests : IDisposable
     }
 
     [Fact]
-    public async Task In_memory_programs_cannot_fill_the_node_without_a_configured_limit()
+    public async Task Unnamed_scripts_cannot_fill_the_node_without_a_configured_limit()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
             options.Node.MemoryBudgetBytes = 16 << 20
         );
-        const string Source = "def hold(size):\n    global data\n    data = b'x' * size";
-        await node.DeployAsync("holder", Source, isDurable: false, tenant: Hostile);
-        IProgramHandle victim = await node.DeployAsync("holder", Source, isDurable: false, tenant: "victim");
+        ProgramSource holder = TestNode.Source("data = b'x' * 2_200_000\ninput()", "holder.py");
 
-        var full = await Assert.ThrowsAnyAsync<IridiumException>(async () =>
+        var full = await Assert.ThrowsAsync<ProgramRejectedException>(async () =>
         {
-            for (int key = 0; key < 5; key++)
-                await node.Client.ForTenant(Hostile).GetProgram("holder", $"{key}").Call("hold", 2_200_000);
+            for (int count = 0; count < 5; count++)
+            {
+                IProgramHandle script = await node.Client.ForTenant(Hostile).SpawnAsync(holder);
+                await TestNode.Until(script, described => described.Status != ProgramStatus.Running);
+            }
         });
 
         Assert.Contains("no room", full.Message);
-        await victim.Call("hold", 10);
+        IProgramHandle victim = await node.Client.ForTenant("victim").SpawnAsync(TestNode.Source("print(1)", "a.py"));
+        Assert.Equal("1\n", await victim.OutputAsync());
     }
 
     [Fact]
@@ -271,21 +273,23 @@ public sealed class HostileTenantTests : IDisposable
     }
 
     [Fact]
-    public async Task Small_in_memory_programs_cannot_take_all_places()
+    public async Task Small_unnamed_scripts_cannot_take_all_places()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
             options.Node.MaxActivePrograms = 8
         );
-        await node.DeployAsync("app", "pass", isDurable: false, tenant: Hostile);
-        IProgramHandle victim = await node.DeployAsync("app", "pass", isDurable: false, tenant: "victim");
 
-        await Assert.ThrowsAnyAsync<IridiumException>(async () =>
+        await Assert.ThrowsAsync<ProgramRejectedException>(async () =>
         {
-            for (int key = 0; key < 9; key++)
-                await node.Client.ForTenant(Hostile).GetProgram("app", $"{key}").StartAsync();
+            for (int count = 1; count <= 9; count++)
+            {
+                await node.Client.ForTenant(Hostile).SpawnAsync(TestNode.Source("input()", "waiter.py"));
+                await TestNode.Until(() => node.Services.Memory.Programs == count);
+            }
         });
 
-        await victim.StartAsync();
+        IProgramHandle victim = await node.Client.ForTenant("victim").SpawnAsync(TestNode.Source("print(1)", "a.py"));
+        Assert.Equal("1\n", await victim.OutputAsync());
     }
 
     [Fact]

@@ -146,18 +146,17 @@ public sealed class SecretTests : IDisposable
     public async Task A_program_that_has_stayed_in_a_shared_worker_cannot_use_a_secret()
     {
         await using TestNode node = await StartAsync(_key);
-        IProgramHandle app = await node.DeployIsolatedAsync(
-            "app",
-            Source,
+        IProgramHandle script = await node.SpawnIsolatedAsync(
+            $"{Source}\ntry: fetch(input())\nexcept PermissionError as error: print(error)",
             "acme",
-            TenantIsolation.Shared("pool"),
-            isDurable: false
+            TenantIsolation.Shared("pool")
         );
-        await app.StartAsync();
         await node.Tenants.SetIsolationAsync("acme", TenantIsolation.Dedicated);
         await SetAsync(node, "acme");
 
-        Assert.Contains("still runs in the shared worker", await FailureAsync(app, "PermissionError", "fetch", Url));
+        await script.WriteLineAsync(Url);
+
+        Assert.Contains("still runs in the shared worker", await script.OutputAsync());
         Assert.Empty(_server.Requests);
     }
 

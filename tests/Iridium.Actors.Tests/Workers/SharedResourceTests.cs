@@ -245,12 +245,8 @@ public sealed class SharedResourceTests
         await using TestNode node = await WorkerNode.StartAsync(options =>
             options.Isolation.Deadline = TimeSpan.FromSeconds(4)
         );
-        IProgramHandle busy = await node.DeployIsolatedAsync(
-            "busy",
-            "def work(): sum(range(500_000))",
-            isDurable: false
-        );
         IProgramHandle counter = await node.DeployIsolatedAsync("counter", Sources.Counter);
+        IProgramHandle busy = await node.SpawnIsolatedAsync("while input(): sum(range(500_000))");
         int keeps = 0;
         var kept = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         node.Tamper(
@@ -261,7 +257,7 @@ public sealed class SharedResourceTests
                     ? []
                     : WorkerNode.Encode(answer)
         );
-        await Task.WhenAll(busy.Call("work"), counter.Call("add", 0));
+        await counter.Call("add", 0);
         keeps = 1;
         Task<int> call = counter.Call<int>("add", 1);
         await kept.Task.WaitAsync(TestNode.Patience);
@@ -270,7 +266,7 @@ public sealed class SharedResourceTests
 
         using var trickle = new PeriodicTimer(TimeSpan.FromMilliseconds(500));
         while (!call.IsCompleted && await trickle.WaitForNextTickAsync())
-            await busy.Call("work");
+            await busy.WriteLineAsync("work");
         Assert.Equal(1, await call);
     }
 }

@@ -33,14 +33,30 @@ internal static class WorkerNode
         string name,
         string source,
         string tenant = Tenant,
-        TenantIsolation? isolation = null,
-        bool isDurable = true
+        TenantIsolation? isolation = null
     )
     {
         await node.Tenants.SetIsolationAsync(tenant, TenantIsolation.InProcess);
-        IProgramHandle program = await node.DeployAsync(name, source, isDurable, tenant);
+        IProgramHandle program = await node.DeployAsync(name, source, tenant);
         await node.Tenants.SetIsolationAsync(tenant, isolation ?? TenantIsolation.Dedicated);
         return program;
+    }
+
+    /// <summary>Spawns an unnamed script, which cannot leave its worker, and waits until it asks for input.</summary>
+    public static async Task<IProgramHandle> SpawnIsolatedAsync(
+        this TestNode node,
+        string source,
+        string tenant = Tenant,
+        TenantIsolation? isolation = null
+    )
+    {
+        IIridiumClient client = node.Client.ForTenant(tenant);
+        await node.Tenants.SetIsolationAsync(tenant, TenantIsolation.InProcess);
+        ProgramImage image = (await client.CompileAsync(TestNode.Source(source, "script.py"))).GetImage();
+        await node.Tenants.SetIsolationAsync(tenant, isolation ?? TenantIsolation.Dedicated);
+        IProgramHandle script = await client.SpawnAsync(image);
+        await TestNode.Until(script, described => described.Status == ProgramStatus.Waiting);
+        return script;
     }
 
     public static WorkerDescription? WorkerOf(this TestNode node, string owner = Tenant) =>

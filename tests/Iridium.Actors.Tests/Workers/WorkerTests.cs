@@ -18,13 +18,13 @@ public sealed class WorkerTests
         """;
 
     [Fact]
-    public async Task A_killed_worker_costs_its_callers_only_time_and_its_in_memory_programs_their_state()
+    public async Task A_killed_worker_costs_its_callers_only_time_and_its_unnamed_scripts_their_state()
     {
         await using TestNode node = await WorkerNode.StartAsync();
-        IProgramHandle cache = await node.DeployIsolatedAsync("cache", Sources.Counter, isDurable: false);
         IProgramHandle counter = await node.DeployIsolatedAsync("counter", Sources.Counter);
+        IProgramHandle script = await node.SpawnIsolatedAsync("input()");
         IProgramHandle idle = node.Client.ForTenant(WorkerNode.Tenant).GetProgram("counter", "idle");
-        await Task.WhenAll(cache.Call("add", 1), idle.Call("add", 7));
+        await idle.Call("add", 7);
         WorkerDescription first = node.WorkerOf()!;
         Assert.Equal((OperatingSystem.IsLinux(), 2), (first.IsConfined, first.Programs));
         await node.System.ActorSelection("/user/iridium/node/worker-1").ResolveOne(TestNode.Patience);
@@ -37,7 +37,7 @@ public sealed class WorkerTests
         await TestNode.Until(idle, program => program is { Node: null, NextWakeUp: null });
         Assert.Equal(8, await idle.Call<int>("add", 1));
         Assert.NotEqual(first.ProcessId, node.WorkerOf()!.ProcessId);
-        ProgramDescription lost = await TestNode.Until(cache, program => program.Status == ProgramStatus.Lost);
+        ProgramDescription lost = await TestNode.Until(script, program => program.Status == ProgramStatus.Lost);
         Assert.Contains("its worker has ended", lost.LastFailure!.Message, StringComparison.Ordinal);
         Assert.Contains(
             $"{first.ProcessId} of tenant guest has ended",
@@ -115,7 +115,7 @@ public sealed class WorkerTests
     public async Task Tenants_share_a_worker_only_by_name_and_the_least_recently_used_makes_room()
     {
         await using TestNode node = await WorkerNode.StartAsync(options => options.Isolation.MaxWorkers = 2);
-        IProgramHandle pinned = await node.DeployIsolatedAsync("cache", Sources.Counter, "pinned", isDurable: false);
+        IProgramHandle pinned = await node.SpawnIsolatedAsync("print(input())", "pinned");
         IProgramHandle alone = await node.DeployIsolatedAsync("counter", Sources.Counter, "alone");
         IProgramHandle one = await node.DeployIsolatedAsync(
             "counter",
@@ -129,7 +129,6 @@ public sealed class WorkerTests
             "two",
             TenantIsolation.Shared("free")
         );
-        await pinned.Call("add", 1);
         await alone.Call("add", 1);
         int evicted = node.WorkerOf("alone")!.ProcessId;
 
@@ -137,7 +136,8 @@ public sealed class WorkerTests
 
         Assert.Equal(2, node.WorkerOf("shared:free")!.Programs);
         await TestNode.Until(() => !WorkerNode.IsAlive(evicted));
-        Assert.Equal(2, await pinned.Call<int>("add", 1));
+        await pinned.WriteLineAsync("alive");
+        Assert.Equal("alive\n", await pinned.OutputAsync());
         await node.Tenants.SetIsolationAsync("one", TenantIsolation.InProcess);
         await TestNode.Until(() => node.WorkerOf("shared:free")!.Programs == 1);
         Assert.Equal(2, await one.Call<int>("add", 1));

@@ -1,22 +1,13 @@
 using System.Diagnostics;
 using System.Text.Json;
-using Akka.Actor;
-using Iridium.Actors;
 using Iridium.Palladium;
 using Jint;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
-using Orleans;
-using Orleans.Hosting;
 
 namespace Iridium.Benchmarks.Calls;
 
-/// <summary>The cost of calling a program's function, compared with a C# actor and an Orleans grain.</summary>
+/// <summary>The cost of calling a program's function, compared with JavaScript and a persistent actor.</summary>
 internal sealed class CallsBenchmark : IBenchmark
 {
-    private const int Sequential = 20_000;
-    private const int Programs = 1_000;
-    private const int CallsEach = 200;
     private const int Events = 5_000;
 
     public const string Counter = """
@@ -72,96 +63,16 @@ internal sealed class CallsBenchmark : IBenchmark
 
     public string Verb => "calls";
 
-    public string Summary => "calls beside actors, grains and JavaScript: --filter rule, add, remote or stored";
+    public string Summary => "calls beside JavaScript and persistent actors: --filter rule or stored";
 
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
         if (options.Wants("rule"))
             foreach (Figure figure in RunRule(options))
                 yield return figure;
-        if (options.Wants("add"))
-            foreach (Figure figure in RunAdd(options))
-                yield return figure;
-        if (options.Wants("remote"))
-            foreach (Figure figure in RunRemote(options))
-                yield return figure;
         if (options.Wants("stored"))
             foreach (Figure figure in Durable.DurableBenchmark.Calls(options))
                 yield return figure;
-    }
-
-    private static List<Figure> RunAdd(BenchmarkOptions options)
-    {
-        using IHost silo = new HostBuilder().UseOrleans(orleans => orleans.UseLocalhostClustering()).Start();
-        using var node = new BenchmarkNode(iridium => iridium.Store.Location = ":memory:");
-        ProgramSource script = new ProgramSource(Counter, "counter.py");
-        IEnumerable<int> numbers = Enumerable.Range(0, Programs);
-        node.Client.DeployAsync("counter", script, new DeployOptions { IsDurable = false }).Wait();
-        IProgramHandle[] programs = [.. numbers.Select(number => node.Start("counter", $"{number}"))];
-        IActorRef[] actors = [.. numbers.Select(_ => node.System.ActorOf(Props.Create(() => new Adder())))];
-        IAdderGrain[] grains =
-        [
-            .. numbers.Select(number =>
-                silo.Services.GetRequiredService<IGrainFactory>().GetGrain<IAdderGrain>(number)
-            ),
-        ];
-        List<Figure> figures =
-        [
-            .. Duel.Run(
-                $"add(5) to {Programs} at once",
-                "us",
-                options.Rounds,
-                () => TimeAll(programs, one => one.CallAsync<long>("add", [5])),
-                "1 x grain",
-                ("Akka.NET Ask", () => TimeAll(actors, one => one.Ask<long>(5L))),
-                ("Orleans grain", () => TimeAll(grains, one => one.Add(5)))
-            ),
-            .. Duel.Run(
-                "add(5), one after the other",
-                "us",
-                options.Rounds,
-                () => Time(Sequential, () => programs[0].CallAsync<long>("add", [5])),
-                "3 x Ask",
-                ("Akka.NET Ask", () => Time(Sequential, () => actors[0].Ask<long>(5L))),
-                ("Orleans grain", () => Time(Sequential, () => grains[0].Add(5)))
-            ),
-        ];
-        silo.StopAsync().Wait();
-        return figures;
-    }
-
-    private static List<Figure> RunRemote(BenchmarkOptions options)
-    {
-        // Named programs on two nodes need a store that both can open, even if they are not durable.
-        using var store = new Durable.BenchmarkStore();
-        using var node = new BenchmarkNode(iridium => iridium.Store.Location = store.Location);
-        using var other = new BenchmarkNode(
-            iridium => (iridium.Node.Alias, iridium.Store.Location) = ("other", store.Location),
-            node
-        );
-        node.Client.DeployAsync(
-                "counter",
-                new ProgramSource(Counter, "counter.py"),
-                new DeployOptions { IsDurable = false }
-            )
-            .Wait();
-        IProgramHandle far = node.Start("counter", "far", node: "other");
-        other.System.ActorOf(Props.Create(() => new Adder()), "adder");
-        IActorRef farActor = node
-            .System.ActorSelection($"{other.Address}/user/adder")
-            .ResolveOne(TimeSpan.FromMinutes(1))
-            .Result;
-        return
-        [
-            .. Duel.Run(
-                "add(5) on another node",
-                "us",
-                options.Rounds,
-                () => Time(Sequential / 4, () => far.CallAsync<long>("add", [5])),
-                "1.5 x Ask",
-                ("Akka.NET Ask", () => Time(Sequential / 4, () => farActor.Ask<long>(5L)))
-            ),
-        ];
     }
 
     private static IEnumerable<Figure> RunRule(BenchmarkOptions options)
@@ -211,27 +122,5 @@ internal sealed class CallsBenchmark : IBenchmark
                 await call().ConfigureAwait(false);
             return Stopwatch.GetElapsedTime(start).TotalMicroseconds / count;
         }
-    }
-
-    private static double TimeAll<T>(T[] all, Func<T, Task<long>> call)
-    {
-        long start = Stopwatch.GetTimestamp();
-        Task.WhenAll(
-                all.Select(async one =>
-                {
-                    for (int index = 0; index < CallsEach; index++)
-                        await call(one).ConfigureAwait(false);
-                })
-            )
-            .Wait();
-        return Stopwatch.GetElapsedTime(start).TotalMicroseconds / (all.Length * CallsEach);
-    }
-
-    /// <summary>The counter as a C# actor.</summary>
-    private sealed class Adder : ReceiveActor
-    {
-        private long _total;
-
-        public Adder() => Receive<long>(number => Sender.Tell(_total += number));
     }
 }

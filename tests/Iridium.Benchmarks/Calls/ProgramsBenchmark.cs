@@ -58,7 +58,7 @@ internal sealed class ProgramsBenchmark : IBenchmark
     private static void Prepare(BenchmarkNode node)
     {
         var script = new ProgramSource("def add(number): return number + 1", "adder.py");
-        node.Client.DeployAsync("adder", script, new DeployOptions { IsDurable = false }).Wait();
+        node.Client.DeployAsync("adder", script).Wait();
         Start(node, 0, First);
     }
 

@@ -106,10 +106,8 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
         );
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task The_page_of_a_program_shows_the_local_variables_of_each_waiting_task(bool isDurable)
+    [Fact]
+    public async Task The_page_of_a_program_shows_the_local_variables_of_each_waiting_task()
     {
         const string Source = """
             import asyncio
@@ -119,19 +117,15 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
                 asyncio.current_task().set_name("same")
                 await _wait([item])
             """;
-        string name = isDurable ? "stored" : "memory";
-        await host.Acme.DeployAsync(
-            name,
-            new ProgramSource(Source, "locals.py"),
-            new DeployOptions { IsDurable = isDurable }
-        );
-        IProgramHandle program = host.Acme.GetProgram(name);
+        const string Name = "stored";
+        await host.Acme.DeployAsync(Name, new ProgramSource(Source, "locals.py"));
+        IProgramHandle program = host.Acme.GetProgram(Name);
         foreach (string item in (string[])["tea", "jam"])
             await program.SendAsync("place", [item]);
         await program.QueryAsync<int>("1");
         long fuel = (await program.DescribeAsync()).Fuel;
 
-        string link = LinksOf(await LoadProgramAsync(name))[1];
+        string link = LinksOf(await LoadProgramAsync(Name))[1];
         string locals = await GetAsync(link);
         Assert.Matches(@"(?s)>lines<.*\['jam'\].*>item in place\(\)<.*'jam'", WebUtility.HtmlDecode(locals));
         Assert.Contains("'jam'", WebUtility.HtmlDecode(await GetAsync(LinksOf(locals)[0])));

@@ -129,6 +129,7 @@ public sealed class IridiumCommandTests
     [InlineData("--joni 1.2.3.4:5", "`--joni` is not an option", "did you mean --join?")]
     [InlineData("-x", "`-x` is not an option", "iridium --help")]
     [InlineData("--fuel 100 a.py", "`--fuel` is not an option here", "iridium run --fuel")]
+    [InlineData("deploy a.py --in-memory", "every deployment is durable", "remove the option")]
     [InlineData("test --tb=short", "`--tb` is not an option", "iridium test --help")]
     [InlineData("check a.py --strict", "`--strict` is not an option", "iridium check --help")]
     [InlineData("test -k (a", "`(a` is not a valid test filter", "and not")]

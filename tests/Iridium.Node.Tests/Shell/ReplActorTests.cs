@@ -139,7 +139,7 @@ public sealed class ReplActorTests
         await using var node = new ShellNode();
         int at = await node.Type("!start error.py --name cart", "KeyError: 'key'");
         at = await node.Type("!start counter.py --name cart", "Deployed cart version 1\nStarted cart.", at);
-        at = await node.Type("!start alarm.py --name cart --memory", "which an upgrade cannot change", at);
+        at = await node.Type("!start alarm.py --name cart --memory", "Every service is durable. Remove --memory.", at);
         foreach (string key in (string[])["ada", "3"])
             await node.Client.GetProgram("cart", key).CallAsync<int>("add", [1]);
         at = await node.Type("!attach cart/ada", "cart/ada | now 1", at);

@@ -212,15 +212,7 @@ public sealed class SessionTests
                         isNew
                     ),
                     ShellRequest.Start start => new ShellReply.Started(
-                        new Deployment(
-                            "default",
-                            start.Name,
-                            1,
-                            "till.py",
-                            ProgramKind.Service,
-                            start.Options.IsDurable ?? true,
-                            Noon
-                        )
+                        new Deployment("default", start.Name, 1, "till.py", ProgramKind.Service, Noon)
                         {
                             IsNew = isNew,
                         },
@@ -240,15 +232,13 @@ public sealed class SessionTests
             "!spawn till.py --name shop",
             "!start hello.iasm",
             "!spawn till.py --durable",
-            "!start till.py --name shop --memory"
+            "!start till.py --name shop"
         );
         transcript.Fire(SessionTimer.OutputBatch);
         isNew = false;
         Expect(
             "named",
-            transcript
-                .Type("!spawn till.py --durable", "!start till.py --name shop --memory")
-                .Fire(SessionTimer.OutputBatch)
+            transcript.Type("!spawn till.py --durable", "!start till.py --name shop").Fire(SessionTimer.OutputBatch)
         );
     }
 

@@ -14,7 +14,7 @@ public sealed class LineCompletionTests
         await node.Type("!start_cluster", "Started cluster server!");
         await node.Type("!spawn sum.py --durable --name sum", "Spawned sum");
         await node.Type("!send sum 3", "sum | 3");
-        await node.Type("!start counter.py --memory", "Started counter in memory");
+        await node.Type("!start counter.py", "Started counter.");
         await node.Type("!spawn hello.iasm", "hello.iasm finished");
         await node.Type("!spawn forever.iasm", "Spawned node1/2");
         var sessions = new Sessions(node.System, node.Client, node.Cluster)

@@ -35,7 +35,6 @@ internal abstract partial class Workload(Simulation world, Clients clients)
             new QuotaWorkload(world, clients),
             new JobWorkload(world, clients),
             new SilentFailureWorkload(world, clients),
-            new InMemoryWorkload(world, clients),
             new ApprovalWorkload(world, clients),
             new CancellationWorkload(world, clients),
             new MutexWorkload(world, clients),

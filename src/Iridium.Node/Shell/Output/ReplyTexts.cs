@@ -164,8 +164,7 @@ internal static partial class ReplyTexts
                 : Plain(Invariant($"{name} version {deployment.Version} is already deployed.")),
             .. Plain(
                 started.IsNew
-                    ? $"Started {name}{(deployment.IsDurable ? "" : " in memory")}. "
-                        + $"Call its functions with: iridium call {name} <function> <argument>..."
+                    ? $"Started {name}. Call its functions with: iridium call {name} <function> <argument>..."
                     : $"{name} is already running."
             ),
         ];

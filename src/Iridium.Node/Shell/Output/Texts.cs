@@ -119,9 +119,6 @@ internal static class Texts
             Actors.JoinFailure.NoEndpoint => "This node was started without a cluster endpoint.",
             Actors.JoinFailure.Leaving => $"{detail} is leaving its cluster.",
             Actors.JoinFailure.Busy => "This node is already joining a cluster.",
-            Actors.JoinFailure.InMemoryServices =>
-                "This node runs in-memory services, whose names the cluster may already use. "
-                    + "Delete them with !kill first.",
             Actors.JoinFailure.StoreInUse => $"This node's store is in use by {detail}, which could not be joined. "
                 + "Stop that node's cluster, or start this node with another --store.",
             _ => $"Unknown reason {reason:D}: {detail}",

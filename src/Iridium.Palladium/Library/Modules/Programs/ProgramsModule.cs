@@ -53,7 +53,7 @@ internal static class ProgramsModule
             """
         def find(name: str, /) -> Any:
             """Returns a reference to a program such as `"cart/ada"`, or `None` if it does not exist or has ended."""
-        def start(module: _Module, name: str = "", on: str = "", durable: bool = True) -> _Module:
+        def start(module: _Module, name: str = "", on: str = "") -> _Module:
             """Starts an imported module as a separate program, waits for its top-level code, and returns a reference.
 
             Without a `name`, one is generated. `on` is the alias of its preferred node. The program is upgraded with
