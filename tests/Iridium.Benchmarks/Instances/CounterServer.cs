@@ -5,6 +5,7 @@ using Akka.Cluster.Hosting;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
 using Iridium.Actors;
+using Iridium.AspNetCore;
 using Iridium.Benchmarks.Calls;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -18,6 +19,9 @@ namespace Iridium.Benchmarks.Instances;
 /// <summary>The settings of a <see cref="CounterServer"/> that differ from Iridium's defaults.</summary>
 internal sealed record ServerSettings(string Store, string Alias = "node1")
 {
+    /// <summary>The tenant that owns the programs, and to which the callers' token is bound.</summary>
+    public string Tenant { get; init; } = ProgramId.DefaultTenant;
+
     /// <summary>Null for the <see cref="BenchmarkIsolation"/>.</summary>
     public string? Isolation { get; init; }
 
@@ -33,7 +37,8 @@ internal sealed record ServerSettings(string Store, string Alias = "node1")
 internal sealed record ServerStatus(long Transactions);
 
 /// <summary>
-/// A node in a process of its own, which serves counters at the same URL as Restate. It stops when its input is closed.
+/// A node in a process of its own, which serves Iridium's HTTP API to callers with a token. Its other routes only
+/// prepare and observe the benchmarks. It stops when its input is closed.
 /// </summary>
 internal static class CounterServer
 {
@@ -48,12 +53,11 @@ internal static class CounterServer
     {
         using MeterListener listener = CountTransactions();
         using var active = new ActivePrograms();
-        await using WebApplication app = Build(JsonSerializer.Deserialize<ServerSettings>(json)!);
-        var client = app.Services.GetRequiredService<IIridiumClient>();
+        ServerSettings settings = JsonSerializer.Deserialize<ServerSettings>(json)!;
+        await using WebApplication app = Build(settings);
+        IIridiumClient client = app.Services.GetRequiredService<IIridiumClient>().ForTenant(settings.Tenant);
         var cluster = app.Services.GetRequiredService<IIridiumCluster>();
-        app.MapPost("/counter/{key}/add", (string key, [Microsoft.AspNetCore.Mvc.FromBody] long number) =>
-            client.GetProgram("counter", key).CallAsync<long>("add", [number])
-        );
+        app.MapIridiumApi();
         app.MapPost("/counter/{key}/start", async (string key, string node) =>
         {
             IProgramHandle program = client.GetProgram("counter", key);
@@ -72,7 +76,10 @@ internal static class CounterServer
         );
         await app.StartAsync();
         await cluster.WaitUntilReadyAsync();
-        Console.WriteLine($"{Ready}{app.Urls.Single()}");
+        IssuedToken token = await app
+            .Services.GetRequiredService<IIridiumTokens>()
+            .CreateAsync(settings.Alias, IridiumRoles.Call, settings.Tenant);
+        Console.WriteLine($"{Ready}{app.Urls.Single()} {token.Secret}");
         await Task.Factory.StartNew(Console.In.ReadToEnd, TaskCreationOptions.LongRunning);
         await app.StopAsync();
         return 0;
@@ -92,9 +99,14 @@ internal static class CounterServer
             {
                 (options.Store.Location, options.Node.Alias) = (settings.Store, settings.Alias);
                 options.Isolation.Default = settings.Isolation!;
+                // The limits are still checked, but no round reaches them.
+                options.Limits.MaxProgramsPerTenant = 100_000_000;
+                options.Limits.MaxStoredBytesPerTenant = 1L << 40;
                 options.Node.PassivateAfter = settings.PassivateAfter ?? options.Node.PassivateAfter;
             })
             .AddHostFunctions(WorkflowsBenchmark.AddFunctions);
+        builder.Services.AddAuthentication().AddIridiumTokens();
+        builder.Services.Configure<IridiumApiOptions>(api => api.RequireAuthentication = true);
         builder.Services.AddAkka("bench", akka =>
         {
             akka.ConfigureLoggers(loggers =>

@@ -58,11 +58,15 @@ internal abstract class CounterService : IDisposable
         }
     }
 
-    public async Task<long> AddAsync(string key)
+    /// <param name="hasIdempotencyKey">Whether the call gets a new idempotency key.</param>
+    public async Task<long> AddAsync(string key, bool hasIdempotencyKey = false)
     {
         (string path, byte[] json) = AddRequest(key);
         using var body = new ByteArrayContent(json) { Headers = { ContentType = Json } };
-        using HttpResponseMessage response = await Http.PostAsync(path, body);
+        using var request = new HttpRequestMessage(HttpMethod.Post, path) { Content = body };
+        if (hasIdempotencyKey)
+            request.Headers.Add("Idempotency-Key", $"{Guid.NewGuid()}");
+        using HttpResponseMessage response = await Http.SendAsync(request);
         string text = await response.Content.ReadAsStringAsync();
         return response.IsSuccessStatusCode
             ? long.Parse(text)
@@ -79,11 +83,16 @@ internal abstract class CounterService : IDisposable
 
     /// <summary>Calls existing counters in turn, until either limit is reached.</summary>
     /// <param name="pick">Maps the number of a call to the number of a counter.</param>
-    public Load Call(int clients, int count, Func<int, int> pick, TimeSpan? duration = null) =>
-        Run(clients, count, duration, async call =>
+    public Load Call(
+        int clients,
+        int count,
+        Func<int, int> pick,
+        TimeSpan? duration = null,
+        bool hasIdempotencyKeys = false
+    ) => Run(clients, count, duration, async call =>
         {
             string key = Key(pick(call));
-            if (await AddAsync(key) < 2)
+            if (await AddAsync(key, hasIdempotencyKeys) < 2)
                 throw new InvalidOperationException($"The counter {key} has lost its state.");
         });
 
@@ -98,8 +107,7 @@ internal abstract class CounterService : IDisposable
         }
     }
 
-    protected virtual (string Path, byte[] Body) AddRequest(string key) =>
-        (IsWorkflow ? $"/workflow/{key}/run" : $"/counter/{key}/add", "1"u8.ToArray());
+    protected abstract (string Path, byte[] Body) AddRequest(string key);
 
     private Load Run(int clients, int count, TimeSpan? duration, Func<int, Task> call)
     {

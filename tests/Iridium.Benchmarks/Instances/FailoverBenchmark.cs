@@ -62,7 +62,7 @@ internal sealed class FailoverBenchmark : IBenchmark
 
             long start = Stopwatch.GetTimestamp();
             nodes[victim].Kill();
-            long[] totals = Task.WhenAll(keys.Select(caller.AddAsync)).Result;
+            long[] totals = Task.WhenAll(keys.Select(key => caller.AddAsync(key))).Result;
             return totals.All(total => total == 2)
                 ? Stopwatch.GetElapsedTime(start).TotalSeconds
                 : throw new InvalidOperationException(

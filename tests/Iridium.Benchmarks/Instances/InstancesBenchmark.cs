@@ -4,7 +4,7 @@ using Iridium.Benchmarks.Durable;
 namespace Iridium.Benchmarks.Instances;
 
 /// <summary>
-/// Durable counters over HTTP on one node with default settings, beside Restate if it runs under
+/// A tenant's durable counters, called with a token through the HTTP API of one node, beside Restate if it runs under
 /// <c>scripts/restate</c>.
 /// </summary>
 internal sealed class InstancesBenchmark : IBenchmark
@@ -14,12 +14,12 @@ internal sealed class InstancesBenchmark : IBenchmark
     public string Verb => "instances";
 
     public string Summary =>
-        "new instances and durable calls over HTTP; beside Restate under scripts/restate: --filter new, calls or one";
+        "new instances and calls over HTTP; beside Restate under scripts/restate: --filter new, calls, keyed or one";
 
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
         using var store = new BenchmarkStore();
-        using var iridium = new IridiumService(new ServerSettings(store.Location));
+        using var iridium = new IridiumService(new ServerSettings(store.Location) { Tenant = IridiumService.Customer });
         using RestateService? restate = RestateService.TryStart();
         iridium.Deploy();
         iridium.Create(CounterService.Clients, Keys);
@@ -38,6 +38,9 @@ internal sealed class InstancesBenchmark : IBenchmark
                 : isInProcess ? "12 x"
                 : "10 x",
                 service => service.Call(CounterService.Clients, int.MaxValue, call => call % Keys, round)
+            ),
+            ("keyed", "calls with idempotency keys", "8 x", service =>
+                service.Call(CounterService.Clients, int.MaxValue, call => call % Keys, round, hasIdempotencyKeys: true)
             ),
             ("one", "calls of one client", "7 x", service => service.Call(1, int.MaxValue, _ => 0, round / 4)),
             ("new", "new instances", isInProcess ? "3 x" : "2.5 x", service =>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Text.Json;
 using Iridium.Actors;
@@ -8,6 +9,9 @@ namespace Iridium.Benchmarks.Instances;
 /// <summary>Starts a <see cref="CounterServer"/>, and waits until it is ready.</summary>
 internal sealed class IridiumService : CounterService
 {
+    /// <summary>The tenant of the benchmarks beside Restate. The default tenant has fewer limits to check.</summary>
+    public const string Customer = "acme";
+
     private readonly Process _process;
 
     public IridiumService(ServerSettings settings)
@@ -30,7 +34,9 @@ internal sealed class IridiumService : CounterService
                 ?? throw new InvalidOperationException("The node exited before it was ready.");
         } while (!line.StartsWith(CounterServer.Ready, StringComparison.Ordinal));
         SecondsToReady = Stopwatch.GetElapsedTime(start).TotalSeconds;
-        (Http.BaseAddress, Http.Timeout) = (new Uri(line[CounterServer.Ready.Length..]), TimeSpan.FromMinutes(2));
+        string[] addressAndToken = line[CounterServer.Ready.Length..].Split(' ');
+        (Http.BaseAddress, Http.Timeout) = (new Uri(addressAndToken[0]), TimeSpan.FromMinutes(2));
+        Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", addressAndToken[1]);
         _process.StandardOutput.BaseStream.CopyToAsync(Stream.Null);
 
         // Like a readiness probe. It keeps the start of Kestrel and of this process's HttpClient out of the first call.
@@ -69,4 +75,7 @@ internal sealed class IridiumService : CounterService
         using HttpResponseMessage response = Http.PostAsync(path, content).Result;
         return response.EnsureSuccessStatusCode().Content.ReadAsStringAsync().Result;
     }
+
+    protected override (string Path, byte[] Body) AddRequest(string key) =>
+        (IsWorkflow ? $"/api/call/workflow/{key}/run" : $"/api/call/counter/{key}/add", "[1]"u8.ToArray());
 }

@@ -54,6 +54,9 @@ internal sealed class RestateService : CounterService
         _folder.Delete(recursive: true);
     }
 
+    protected override (string Path, byte[] Body) AddRequest(string key) =>
+        (IsWorkflow ? $"/workflow/{key}/run" : $"/counter/{key}/add", "1"u8.ToArray());
+
     private void Start(string modules)
     {
         // Both log several lines for each call by default, and Iridium logs none.

@@ -53,9 +53,6 @@ internal sealed class WorkflowsBenchmark : IBenchmark
         IProgramHandle one = client.GetProgram("workflow", "one");
         int waiting = 0;
         app.MapPost("/workflow/deploy", () => client.DeployAsync("workflow", new ProgramSource(Source, "workflow.py")));
-        app.MapPost("/workflow/{key}/run", (string key, [Microsoft.AspNetCore.Mvc.FromBody] long number) =>
-            client.GetProgram("workflow", key).CallAsync<long>("run", [number])
-        );
         app.MapPost("/workflow/gather", () => MedianAsync(1, () => one.CallAsync<object?>("fan_out", [])));
         app.MapPost("/workflow/call", () => MedianAsync(2000, () => one.CallAsync<object?>("add", [])));
         app.MapPost("/workflow/query", () => MedianAsync(2000, () => one.QueryAsync<string>("status")));
@@ -88,6 +85,7 @@ internal sealed class WorkflowsBenchmark : IBenchmark
         using var iridium = new IridiumService(
             new ServerSettings(store.Location)
             {
+                Tenant = IridiumService.Customer,
                 PassivateAfter = isWaiting || isPending ? TimeSpan.FromSeconds(1) : null,
                 // The heap of one process then has everything that a workflow could leave behind.
                 Isolation = isWaiting ? $"{TenantIsolation.InProcess}" : null,
