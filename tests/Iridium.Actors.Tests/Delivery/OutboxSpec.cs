@@ -1,24 +1,30 @@
 using Akka.Actor;
 using Akka.TestKit;
+using Akka.TestKit.Configs;
 using Akka.TestKit.Xunit2;
 using Iridium.Actors.Cluster;
 using Iridium.Actors.Delivery;
 using Iridium.Actors.Protocol;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Delivery;
 
-/// <summary>What an outbox transmits. The test actor stands in for the program.</summary>
+/// <summary>What an outbox transmits, in virtual time. The test actor stands in for the program.</summary>
 public sealed class OutboxSpec : TestKit
 {
+    private const int StepMilliseconds = 25;
+
+    private readonly FakeTimeProvider _time = new();
     private readonly Outbox _outbox;
     private readonly ActorSelection _actor;
     private readonly Routes _routes;
 
     public OutboxSpec()
+        : base(TestConfigs.TestSchedulerConfig)
     {
         var membership = new Membership(Sys, new NodeOptions { Alias = "a" }, []);
         _routes = new Routes(Sys, membership, _ => TestActor) { Entities = TestActor, LocalEntities = TestActor };
-        _outbox = new Outbox(node: 1, actors: 1, NodeEnvironment.Default);
+        _outbox = new Outbox(node: 1, actors: 1, new NodeEnvironment(_time, Random.Shared));
         _outbox.Start(Sys, _routes, membership);
         _actor = Sys.ActorSelection("/user/outbox-0");
     }
@@ -55,23 +61,22 @@ public sealed class OutboxSpec : TestKit
 
         List<Request> sent = await ReceiveUpToAsync(Submit("after"));
 
-        // A slow machine may add a round for a timeout, but not one for each caller.
-        Assert.InRange(sent.Max(request => request.Attempt), 1, 10);
+        // A call without a key is sent once more, to say that nobody waits for its result.
+        Assert.Equal(key is null ? 2 : 1, sent.Max(request => request.Attempt));
     }
 
-    [Trait("Category", "Long")]
     [Fact]
     public async Task A_request_without_a_reply_is_repeated_less_and_less_often()
     {
-        long began = Environment.TickCount64;
         Submit(null);
 
-        await FishForMessageAsync<Request>(request => request.Attempt == 3, TestNode.Patience);
+        List<int> waits = [];
+        for (int attempt = 1; attempt <= 5; attempt++)
+            waits.Add((await AdvanceUntilSentAsync()).Milliseconds);
 
-        Assert.InRange(Environment.TickCount64 - began, 1000 + 2000, long.MaxValue);
+        Assert.Equal([0, 1000, 2000, 4000, 4000], waits);
     }
 
-    [Trait("Category", "Long")]
     [Fact]
     public async Task A_request_that_the_shard_region_keeps_losing_goes_to_an_entity_on_this_node()
     {
@@ -80,7 +85,7 @@ public sealed class OutboxSpec : TestKit
         PendingRequest call = Submit(null);
         await region.ExpectMsgAsync<Request>(TestNode.Patience);
 
-        Request bypassing = await ExpectMsgAsync<Request>(TestNode.Patience);
+        (Request bypassing, _) = await AdvanceUntilSentAsync();
         _actor.Tell(bypassing.ReplyWith(new Returned([1])));
 
         Assert.IsType<Returned>(await call.Response.WaitAsync(TestNode.Patience));
@@ -93,7 +98,8 @@ public sealed class OutboxSpec : TestKit
         Request sent = await ExpectMsgAsync<Request>(TestNode.Patience);
         _actor.Tell(sent.ReplyWith(new Accepted()));
         _actor.Tell(new Deactivated(call.Program));
-        Request reminder = await FishForMessageAsync<Request>(request => request.Body is GetResult, TestNode.Patience);
+        (Request reminder, _) = await AdvanceUntilSentAsync();
+        Assert.IsType<GetResult>(reminder.Body);
 
         _actor.Tell(reminder.ReplyWith(new Failed(FailureKind.CallNotFound, "There is no such call.")));
 
@@ -104,13 +110,18 @@ public sealed class OutboxSpec : TestKit
     [Fact]
     public async Task A_request_that_is_sent_back_again_and_again_backs_off()
     {
-        long began = Environment.TickCount64;
         Submit(null);
 
-        for (int attempt = 1; attempt <= 9; attempt++)
-            _actor.Tell((await ExpectMsgAsync<Request>(TestNode.Patience)).ReplyWith(new Resend()));
+        List<int> waits = [];
+        for (int attempt = 1; attempt <= 10; attempt++)
+        {
+            (Request request, int milliseconds) = await AdvanceUntilSentAsync();
+            waits.Add(milliseconds);
+            _actor.Tell(request.ReplyWith(new Resend()));
+        }
 
-        Assert.InRange(Environment.TickCount64 - began, 20 + 40 + 80 + 160 + 320, long.MaxValue);
+        // The pauses double from 20 ms to at most 500 ms, and each ends with a tick.
+        Assert.Equal([0, 0, 0, 0, 25, 50, 100, 175, 325, 500], waits);
     }
 
     private PendingRequest Submit(string? key, string function = "add") =>
@@ -120,6 +131,25 @@ public sealed class OutboxSpec : TestKit
                 new Invoke(function, [], CallMode.Call) { IdempotencyKey = key }
             )
         );
+
+    /// <summary>Returns the next request, and the virtual time that has passed until it was sent.</summary>
+    private async Task<(Request Request, int Milliseconds)> AdvanceUntilSentAsync()
+    {
+        var step = TimeSpan.FromMilliseconds(StepMilliseconds);
+        for (int waited = 0; waited < 60_000; waited += StepMilliseconds)
+        {
+            // The outbox answers this only after everything that is in its mailbox.
+            _actor.Tell(new Identify(0), TestActor);
+            if (await ExpectMsgAsync<object>(TestNode.Patience) is Request request)
+            {
+                await ExpectMsgAsync<ActorIdentity>(TestNode.Patience);
+                return (request, waited);
+            }
+            _time.Advance(step);
+            ((TestScheduler)Sys.Scheduler).Advance(step);
+        }
+        throw new TimeoutException("The outbox has sent nothing in a minute of virtual time.");
+    }
 
     private async Task<List<Request>> ReceiveUpToAsync(PendingRequest last)
     {

@@ -22,11 +22,14 @@ internal sealed class RetryShop : IAsyncDisposable
 
     public Action<IridiumOptions>? Configure { get; set; }
 
+    /// <summary>The node's clock; null for the system's.</summary>
+    public TimeProvider? Time { get; set; }
+
     /// <summary>The node's connection to its store, if a test intercepts it.</summary>
     public FaultyStore? Faults { get; set; }
 
     public async Task StartAsync() =>
-        Node = await TestNode.StartAsync(_store.Location, configure: Configure, build: iridium =>
+        Node = await TestNode.StartAsync(_store.Location, configure: Configure, time: Time, build: iridium =>
         {
             iridium.AddHostFunctions(AddFunctions);
             Faults?.Install(iridium, _store.Location);

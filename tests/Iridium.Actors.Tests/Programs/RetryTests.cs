@@ -1,6 +1,7 @@
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Palladium;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Programs;
 
@@ -719,7 +720,6 @@ public sealed class RetryTests : IAsyncLifetime
         Assert.Equal("did post", await _shop.ResultAsync<string>(call));
     }
 
-    [Trait("Category", "Long")]
     [Fact]
     public async Task A_timer_that_the_failed_attempt_has_cancelled_does_not_fire()
     {
@@ -728,20 +728,21 @@ public sealed class RetryTests : IAsyncLifetime
             def arm():
                 global timer
                 timer = send(instance("mail").note, "expired", after=3)
-                return time.time() + 3
             async def place():
                 assert timer.cancel()
                 raise KeyError("sku")  # bug
                 await call(instance("mail").note, "placed")
             """;
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        _shop.Time = time;
         await _shop.StartAsync();
         await _shop.DeployAsync("mail", Header + "def note(text): log.append(text)");
         await _shop.DeployAsync("order", Header + Source);
-        double due = await Order.Call<double>("arm");
+        await Order.Call("arm");
         CallId call = await Order.SendAsync("place", []);
         await UntilFailedAsync();
         await FixAsync(Source);
-        await TestNode.Until(() => DateTimeOffset.UtcNow > DateTimeOffset.UnixEpoch.AddSeconds(due));
+        time.Advance(TimeSpan.FromSeconds(4));
 
         await Order.RetryAsync();
 

@@ -63,8 +63,12 @@ public sealed class CallLimitTests
     [Fact]
     public void A_sleep_takes_its_time_unless_the_call_does_not_have_it()
     {
-        Assert.Equal("Time", Assert.Throws<LimitException>(() => _program.Call("nap", 1e9)).Limit);
-        Assert.True(_program.Call<double>("nap", 0.05) >= 0.049);
+        PythonProgram program = PythonScript
+            .Compile(Source, host: new HostFunctions().Add("ticket", () => 0))
+            .Start(new Limits(), new PythonHost { Time = new SkippingTime() });
+
+        Assert.Equal("Time", Assert.Throws<LimitException>(() => program.Call("nap", 1e9)).Limit);
+        Assert.Equal(0.5, program.Call<double>("nap", 0.5), precision: 6);
     }
 
     [Fact]
@@ -104,5 +108,23 @@ public sealed class CallLimitTests
             .Start(new Limits { Fuel = 100_000 });
         Assert.Throws<LimitException>(() => program.Call<object>("outer"));
         Assert.Equal("0.33333", program.Call<string>("third"));
+    }
+
+    /// <summary>A clock that stands still, except that it skips to each timer as soon as that is set.</summary>
+    private sealed class SkippingTime : TimeProvider
+    {
+        private long _ticks;
+
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override long GetTimestamp() => Interlocked.Read(ref _ticks);
+
+        public override DateTimeOffset GetUtcNow() => DateTimeOffset.UnixEpoch.AddTicks(GetTimestamp());
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            Interlocked.Add(ref _ticks, dueTime.Ticks);
+            return base.CreateTimer(callback, state, TimeSpan.Zero, period);
+        }
     }
 }
