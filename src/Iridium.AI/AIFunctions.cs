@@ -34,7 +34,7 @@ public static class AIFunctions
                 nameof(function)
             );
         }
-        (string Key, HostParameter Parameter)[] declared = [.. ParametersOf(function.JsonSchema)];
+        (string Key, HostParameter Parameter)[] declared = [.. ParametersOf(function)];
         HostParameter[] parameters = Array.ConvertAll(declared, one => one.Parameter);
         return host.Add(
             new HostFunction(
@@ -45,6 +45,7 @@ public static class AIFunctions
                 Call
             )
             {
+                FormerNames = [.. FormerNamesOf(function).Select(name => ToIdentifier(name, [])).Distinct()],
                 Description = function.Description,
                 IsAwaitedInCoroutines = true,
             }
@@ -73,6 +74,17 @@ public static class AIFunctions
             },
         };
 
+    internal static string[] FormerNamesOf(AIFunction function) =>
+        Naming.FormerNamesOf(function.UnderlyingMethod, function.Name);
+
+    /// <summary>Returns the current name for each former name of a parameter.</summary>
+    internal static Dictionary<string, string> FormerParameterNamesOf(AIFunction function) =>
+        (
+            from parameter in function.UnderlyingMethod?.GetParameters() ?? []
+            from former in FormerNameAttribute.Of(parameter)
+            select (former, parameter.Name!)
+        ).ToDictionary();
+
     /// <summary>Returns a Python identifier for any name, and adds it to those that are taken.</summary>
     private static string ToIdentifier(string name, HashSet<string> taken)
     {
@@ -85,8 +97,10 @@ public static class AIFunctions
         return identifier;
     }
 
-    private static IEnumerable<(string Key, HostParameter Parameter)> ParametersOf(JsonElement schema)
+    private static IEnumerable<(string Key, HostParameter Parameter)> ParametersOf(AIFunction function)
     {
+        JsonElement schema = function.JsonSchema;
+        ILookup<string, string> former = FormerParameterNamesOf(function).ToLookup(one => one.Value, one => one.Key);
         if (
             schema.ValueKind != JsonValueKind.Object
             || !schema.TryGetProperty("properties", out JsonElement properties)
@@ -104,6 +118,7 @@ public static class AIFunctions
                 property.Name,
                 new HostParameter(ToIdentifier(property.Name, taken), ClrTypeOf(property.Value), isRequired, NotGiven)
                 {
+                    FormerNames = [.. former[property.Name].Select(name => ToIdentifier(name, []))],
                     StubType = TypeOf(property.Value),
                 }
             );

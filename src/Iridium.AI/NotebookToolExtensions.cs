@@ -87,6 +87,8 @@ public static class NotebookToolExtensions
         {
             Description = function.Description,
             ParameterSchema = function.JsonSchema,
+            FormerNames = AIFunctions.FormerNamesOf(function),
+            FormerParameterNames = AIFunctions.FormerParameterNamesOf(function),
             ResultSchema = function.ReturnJsonSchema ?? default,
             RequiresApproval = function.GetService<ApprovalRequiredAIFunction>() is not null,
             RequiresApprovalWhen = options?.RequiresApproval is { } selects

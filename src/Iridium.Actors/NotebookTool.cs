@@ -1,10 +1,13 @@
+using System.Collections.ObjectModel;
 using System.Text.Json;
 using Iridium.Palladium;
 
 namespace Iridium.Actors;
 
 /// <summary>Runs a tool.</summary>
-/// <param name="arguments">A JSON object. It comes from untrusted code, and need not match the schema.</param>
+/// <param name="arguments">
+/// A JSON object from untrusted code. Its keys and types match the schema, whose other constraints are not checked.
+/// </param>
 /// <param name="context">The tenant, the notebook's program and the call's idempotency key.</param>
 /// <param name="cancellationToken">Signals that the cell no longer waits.</param>
 /// <returns>The result. An undefined element is <c>None</c>.</returns>
@@ -25,6 +28,16 @@ public sealed record NotebookTool(string Name, NotebookToolHandler Handler)
 
     /// <summary>The JSON Schema of the arguments, which is an object's. By default any keywords are accepted.</summary>
     public JsonElement ParameterSchema { get; init; }
+
+    /// <summary>
+    /// The tool's earlier names. Calls that wait, and functions that earlier cells have defined, still reach it by
+    /// them.
+    /// </summary>
+    public IReadOnlyList<string> FormerNames { get; init; } = [];
+
+    /// <summary>For each earlier name of a parameter, its name in <see cref="ParameterSchema"/>.</summary>
+    public IReadOnlyDictionary<string, string> FormerParameterNames { get; init; } =
+        ReadOnlyDictionary<string, string>.Empty;
 
     /// <summary>The JSON Schema of the result. By default it can be anything.</summary>
     public JsonElement ResultSchema { get; init; }

@@ -29,6 +29,9 @@ public sealed class HostFunctions
 
     private readonly SortedDictionary<string, HostFunction> _functions = new(StringComparer.Ordinal);
     private readonly Dictionary<string, HostClass> _classes = [];
+
+    /// <summary>The functions by each qualified name that a version can have, former or current.</summary>
+    private readonly Dictionary<string, HostFunction> _served = [];
     private ValueReader? _reader;
     private SemaphoreSlim? _callSlots;
     private ValueWriter? _writer;
@@ -134,8 +137,16 @@ public sealed class HostFunctions
                 $"'{function.Name}' cannot both run at most once and be retried. Remove IsAtMostOnce or Retry.",
                 nameof(function)
             );
-        if (!_functions.TryAdd($"{function.Module}.{function.Name}", function))
-            throw new ArgumentException($"A function named '{function.Name}' is already registered.", nameof(function));
+        function.CheckNames();
+        string[] names = [function.Name, .. function.FormerNames];
+        if (Array.Find(names, name => _served.ContainsKey($"{function.Module}.{name}")) is { } taken)
+            throw new ArgumentException(
+                $"A function with the name or the former name '{taken}' is already registered.",
+                nameof(function)
+            );
+        _functions.Add($"{function.Module}.{function.Name}", function);
+        foreach (string name in names)
+            _served.Add($"{function.Module}.{name}", function);
         return this;
     }
 
@@ -167,9 +178,12 @@ public sealed class HostFunctions
         return copy;
     }
 
-    /// <summary>The qualified names of all functions, such as <c>host.charge</c>, in ordinal order.</summary>
+    /// <summary>
+    /// The qualified names that versions can call, such as <c>host.charge</c>, in ordinal order. They include former
+    /// names.
+    /// </summary>
     internal ImmutableArray<string> Names =>
-        [.. _functions.Where(one => one.Value.Module != ToolsModule).Select(one => one.Key)];
+        [.. _served.Where(one => one.Value.Module != ToolsModule).Select(one => one.Key).Order(StringComparer.Ordinal)];
 
     /// <summary>Returns the text of one module's stub.</summary>
     internal string Describe(string module) => Find(module)?.Text ?? "";
@@ -233,7 +247,7 @@ public sealed class HostFunctions
 
     internal ValueWriter Writer => _writer ??= new ValueWriter(Json);
 
-    internal HostFunction? Function(string name) => _functions.GetValueOrDefault(name);
+    internal HostFunction? Function(string name) => _served.GetValueOrDefault(name);
 
     /// <summary>Calls a function as soon as a call slot is free.</summary>
     /// <remarks>Unless blocking is allowed, the function runs on another thread and times out like a task.</remarks>

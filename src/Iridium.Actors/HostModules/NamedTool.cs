@@ -53,19 +53,16 @@ internal sealed record NamedTool(string Id, string Name, NotebookTool Tool)
     }
 
     /// <summary>Whether the tool accepts keywords that its schema does not list.</summary>
-    public bool TakesOthers
-    {
-        get
-        {
-            var schema = ToolSchema.Of(Tool.ParameterSchema);
-            return schema["additionalProperties"].ValueKind switch
-            {
-                JsonValueKind.False => false,
-                JsonValueKind.Undefined => schema["properties"].ValueKind == default,
-                _ => true,
-            };
-        }
-    }
+    public bool TakesOthers => ToolSchema.Of(Tool.ParameterSchema).TakesOthers;
+
+    /// <summary>
+    /// Returns the tool that a call means, or null. A former name counts only if one tool has had it.
+    /// </summary>
+    public static NamedTool? Find(NamedTool[] tools, string id) =>
+        Array.Find(tools, one => one.Id == id)
+        ?? (
+            Array.FindAll(tools, one => one.Tool.FormerNames.Any(name => IdOf(name) == id)) is [var only] ? only : null
+        );
 
     public static NamedTool[] Of(IReadOnlyList<NotebookTool> tools)
     {
@@ -92,10 +89,12 @@ internal sealed record NamedTool(string Id, string Name, NotebookTool Tool)
     private static string IdOf(NotebookTool tool, int position, int total)
     {
         if (total == 1)
-            return $"1:{tool.Name}";
+            return IdOf(tool.Name);
         byte[] hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{tool.Description}\n{tool.ParameterSchema}"));
         return $"{position}/{total}/{Convert.ToHexStringLower(hash, 0, 8)}:{tool.Name}";
     }
+
+    private static string IdOf(string uniqueName) => $"1:{uniqueName}";
 
     /// <summary>Gives each name a distinct identifier. Those that are identifiers already keep them.</summary>
     private static string[] Identifiers(string[] names, Func<string, bool> isReserved)

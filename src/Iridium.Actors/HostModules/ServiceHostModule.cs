@@ -1,8 +1,8 @@
 using System.Collections;
 using System.Reflection;
 using System.Runtime.CompilerServices;
-using System.Text.Json;
 using Iridium.Palladium;
+using Iridium.Palladium.Exchange;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Iridium.Actors.HostModules;
@@ -10,8 +10,6 @@ namespace Iridium.Actors.HostModules;
 /// <summary>Offers the public methods of a class or interface as the functions of a Python module.</summary>
 internal static class ServiceHostModule
 {
-    private const string AsyncSuffix = "Async";
-
     /// <summary>Adds one function per method: <c>ChargeCardAsync</c> becomes <c>charge_card</c>.</summary>
     /// <param name="name">The module's name; <c>host</c> for <c>from host import</c>.</param>
     /// <param name="type">
@@ -28,7 +26,10 @@ internal static class ServiceHostModule
         Func<MethodInfo, HostFunctionOptions?>? options = null
     )
     {
-        IGrouping<string, MethodInfo>[] functions = [.. MethodsOf(type).GroupBy(FunctionNameOf)];
+        IGrouping<string, MethodInfo>[] functions =
+        [
+            .. MethodsOf(type).GroupBy(method => Naming.OfFunction(method.Name)),
+        ];
         if (functions.Length == 0)
             throw new ArgumentException($"The host module {type.Name} has no public methods.", nameof(type));
         foreach (IGrouping<string, MethodInfo> function in functions)
@@ -102,13 +103,6 @@ internal static class ServiceHostModule
             && method.GetBaseDefinition().DeclaringType != typeof(object)
             && method.Name is not (nameof(IDisposable.Dispose) or nameof(IAsyncDisposable.DisposeAsync))
         select method;
-
-    private static string FunctionNameOf(MethodInfo method) =>
-        JsonNamingPolicy.SnakeCaseLower.ConvertName(
-            method.Name.Length > AsyncSuffix.Length && method.Name.EndsWith(AsyncSuffix, StringComparison.Ordinal)
-                ? method.Name[..^AsyncSuffix.Length]
-                : method.Name
-        );
 
     private static string Describe(MethodInfo method)
     {

@@ -52,7 +52,14 @@ internal sealed class ToolModule(
         bool IsIdempotent
     );
 
-    private sealed record Parameter(string Name, string Key, bool IsRequired, string[] Types, JsonElement[] Choices);
+    private sealed record Parameter(
+        string Name,
+        string Key,
+        string[] FormerKeys,
+        bool IsRequired,
+        string[] Types,
+        JsonElement[] Choices
+    );
 
     public void AddTo(HostFunctions host) =>
         host.Add($"{HostFunctions.ToolsModule}.find", FindAsync)
@@ -77,18 +84,26 @@ internal sealed class ToolModule(
             tool.Id,
             tool.Name,
             ToolStubs.SignatureOf(tool),
-            Array.ConvertAll(tool.Parameters, Declare),
+            Array.ConvertAll(tool.Parameters, parameter => Declare(parameter, tool.Tool)),
             tool.TakesOthers,
             tool.Tool.IsIdempotent
         );
 
-    private static Parameter Declare(ToolParameter parameter)
+    private static Parameter Declare(ToolParameter parameter, NotebookTool tool)
     {
         ToolSchema schema = parameter.Schema.Resolve();
-        string[][] alternatives = [.. schema.Alternatives.Select(alternative => alternative.Resolve().Types)];
-        bool areTyped = alternatives.Length > 0 && alternatives.All(types => types.Length > 0);
-        string[] types = areTyped ? [.. alternatives.SelectMany(types => types).Distinct()] : schema.Types;
-        return new Parameter(parameter.Name, parameter.Key, parameter.IsRequired, types, schema.Choices);
+        string[] former =
+        [
+            .. tool.FormerParameterNames.Where(one => one.Value == parameter.Key).Select(one => one.Key),
+        ];
+        return new Parameter(
+            parameter.Name,
+            parameter.Key,
+            former,
+            parameter.IsRequired,
+            schema.AllowedTypes,
+            schema.Choices
+        );
     }
 
     private static int Score(NamedTool tool, string[] words) =>
@@ -181,13 +196,25 @@ internal sealed class ToolModule(
         return ToolStubs.Write(found.Take(MaxSearchResults)) + more;
     }
 
-    private async Task<NamedTool> RequireAsync(string id, HostCallContext call, CancellationToken cancellationToken)
+    /// <summary>Returns the tool of a call, and the arguments as that tool takes them today.</summary>
+    private async Task<(NamedTool Tool, JsonElement Arguments)> RequireAsync(
+        string id,
+        JsonElement arguments,
+        HostCallContext call,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
             NamedTool[] tools = await GetAsync(call, cancellationToken).ConfigureAwait(false);
-            return Array.Find(tools, one => one.Id == id)
+            NamedTool named = NamedTool.Find(tools, id)
                 ?? throw new HostException("call() is no longer available; search_tools() lists the current tools");
+            NotebookTool tool = named.Tool;
+            arguments = ToolArguments.Rename(named, arguments);
+            if (tool.RequiresApproval || tool.RequiresApprovalWhen is not null)
+                DeclaredKeys.Check(named.Name, tool.ParameterSchema, arguments);
+            ToolArguments.Check(named, arguments);
+            return (named, arguments);
         }
         catch (HostException)
         {
@@ -205,10 +232,13 @@ internal sealed class ToolModule(
         CancellationToken cancellationToken
     )
     {
-        (_, string name, NotebookTool tool) = await RequireAsync(id, call, cancellationToken).ConfigureAwait(false);
-        JsonElement arguments = ParseArguments(json);
-        if (tool.RequiresApproval || tool.RequiresApprovalWhen is not null)
-            DeclaredKeys.Check(name, tool.ParameterSchema, arguments);
+        ((_, string name, NotebookTool tool), JsonElement arguments) = await RequireAsync(
+                id,
+                ParseArguments(json),
+                call,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
         if (tool.RequiresApproval || tool.RequiresApprovalWhen?.Invoke(arguments) == true)
         {
             var approval = new PendingCallOptions

@@ -16,6 +16,24 @@ internal readonly record struct ToolSchema(JsonElement Node, JsonElement Root)
     /// <summary>The JSON types that the node allows, apart from its alternatives; empty for any.</summary>
     public string[] Types => Text("type") is { Length: > 0 } type ? [type] : Texts("type");
 
+    /// <summary>As <see cref="Types"/>, or those of the alternatives if each of them has some.</summary>
+    public string[] AllowedTypes =>
+        Alternatives.Select(alternative => alternative.Resolve().Types).ToArray() is [_, ..] alternatives
+        && alternatives.All(types => types.Length > 0)
+            ? [.. alternatives.SelectMany(types => types).Distinct()]
+            : Types;
+
+    /// <summary>Whether an object can have keys that <see cref="Properties"/> does not list.</summary>
+    public bool TakesOthers =>
+        this["additionalProperties"].ValueKind switch
+        {
+            JsonValueKind.False => this["patternProperties"].ValueKind != default,
+            JsonValueKind.Undefined => this["properties"].ValueKind == default
+                || this["patternProperties"].ValueKind != default
+                || Alternatives.Length + Items("allOf").Length > 0,
+            _ => true,
+        };
+
     public JsonElement[] Choices =>
         this["const"] is { ValueKind: not JsonValueKind.Undefined } only ? [only] : Items("enum");
 

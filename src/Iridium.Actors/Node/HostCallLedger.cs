@@ -23,8 +23,8 @@ internal sealed record LedgerServices(
 /// and its callback. A call that asks for none of these does not touch the store.
 /// </summary>
 /// <remarks>
-/// A pending call's id is a hash of its cause, function and arguments. So an approval applies only to the very
-/// arguments that were shown, whatever the worker sends later.
+/// A pending call's id is a hash of its cause, function, signature and arguments. So an approval applies only to the
+/// very arguments that were shown, whatever the worker sends later.
 /// </remarks>
 internal sealed class HostCallLedger(
     Activation activation,
@@ -175,7 +175,10 @@ internal sealed class HostCallLedger(
             .FindAsync(Instance, effect.Number, node.Clock.Now)
             .ConfigureAwait(false);
         // A callback follows the approval of the same call.
-        StoredPendingCall? latest = rows.Where(row => row.Row == RowOf(row.Call.Kind)).MaxBy(row => row.Call.Kind);
+        StoredPendingCall? latest = rows.Where(row =>
+                row.Row == RowOf(row.Call.Kind) || row.Row == RowOf(row.Call.Kind, hasSignature: false)
+            )
+            .MaxBy(row => row.Call.Kind);
         if (latest is null)
             return;
         _hasRows = true;
@@ -309,7 +312,11 @@ internal sealed class HostCallLedger(
     /// <remarks>
     /// The id depends on neither the tenant nor the store, so a callback still finds a program that has been moved.
     /// </remarks>
-    private HostCallRow RowOf(PendingCallKind kind)
+    /// <param name="hasSignature">
+    /// False for the id of a row that was stored before calls had signatures. No new row gets such an id, because a
+    /// worker could then swap approved arguments by swapping their names.
+    /// </param>
+    private HostCallRow RowOf(PendingCallKind kind, bool hasSignature = true)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         byte[][] parts =
@@ -321,8 +328,9 @@ internal sealed class HostCallLedger(
             ColumnCodec.Encode(request.Name),
             request.Target ?? [],
             request.Arguments,
+            ColumnCodec.Encode(request.Signature ?? ""),
         ];
-        foreach (byte[] part in parts)
+        foreach (byte[] part in hasSignature ? parts : parts[..^1])
         {
             hash.AppendData(BitConverter.GetBytes(part.Length));
             hash.AppendData(part);

@@ -232,7 +232,9 @@ internal sealed class HostCallRunner(
         + (call.Image?.Length ?? 0)
         + call.Request switch
         {
-            HostCallRequest.HostFunction function => function.Arguments.Length + (function.Target?.Length ?? 0),
+            HostCallRequest.HostFunction function => function.Arguments.Length
+                + (function.Target?.Length ?? 0)
+                + sizeof(char) * (function.Signature?.Length ?? 0),
             HostCallRequest.Watch watch => watch.Arguments.Length,
             _ => 0,
         };

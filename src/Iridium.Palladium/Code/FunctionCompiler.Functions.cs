@@ -21,7 +21,7 @@ internal sealed partial class FunctionCompiler
         var compiler = new FunctionCompiler(module, code, module.Names.Module);
         FrameCode frame = module.Names.FindsGlobalsByName
             ? new FrameCode { Parameters = [ValueMachine.GlobalsVariable, ValueMachine.LocalsVariable], Positional = 2 }
-            : new FrameCode();
+            : new FrameCode { Docstring = module.Module.HostMethods is { } all ? compiler.StringConstant(all) : -1 };
         compiler.WriteFunction(frame, () =>
         {
             if (DocstringOf(body) is { } documentation)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Library.Modules;
+using Iridium.Palladium.Linkage;
 using Iridium.Palladium.Syntax;
 
 namespace Iridium.Palladium.Code;
@@ -14,6 +15,9 @@ internal static class HostModule
     /// <summary>The result type of a function that is awaited inside <c>async def</c> and blocks elsewhere.</summary>
     public const string MaybeAwaitable = "AwaitedInAsyncDef";
 
+    /// <summary>The attribute of a stub's class that has the name under which the host has registered it.</summary>
+    public const string ClassName = "__host_class__";
+
     /// <summary>
     /// The functions of <see cref="HostCallModule"/>. Their aliases cannot collide with a host function's name or
     /// parameters.
@@ -22,7 +26,8 @@ internal static class HostModule
 
     /// <param name="stub">The parsed stub.</param>
     /// <param name="name">The module's name.</param>
-    public static Module Of(Module stub, string name)
+    /// <param name="source">The stub's text.</param>
+    public static Module Of(Module stub, string name, string source)
     {
         var start = new Span(0, 0);
         var import = new Statement.ImportFrom(
@@ -34,14 +39,45 @@ internal static class HostModule
         return new Module([
             import,
             .. stub.Body.Select(statement =>
-                statement is Statement.Function function ? Fill(function, name) : statement
+                statement is Statement.Function function ? Fill(function, name, source) : statement
             ),
         ]);
     }
 
+    /// <summary>Returns the signatures of the methods of host objects; null if the stub declares none.</summary>
+    public static string? MethodsOf(Module stub, string source)
+    {
+        string methods = HostSignatures.FormatMethods(
+            from type in stub.Body.OfType<Statement.Class>()
+            from assignment in type.Body.OfType<Statement.Assignment>()
+            where assignment is { Targets: [Expression.Name { Id: ClassName }], Value: Expression.Constant }
+            from method in type.Body.OfType<Statement.Function>()
+            select (
+                HostSignatures.NameOfMethod($"{((Expression.Constant)assignment.Value).Value}", method.Name),
+                SignatureOf(method.Signature.Parameters.Skip(1), source)
+            )
+        );
+        return methods.Length == 0 ? null : methods;
+    }
+
+    private static string SignatureOf(IEnumerable<Parameter> parameters, string source)
+    {
+        return DeclaredParameter.Format(
+            from one in parameters
+            select new DeclaredParameter(
+                one.Name,
+                one.Kind == ParameterKind.Star,
+                DeclaredParameter.TypeOf(TextOf(one.Annotation)),
+                TextOf(one.Default)
+            )
+        );
+
+        string TextOf(Expression? part) => part is null ? "" : source[part.Span.Start..part.Span.End];
+    }
+
     private static string AliasOf(string native) => $"_{native}_host";
 
-    private static Statement.Function Fill(Statement.Function function, string module)
+    private static Statement.Function Fill(Statement.Function function, string module, string source)
     {
         Span span = function.Header;
         Expression result = Request(function, module, function.IsAsync);
@@ -52,7 +88,8 @@ internal static class HostModule
                 result,
                 span
             );
-        // The annotations are only for editors.
+        // The annotations are never evaluated. The docstring records them; see HostSignatures.
+        var recorded = new Expression.Constant(SignatureOf(function.Signature.Parameters, source), span);
         var signature = new Signature(
             [.. function.Signature.Parameters.Select(parameter => parameter with { Annotation = null })],
             null
@@ -60,7 +97,11 @@ internal static class HostModule
         return function with
         {
             Signature = signature,
-            Body = [new Statement.Return(function.IsAsync ? new Expression.Await(result, span) : result, span)],
+            Body =
+            [
+                new Statement.Evaluation(recorded, span),
+                new Statement.Return(function.IsAsync ? new Expression.Await(result, span) : result, span),
+            ],
         };
     }
 

@@ -47,6 +47,9 @@ internal sealed class SourceModule
     /// <summary>Whether the host implements the module's functions.</summary>
     public bool IsHostProvided { get; init; }
 
+    /// <inheritdoc cref="HostModule.MethodsOf"/>
+    public string? HostMethods { get; init; }
+
     /// <summary>The modules from which this one imports all names.</summary>
     public string[] StarSources =>
         field ??= [
@@ -150,12 +153,13 @@ internal sealed class SourceModule
     public static SourceModule ReadStub(string name, PythonModule stub)
     {
         var errors = new ErrorList(new SourceText(stub.Text, stub.File));
-        Module tree = HostModule.Of(Parser.Parse(errors), name);
+        Module tree = HostModule.Of(Parser.Parse(errors), name, errors.Source.Text);
         NameTable names = NameTable.Build(tree, errors);
         return new SourceModule(name, tree, names, errors)
         {
             IsPackage = stub.IsPackage,
             IsHostProvided = true,
+            HostMethods = HostModule.MethodsOf(tree, errors.Source.Text),
             IsLibrary = errors.Count == 0,
         };
     }

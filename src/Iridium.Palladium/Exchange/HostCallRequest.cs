@@ -21,6 +21,12 @@ internal abstract record HostCallRequest
         /// </summary>
         public bool IsArranged { get; init; }
 
+        /// <summary>
+        /// The parameters that the calling version was compiled against, as <see cref="Linkage.HostSignatures"/> finds
+        /// them. Null if it has no record of them.
+        /// </summary>
+        public string? Signature { get; init; }
+
         /// <summary>The serialized object whose method it is; null for a function.</summary>
         public byte[]? Target { get; init; }
     }

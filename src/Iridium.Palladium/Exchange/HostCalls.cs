@@ -4,6 +4,7 @@ using Iridium.Palladium.Errors;
 using Iridium.Palladium.Host;
 using Iridium.Palladium.Library.Modules.Dates;
 using Iridium.Palladium.Library.Modules.Programs;
+using Iridium.Palladium.Linkage;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Values;
 
@@ -53,7 +54,7 @@ internal sealed class HostCalls(
             Prepare(
                 functions,
                 start.Name,
-                () => new(start.Arguments, IsArranged: false, Target: null),
+                () => new(start.Arguments, IsArranged: false, Target: null, start.Signature),
                 NextContext(),
                 mayBlock: false
             ),
@@ -81,14 +82,28 @@ internal sealed class HostCalls(
     /// The limit for the arguments of a call to another program; null if the host has no others.
     /// </param>
     /// <returns>Null if the request is not the event loop's.</returns>
-    public HostCallRequest? ReadLoopRequest(HostRequest request, int? maxBytes) =>
-        request.Call![0].String is { } name
-        && name.StartsWith(TasksModule.Prefix, StringComparison.Ordinal)
-        && request.Call![1].Ref is TupleObject given
-            ? LoopRequest.Read(name[TasksModule.Prefix.Length..], given, maxBytes, (error, messages, hasCaller) =>
+    public HostCallRequest? ReadLoopRequest(HostRequest request, int? maxBytes)
+    {
+        if (
+            request.Call![0].String is not { } name
+            || !name.StartsWith(TasksModule.Prefix, StringComparison.Ordinal)
+            || request.Call![1].Ref is not TupleObject given
+        )
+            return null;
+        HostCallRequest read = LoopRequest.Read(
+            name[TasksModule.Prefix.Length..],
+            given,
+            maxBytes,
+            (error, messages, hasCaller) =>
                 PythonTraceback.Describe(machine.Values, error, messages, CauseOf(error), hasCaller)
-            )
-            : null;
+        );
+        return read is LoopRequest.StartFunction start
+            ? start with
+            {
+                Signature = SignatureOf(start.Name, null),
+            }
+            : read;
+    }
 
     /// <summary>
     /// Calls a host function for a program that may be in another process. The request is not trusted.
@@ -168,7 +183,7 @@ internal sealed class HostCalls(
     /// <summary>A failure holds the name until the program claims it.</summary>
     private static string Shorten(string name) => Excerpt.Of(name, MaxNameLength, ellipsis: "");
 
-    private static HostCallRequest Describe(string name, HostRequest request, int maxBytes)
+    private HostCallRequest Describe(string name, HostRequest request, int maxBytes)
     {
         HostObject? target = HostMethod.TargetOf(request);
         Value arguments = request.Call![1];
@@ -182,6 +197,7 @@ internal sealed class HostCalls(
             return new HostCallRequest.HostFunction(name, DataWriter.ToBytes(arguments, maxBytes))
             {
                 IsArranged = target is null,
+                Signature = SignatureOf(name, target),
                 Target = target is null ? null : DataWriter.ToBytes(target, maxBytes),
             };
         }
@@ -197,6 +213,12 @@ internal sealed class HostCalls(
         }
     }
 
+    private string? SignatureOf(string name, HostObject? target) =>
+        HostSignatures.OfRequest(
+            machine.Values,
+            target is null ? name : HostSignatures.NameOfMethod(target.Kind, name)
+        );
+
     private static GivenArguments Decode(HostCallRequest.HostFunction request)
     {
         var arguments = (TupleObject)DataReader.ToHostValue(request.Arguments, isPublic: true).Ref!;
@@ -207,7 +229,17 @@ internal sealed class HostCalls(
         var target = (HostObject?)(
             request.Target is null ? null : DataReader.ToHostValue(request.Target, isPublic: true).Ref
         );
-        return new GivenArguments(arguments, request.IsArranged, target);
+        // Without a signature, nobody knows what a position meant. Only Iridium's own tool functions never change
+        // theirs.
+        bool isOfTools =
+            target is null && request.Name.StartsWith($"{HostFunctions.ToolsModule}.", StringComparison.Ordinal);
+        TupleObject positional = request.IsArranged ? arguments : (TupleObject)arguments[0].Ref!;
+        if (request.Signature is null && positional.Count > 0 && !isOfTools)
+            throw new HostException(
+                $"{Shorten(request.Name)}() was not called: this version has no record of its parameters. Import its "
+                    + "host module or pass the arguments by keyword, and deploy again"
+            );
+        return new GivenArguments(arguments, request.IsArranged, target, request.Signature);
     }
 
     private static async Task<object?> Retry(
@@ -241,7 +273,7 @@ internal sealed class HostCalls(
         return Prepare(
             functions,
             name,
-            () => new((TupleObject)request.Call![1].Ref!, target is null, target),
+            () => new((TupleObject)request.Call![1].Ref!, target is null, target, SignatureOf(name, target)),
             context,
             mayBlock
         );
@@ -270,13 +302,14 @@ internal sealed class HostCalls(
                         )
                 );
             }
-            (TupleObject values, bool isArranged, HostObject? target) = read();
-            ReadOnlySpan<Value> given = values.Items;
+            (TupleObject values, bool isArranged, HostObject? target, string? signature) = read();
             HostFunction function = (target is null ? functions?.Function(name) : functions?.Method(target, name))
                 ?? throw new HostException($"this host has no function {name}()");
-            if (!isArranged)
-                given = function.Arrange((TupleObject)given[0].Ref!, (DictObject)given[1].Ref!);
-            object?[] arguments = function.Convert(functions!.Writer, given);
+            HostBinding binding = function.Bind(signature);
+            ReadOnlySpan<Value> given = isArranged
+                ? binding.Arrange(values.Items, named: null)
+                : binding.Arrange(((TupleObject)values[0].Ref!).Items, (DictObject)values[1].Ref!);
+            object?[] arguments = function.Convert(functions!.Writer, binding, given);
             if (context.Ledger is not null)
             {
                 Value[] passed = given.ToArray();
@@ -434,5 +467,11 @@ internal sealed class HostCalls(
     /// Whether a stub has put all arguments in their positions. Otherwise they are a tuple and a dict.
     /// </param>
     /// <param name="Target">The object whose method is called; null for a function.</param>
-    private readonly record struct GivenArguments(TupleObject Values, bool IsArranged, HostObject? Target);
+    /// <param name="Signature">Null for the parameters that the function has now.</param>
+    private readonly record struct GivenArguments(
+        TupleObject Values,
+        bool IsArranged,
+        HostObject? Target,
+        string? Signature
+    );
 }

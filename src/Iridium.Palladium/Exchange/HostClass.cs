@@ -11,6 +11,9 @@ internal sealed class HostClass
     private readonly JsonNamingPolicy? _naming;
     private readonly SortedDictionary<string, MethodInfo> _methods = new(StringComparer.Ordinal);
 
+    /// <summary>The current name for each former one.</summary>
+    private readonly SortedDictionary<string, string> _renamed = new(StringComparer.Ordinal);
+
     /// <param name="find">Returns the original object for a copy rebuilt from its fields.</param>
     /// <exception cref="ArgumentException">Two methods have the same name.</exception>
     public HostClass(string name, Type type, Func<object, object> find, JsonNamingPolicy? naming)
@@ -36,7 +39,16 @@ internal sealed class HostClass
                         + $"Python does not support overloads; rename one."
                 );
         }
-        MethodNames = $" {string.Join(' ', _methods.Keys)} ";
+        foreach (HostFunction method in Methods)
+        {
+            method.CheckNames();
+            foreach (string former in method.FormerNames)
+                if (_methods.ContainsKey(former) || !_renamed.TryAdd(former, method.Name))
+                    throw new ArgumentException(
+                        $"Two methods of {type.Name} have the name or the former name '{former}'. Rename the new one."
+                    );
+        }
+        MethodNames = $" {string.Join(' ', _methods.Keys.Concat(_renamed.Keys))} ";
     }
 
     public string Name { get; }
@@ -56,6 +68,7 @@ internal sealed class HostClass
     /// </summary>
     public HostFunction? Bind(HostObject target, string name, ValueWriter writer)
     {
+        name = _renamed.GetValueOrDefault(name, name);
         if (!_methods.TryGetValue(name, out MethodInfo? method))
             return null;
         object? original = target.Original,

@@ -4,6 +4,7 @@ using System.Reflection;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Iridium.Palladium.Host;
+using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Exchange;
@@ -32,9 +33,15 @@ internal sealed class HostFunction(
     HostCall call
 )
 {
+    /// <summary>Nearly all calls of a function come from versions with the same signature.</summary>
+    private HostBinding? _latest;
+
     public string Module => module;
 
     public string Name => name;
+
+    /// <summary>The names by which older versions know it; see <see cref="FormerNameAttribute"/>.</summary>
+    public string[] FormerNames { get; init; } = [];
 
     public IReadOnlyList<HostParameter> Parameters => parameters;
 
@@ -80,7 +87,7 @@ internal sealed class HostFunction(
         [
             .. from parameter in all
             where !IsHostProvided(parameter.ParameterType)
-            select new HostParameter(naming?.ConvertName(parameter.Name!) ?? parameter.Name!, parameter),
+            select new HostParameter(parameter, naming),
         ];
         HostCall call = scope is null
             ? (arguments, context, token) => Call(target, arguments, context, token)
@@ -89,6 +96,7 @@ internal sealed class HostFunction(
         return new HostFunction(module, name, given, result, call)
         {
             IsAsynchronous = wait is not null,
+            FormerNames = Naming.FormerNamesOf(method, name, naming),
             Description = description,
             Options = options,
         };
@@ -122,50 +130,55 @@ internal sealed class HostFunction(
         }
     }
 
-    /// <summary>Moves keyword arguments to their positions, as the function's stub does.</summary>
-    /// <exception cref="ProgramError">TypeError: there are too many or too few arguments.</exception>
-    public Value[] Arrange(TupleObject positional, DictObject named)
+    /// <summary>Checks that each name of a parameter, former or current, has one meaning.</summary>
+    /// <exception cref="ArgumentException">Two parameters share a name.</exception>
+    public void CheckNames()
     {
-        List<Value> all = [.. positional.Items];
-        int used = 0;
-        foreach (HostParameter parameter in parameters.Skip(all.Count).Where(parameter => !parameter.IsRest))
-        {
-            Value given = named.Get(parameter.Name);
-            if (given.IsBound)
-                used++;
-            else if (!parameter.HasDefault)
-                throw new ProgramError(ErrorKind.TypeError, $"{name}() missing required argument: '{parameter.Name}'");
-            all.Add(given.IsBound ? given : SingletonObject.Ellipsis);
-        }
-        if (used == named.Count && (all.Count <= parameters.Count || parameters is [.., { IsRest: true }]))
-            return [.. all];
-        throw new ProgramError(
-            ErrorKind.TypeError,
-            $"{name}({string.Join(", ", parameters.Select(one => one.Name))}) got arguments that do not match "
-                + $"its parameters"
-        );
+        HashSet<string> names = [];
+        foreach (string one in parameters.SelectMany(parameter => parameter.FormerNames.Append(parameter.Name)))
+            if (!names.Add(one))
+                throw new ArgumentException(
+                    $"Two parameters of '{name}' have the name or the former name '{one}', so a deployed version's "
+                        + "argument could reach the wrong one. Give the new parameter another name."
+                );
     }
 
+    /// <summary>Returns how the arguments of a version reach this function.</summary>
+    /// <inheritdoc cref="HostBinding(HostFunction, string)"/>
+    public HostBinding Bind(string? signature) =>
+        _latest is { } latest && latest.Signature == signature ? latest : _latest = new HostBinding(this, signature);
+
     /// <summary>Copies the arguments, because the program can continue while the function runs.</summary>
+    /// <param name="given">The result of <see cref="HostBinding.Arrange"/>.</param>
     /// <exception cref="ProgramError">TypeError: an argument has the wrong type.</exception>
-    public object?[] Convert(ValueWriter writer, ReadOnlySpan<Value> given)
+    /// <exception cref="HostException">It has, and the parameter's type has changed.</exception>
+    public object?[] Convert(ValueWriter writer, HostBinding binding, ReadOnlySpan<Value> given)
     {
         var arguments = new object?[parameters.Count];
         for (int index = 0; index < arguments.Length; index++)
         {
             HostParameter parameter = parameters[index];
-            if (parameter.IsRest)
-                arguments[index] = ConvertAll(writer, parameter, index < given.Length ? given[index..] : []);
-            // The stub passes an ellipsis for an omitted argument.
-            else if (index >= given.Length || given[index].Ref == SingletonObject.Ellipsis)
-                arguments[index] = parameter.Default;
-            else
-                arguments[index] = Convert(writer, parameter, given[index]);
+            try
+            {
+                arguments[index] =
+                    parameter.IsRest ? ConvertAll(writer, parameter, given[index..])
+                    : given[index].Ref == SingletonObject.Ellipsis ? parameter.Default
+                    : Convert(writer, parameter, given[index]);
+            }
+            catch (ProgramError)
+            {
+                string type = StubWriter.TypeOf(parameter, new PythonTypes(writer.Options));
+                if (binding.FindChangeOfType(index, type) is { } change)
+                    throw change;
+                throw;
+            }
         }
         return arguments;
     }
 
-    /// <param name="arguments">The result of <see cref="Convert(ValueWriter, ReadOnlySpan{Value})"/>.</param>
+    /// <param name="arguments">
+    /// The result of <see cref="Convert(ValueWriter, HostBinding, ReadOnlySpan{Value})"/>.
+    /// </param>
     /// <param name="context">Who calls.</param>
     /// <param name="cancellationToken">Canceled when the program stops waiting.</param>
     public Task<object?> Call(object?[] arguments, HostCallContext context, CancellationToken cancellationToken)
@@ -236,18 +249,32 @@ internal sealed class HostFunction(
     {
         if (value.IsNone && !parameter.MayBeNone)
             throw Invalid(parameter, "None");
+        if (ValueWriter.TryWriteDirectly(value, parameter.Type) is { } exact)
+            return exact;
         try
         {
-            return writer.Write(value, parameter.Type);
+            object? copy = writer.Write(value, parameter.Type);
+            if (!value.IsNone && (value.Ref is not HostObject { Original: var own } || own != copy))
+                Check(writer, parameter, value);
+            return copy;
         }
         catch (InvalidCastException wrong)
         {
+            // The serializer's own message does not say what is wrong in Python's terms.
+            if (wrong.InnerException is JsonException)
+                Check(writer, parameter, value);
             // Report the path of a mismatch inside a list or object.
             string type = wrong.InnerException is JsonException { Path.Length: > 1 } mismatch
                 ? $"{Classes.Of(value).FullName} (at {ValueWriter.PathOf(mismatch)})"
                 : Classes.Of(value).Name;
             throw Invalid(parameter, type);
         }
+    }
+
+    private void Check(ValueWriter writer, HostParameter parameter, Value value)
+    {
+        if (writer.Check.Find(value, parameter.Type, parameter.Nullability) is var (path, problem))
+            throw new ProgramError(ErrorKind.TypeError, $"{name}() argument '{parameter.Name}{path}' {problem}");
     }
 
     private ProgramError Invalid(HostParameter parameter, string given) =>

@@ -11,6 +11,9 @@ internal abstract record LoopRequest : HostCallRequest
     /// <param name="Arguments">The positional and the keyword arguments.</param>
     public sealed record StartFunction(string Name, TupleObject Arguments) : LoopRequest
     {
+        /// <inheritdoc cref="HostCallRequest.HostFunction.Signature"/>
+        public string? Signature { get; init; }
+
         /// <returns>
         /// The error for the program if the arguments are not plain data, or too large; otherwise null.
         /// </returns>

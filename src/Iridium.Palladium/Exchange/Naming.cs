@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -8,6 +9,24 @@ namespace Iridium.Palladium.Exchange;
 internal static class Naming
 {
     public static JsonSerializerOptions Default { get; } = MakeDefault();
+
+    /// <summary>Returns a method's name in Python: <c>ChargeCardAsync</c> is <c>charge_card</c>.</summary>
+    public static string OfFunction(string method) => JsonNamingPolicy.SnakeCaseLower.ConvertName(WithoutAsync(method));
+
+    /// <summary>
+    /// Returns the names that a method may have had in Python. Each way of registering it derives a name differently,
+    /// and <see cref="FormerNameAttribute"/> takes the one in C# too.
+    /// </summary>
+    public static string[] FormerNamesOf(MethodInfo? method, string name, JsonNamingPolicy? naming = null) =>
+        [
+            .. FormerNameAttribute
+                .Of(method)
+                .SelectMany(one => (string[])[one, WithoutAsync(one), OfFunction(one), naming?.ConvertName(one) ?? one])
+                .Except([name]),
+        ];
+
+    private static string WithoutAsync(string method) =>
+        method is [_, .., 'A', 's', 'y', 'n', 'c'] ? method[..^5] : method;
 
     private static JsonSerializerOptions MakeDefault()
     {

@@ -43,7 +43,8 @@ internal static class StubWriter
         Dictionary<string, string> methods = offered.ToDictionary(
             one => types.ForStub(one.Type, isTaken: false),
             one =>
-                string.Concat(
+                $"    {Code.HostModule.ClassName} = {Library.Literals.Of(one.Name)}\n"
+                + string.Concat(
                     from method in one.Methods
                     let parameters = string.Concat(
                         method.Parameters.Select(parameter => $", {Write(parameter, types)}")
@@ -76,12 +77,16 @@ internal static class StubWriter
         return text.Append('\n').Append(classes).Append(body).ToString();
     }
 
-    private static string Write(HostParameter parameter, PythonTypes types)
+    public static string TypeOf(HostParameter parameter, PythonTypes types)
     {
         string type = parameter.StubType ?? types.ForStub(parameter.Type, isTaken: true);
         bool isNullableReference = parameter.MayBeNone && !parameter.Type.IsValueType;
-        if (parameter.StubType is null && isNullableReference && type != "Any")
-            type += " | None";
+        return parameter.StubType is null && isNullableReference && type != "Any" ? $"{type} | None" : type;
+    }
+
+    private static string Write(HostParameter parameter, PythonTypes types)
+    {
+        string type = TypeOf(parameter, types);
         return parameter.IsRest
             ? $"*{parameter.Name}: {type}"
             : $"{parameter.Name}: {type}{(parameter.HasDefault ? $" = {Write(parameter.Default)}" : "")}";

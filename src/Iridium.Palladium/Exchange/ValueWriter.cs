@@ -42,6 +42,10 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     [ThreadStatic]
     private static (ArrayBufferWriter<byte> Buffer, Utf8JsonWriter Json)? _spare;
 
+    public JsonSerializerOptions Options => options;
+
+    public ArgumentCheck Check => field ??= new ArgumentCheck(options);
+
     private JsonSerializerOptions Seeded => field ??= SeededComparer.AddTo(options);
 
     private readonly record struct Walk(int Depth, StrongBox<long> BytesLeft)
@@ -53,12 +57,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         {
             if (Depth == MaxDepth)
                 throw TooDeep();
-            value = value.Ref switch
-            {
-                Library.Modules.Programs.HostObject item => item.Fields,
-                Library.Modules.Programs.PendingTimer timer => timer.Fields,
-                _ => ContentOf(value),
-            };
+            value = FieldsOrContentOf(value);
             if (value.Ref is InstanceObject instance && PublicText(instance) is { } text)
                 value = text;
             BytesLeft.Value -= ValueBytes + (value.String?.Length ?? value.Object?.Size ?? 0);
@@ -163,7 +162,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     }
 
     /// <returns>Null if the value needs a conversion.</returns>
-    private static object? TryWriteDirectly(Value value, Type type)
+    public static object? TryWriteDirectly(Value value, Type type)
     {
         if (type == typeof(string))
             return value.String;
@@ -453,6 +452,27 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
         return PlainData.Unwrap(value);
     }
 
+    private static Value FieldsOrContentOf(Value value) =>
+        value.Ref switch
+        {
+            Library.Modules.Programs.HostObject item => item.Fields,
+            Library.Modules.Programs.PendingTimer timer => timer.Fields,
+            _ => ContentOf(value),
+        };
+
+    /// <summary>Returns what is copied in place of a value that has been written without an error.</summary>
+    public static Value PlainOf(Value value)
+    {
+        if (value.Ref is not HeapObject)
+            return value;
+        value = FieldsOrContentOf(value);
+        if (value.Ref is not InstanceObject instance)
+            return value;
+        return PublicForm.TextOf(instance) is { } text ? text
+            : HasContent(instance) ? PlainOf(value)
+            : value;
+    }
+
     /// <summary>
     /// The content of an object can have content of its own. <see cref="HostCopyPrice"/> does not charge for its
     /// attributes.
@@ -469,7 +489,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
     }
 
     /// <summary>Returns the public attributes of a dataclass or other instance.</summary>
-    private static IEnumerable<(string Name, Value Value)> MembersOf(InstanceObject instance)
+    public static IEnumerable<(string Name, Value Value)> MembersOf(InstanceObject instance)
     {
         bool hasAny = false;
         bool hasPublic = false;

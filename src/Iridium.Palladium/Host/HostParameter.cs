@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Text.Json;
 
 namespace Iridium.Palladium.Host;
 
@@ -11,35 +12,38 @@ internal sealed class HostParameter
         Type = type;
         HasDefault = !isRequired;
         Default = @default;
-        MayBeNone = true;
+        MayBeNone = type == typeof(JsonElement);
     }
 
-    public HostParameter(string name, ParameterInfo parameter)
+    /// <param name="naming">Converts the name to Python's.</param>
+    public HostParameter(ParameterInfo parameter, JsonNamingPolicy? naming)
     {
-        Name = name;
+        Name = InPython(parameter.Name!);
+        FormerNames = [.. FormerNameAttribute.Of(parameter).Select(InPython).Except([Name])];
         IsRest = parameter.IsDefined(typeof(ParamArrayAttribute)) && parameter.ParameterType.IsArray;
         Type = IsRest ? parameter.ParameterType.GetElementType()! : parameter.ParameterType;
         HasDefault = parameter.HasDefaultValue;
-        // Reflection reports a struct's `default` as null.
-        Default = !HasDefault
-            ? null
-            : parameter.DefaultValue
-                ?? (
-                    Type.IsValueType && Nullable.GetUnderlyingType(Type) is null ? Activator.CreateInstance(Type) : null
-                );
-        MayBeNone =
-            Nullable.GetUnderlyingType(Type) is not null
-            || !Type.IsValueType
-                && new NullabilityInfoContext().Create(parameter).WriteState != NullabilityState.NotNull;
+        Default = HasDefault ? DefaultOf(parameter) : null;
+        NullabilityInfo nullability = new NullabilityInfoContext().Create(parameter);
+        Nullability = IsRest ? nullability.ElementType : nullability;
+        MayBeNone = AllowsNone(Type, Nullability) || (HasDefault && Default is null);
+
+        string InPython(string name) => naming?.ConvertName(name) ?? name;
     }
 
     public string Name { get; }
+
+    /// <summary>The names by which older versions know it; see <see cref="FormerNameAttribute"/>.</summary>
+    public string[] FormerNames { get; init; } = [];
 
     /// <summary>The type to write in stubs, if it is more precise than <see cref="Type"/>.</summary>
     public string? StubType { get; init; }
 
     /// <summary>The parameter's type, or the element type for <c>params</c>.</summary>
     public Type Type { get; }
+
+    /// <summary>The annotations of <see cref="Type"/>; null if it does not come from a method.</summary>
+    public NullabilityInfo? Nullability { get; }
 
     /// <summary>Whether this is a <c>params</c> parameter, which takes the remaining arguments.</summary>
     public bool IsRest { get; }
@@ -49,4 +53,19 @@ internal sealed class HostParameter
     public object? Default { get; }
 
     public bool MayBeNone { get; }
+
+    /// <summary>A reference type allows it unless it is annotated otherwise. JSON has a null of its own.</summary>
+    public static bool AllowsNone(Type type, NullabilityInfo? nullability) =>
+        type.IsValueType
+            ? type == typeof(JsonElement) || Nullable.GetUnderlyingType(type) is not null
+            : nullability?.WriteState != NullabilityState.NotNull;
+
+    /// <summary>Reflection reports a struct's <c>default</c> as null, and a nullable enum's as a number.</summary>
+    private static object? DefaultOf(ParameterInfo parameter) =>
+        (parameter.DefaultValue, Nullable.GetUnderlyingType(parameter.ParameterType)) switch
+        {
+            (null, null) when parameter.ParameterType.IsValueType => Activator.CreateInstance(parameter.ParameterType),
+            ({ } number, { IsEnum: true } type) => Enum.ToObject(type, number),
+            (var value, _) => value,
+        };
 }

@@ -17,10 +17,13 @@ internal static class HostImports
                 .. program
                     .Functions.Select(function => function.Code)
                     .Where(function => IsHostFunction(program, function))
-                    .Select(function => $"{program.Modules[function.Module].Name}.{function.Name}")
+                    .Select(function => NameOf(program, function))
                     .Distinct()
                     .Order(StringComparer.Ordinal),
             ];
+
+    internal static string NameOf(ProgramCode program, FunctionCode stub) =>
+        $"{program.Modules[stub.Module].Name}.{stub.Name}";
 
     /// <summary>Whether a function is defined at the top level of a stub module.</summary>
     internal static bool IsHostFunction(ProgramCode program, FunctionCode function) =>

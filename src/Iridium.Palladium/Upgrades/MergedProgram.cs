@@ -132,9 +132,22 @@ internal sealed class MergedProgram
             _record.Retained[_link.KeyOf(slot)] = origin.IsInteger
                 ? heaps.Structure.Digest(Values.Globals[slot])
                 : origin;
-        new WaitingCodeReview(Values, variables.ChangedConstants, _report, _runner).Run(
-            _parked.Introspection.CallsOf(default),
-            retention.Walker.Objects.OfType<GeneratorObject>().Where(frame => !_cancelled.Contains(frame))
+        List<TracebackEntry> frames = _parked.Introspection.CallsOf(default);
+        GeneratorObject[] generators =
+        [
+            .. retention.Walker.Objects.OfType<GeneratorObject>().Where(frame => !_cancelled.Contains(frame)),
+        ];
+        new WaitingCodeReview(Values, variables.ChangedConstants, _report, _runner).Run(frames, generators);
+        new HostCallReview(Values, heaps.Live.Program, _runner).Run(
+            frames
+                .Select(frame => Values.Program.Functions[frame.Function])
+                .Concat(generators.Where(one => !one.IsCompleted).Select(one => one.Body))
+                .Union(
+                    retention
+                        .Runnable.Except(_cancelled.OfType<GeneratorObject>().Select(one => one.Body))
+                        .OrderBy(one => one.Number)
+                ),
+            _report
         );
         new OldCodeReview(Values, heaps, _report).Run(retention);
         effects.ReviewTimers(calls.Where(call => !call.IsNew), _link, variables.ChangedConstants);

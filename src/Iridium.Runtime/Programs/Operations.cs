@@ -1,5 +1,7 @@
 using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Linkage;
 using Iridium.Runtime.Protocol;
+using Iridium.Vm.Image;
 
 namespace Iridium.Runtime.Programs;
 
@@ -130,6 +132,8 @@ internal sealed class Operations
             operation.Function = function.Name;
             operation.Arguments = arguments.ToByteString();
             operation.CallKey = callKey;
+            if (function.Signature is { } signature)
+                operation.Signature = signature;
         }
         _log.Tracker?.Requested(OutsideRequest.Of(operation));
         Add(operation);
@@ -137,6 +141,16 @@ internal sealed class Operations
         _log.Observer?.OperationStarted(operation);
         Emit(operation, machine, acknowledged);
         return HostResultData.OfNumber(operation.Number);
+    }
+
+    /// <summary>
+    /// Gives the operations of a snapshot without signatures those of its image, before an upgrade can replace that.
+    /// </summary>
+    public void RecordSignatures(VerifiedImage image)
+    {
+        foreach (Operation operation in _inFlight.Values.Where(one => one is { Message: 0, HasSignature: false }))
+            if (HostSignatures.Find(image, operation.Function) is { } signature)
+                operation.Signature = signature;
     }
 
     /// <summary>Has the node look for the decision of a host function, if that is pending.</summary>
@@ -185,10 +199,10 @@ internal sealed class Operations
             return;
         if (operation.Message == 0)
         {
-            var request = new HostCallRequest.HostFunction(
-                operation.Function,
-                operation.Arguments.ToArrayWithoutCopy()
-            );
+            var request = new HostCallRequest.HostFunction(operation.Function, operation.Arguments.ToArrayWithoutCopy())
+            {
+                Signature = operation.HasSignature ? operation.Signature : null,
+            };
             _gate.Emit(
                 new ProgramEffect.CallHost(operation.Number, request, machine.Machine.Image)
                 {

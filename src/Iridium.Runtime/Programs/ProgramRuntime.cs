@@ -62,6 +62,8 @@ internal sealed class ProgramRuntime
         _requests = new RequestHandler(context, _inbox, _host.Schedule, _host.Ending, _log.Clock);
         _executor = new RuntimeExecutor(context, _log, _gate, _inbox, _input, _output, _host, snapshot);
         Upgrades = new ProgramUpgrades(context, _log, _gate, _inbox, _input, _host, _executor, snapshot);
+        if (snapshot.Loop is not null && _executor.Current?.Machine.Image is { } image)
+            _host.Operations.RecordSignatures(image);
     }
 
     /// <summary>The state of the program's runs, for reading.</summary>

@@ -25,7 +25,7 @@ internal sealed class DrivenHost
                 new HostFunctionOptions { Retry = new RetryPolicy { InitialDelay = TimeSpan.FromSeconds(5) } }
             );
 
-    public HostFunctions Functions { get; }
+    public HostFunctions Functions { get; set; }
 
     /// <param name="source">Assembly if it starts with <c>.data</c>; otherwise Python.</param>
     public static VerifiedImage Compile(string source) =>

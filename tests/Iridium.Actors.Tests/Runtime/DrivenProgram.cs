@@ -15,7 +15,6 @@ internal sealed class DrivenProgram
 
     private readonly RuntimeDriver _driver;
     private readonly long _sender;
-    private readonly DrivenHost _host = new();
     private readonly Dictionary<string, ProgramVersion> _versions = [];
     private readonly Queue<Action> _inputs = [];
 
@@ -53,6 +52,8 @@ internal sealed class DrivenProgram
     }
 
     public ProgramContext Context { get; }
+
+    public DrivenHost Host { get; } = new();
 
     public ProgramRuntime Runtime { get; private set; }
 
@@ -208,7 +209,7 @@ internal sealed class DrivenProgram
 
     private HostResultData CallHost(ProgramEffect.CallHost call) =>
         call.Request is HostCallRequest.HostFunction function
-            ? _host.Call(function, new IdempotencyKey(call.Key))
+            ? Host.Call(function, new IdempotencyKey(call.Key))
             : _driver.Node!(this, call.Request);
 
     private void Send(ProgramEffect.Send send)

@@ -84,8 +84,18 @@ public sealed class HostileWorkerTests
         IdempotencyKey stolen = await entered.Task;
         StepEffect[] lies =
         [
-            new StepEffect.CallHost(101, new HostCallRequest.HostFunction("vault.read", One), Guid.NewGuid(), ""),
-            new StepEffect.CallHost(102, new HostCallRequest.HostFunction("open.ping", One), stolen.Id, ""),
+            new StepEffect.CallHost(
+                101,
+                new HostCallRequest.HostFunction("vault.read", One) { Signature = "number" },
+                Guid.NewGuid(),
+                ""
+            ),
+            new StepEffect.CallHost(
+                102,
+                new HostCallRequest.HostFunction("open.ping", One) { Signature = "number" },
+                stolen.Id,
+                ""
+            ),
             new StepEffect.CallHost(
                 103,
                 new HostCallRequest.HostFunction("open.ping", [0xFF, 0xFF]),
@@ -117,6 +127,38 @@ public sealed class HostileWorkerTests
         (string function, HostCallContext context) = Assert.Single(calls);
         Assert.Equal(("ping", WorkerNode.Tenant, "counter"), (function, context.Tenant, context.Program));
         Assert.NotEqual(stolen.Id, context.IdempotencyKey.Id);
+    }
+
+    [Fact]
+    public async Task A_worker_cannot_swap_approved_arguments_by_swapping_their_names()
+    {
+        ConcurrentQueue<int> sources = [];
+        await using TestNode node = await WorkerNode.StartAsync(build: iridium =>
+            iridium.AddHostFunctions(host =>
+                host.Add("pay", (int source, int target) => sources.Enqueue(source), new() { RequiresApproval = true })
+            )
+        );
+        IProgramHandle guest = await node.DeployIsolatedAsync("shop", "import host\ndef run(): host.pay(1, 2)");
+        IIridiumPendingCalls pending = node.Client.ForTenant(WorkerNode.Tenant).PendingCalls;
+        Func<Answer, byte[]> swap = Change(result => result with { Effects = [.. result.Effects.Select(Swap)] });
+        node.Tamper((_, answer) => answer.Response is StepResult ? swap(answer) : WorkerNode.Encode(answer));
+        await guest.SendAsync("run", []);
+
+        await pending.CompleteAsync(Assert.Single(await pending.WaitAsync("shop").WaitAsync(TestNode.Patience)).Id);
+
+        await TestNode.Until(async () =>
+            !sources.IsEmpty
+            || await pending.ListAsync().AnyAsync(call => call.Description == "host.pay(source=2, target=1)")
+        );
+        Assert.Empty(sources);
+
+        static StepEffect Swap(StepEffect effect) =>
+            effect is StepEffect.CallHost { IsDeferred: true, Request: HostCallRequest.HostFunction function } call
+                ? call with
+                {
+                    Request = function with { Signature = "target\nsource" },
+                }
+                : effect;
     }
 
     private static StepEffect.Print Print(long offset) =>

@@ -15,10 +15,16 @@ internal sealed class UpgradedProgram : IUpgradeHost
     private readonly Random _random = new(1);
     private int _version = 1;
 
-    public UpgradedProgram(string source, bool isScript = false, Vm.Image.ProgramFiles? files = null)
+    public UpgradedProgram(
+        string source,
+        bool isScript = false,
+        Vm.Image.ProgramFiles? files = null,
+        HostFunctions? host = null
+    )
     {
         Files = files;
-        Machine = new PythonMachine(Compile(source, Files), new Vm.Isa.Limits { HeapBytes = 8 << 20 });
+        Host = host;
+        Machine = new PythonMachine(Compile(source, Files, Host), new Vm.Isa.Limits { HeapBytes = 8 << 20 });
         if (!isScript)
             Machine.Values.SetVariable("__name__", "app");
         Run();
@@ -29,10 +35,16 @@ internal sealed class UpgradedProgram : IUpgradeHost
     /// <summary>The files of the next version.</summary>
     public Vm.Image.ProgramFiles? Files { get; set; }
 
+    /// <summary>What the next version is compiled against.</summary>
+    public HostFunctions? Host { get; set; }
+
     public List<HeldCall> Held { get; } = [];
 
-    public static Vm.Image.VerifiedImage Compile(string source, Vm.Image.ProgramFiles? files = null) =>
-        PythonScript.Compile(source, "app.py", files: files).Verified;
+    public static Vm.Image.VerifiedImage Compile(
+        string source,
+        Vm.Image.ProgramFiles? files = null,
+        HostFunctions? host = null
+    ) => PythonScript.Compile(source, "app.py", host: host, files: files).Verified;
 
     /// <summary>Returns the <c>repr</c> of a function's result, or the traceback.</summary>
     public string Call(string function)
@@ -85,7 +97,7 @@ internal sealed class UpgradedProgram : IUpgradeHost
     {
         byte[] before = Snapshot.Take(Machine);
         UpgradeResult result = Upgrader.Run(
-            new UpgradeRequest(Machine, Compile(source, Files), this)
+            new UpgradeRequest(Machine, Compile(source, Files, Host), this)
             {
                 OldVersionNumber = _version,
                 Fuel = 3_000_000,

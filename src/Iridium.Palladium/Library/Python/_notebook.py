@@ -109,6 +109,8 @@ def _to_plain(value):
     if hasattr(kind, "__members__"):
         return value.value
     if kind.__name__ in ("Decimal", "Fraction"):
+        if kind(repr(float(value))) != value:
+            raise ValueError(f"a tool takes numbers as floats, which would round {value}; pass float(...) or str(...) of it")
         return float(value)
     if kind.__name__ in ("UUID", "PosixPath", "PurePosixPath"):
         return str(value)
@@ -128,8 +130,17 @@ class Tool:
 
     def __init__(self, notebook, description):
         self._notebook = notebook
-        self._description = description        # see ToolModule.cs
+        self._order = []                       # the key that each position has always meant, or None
         self.__name__ = self.__qualname__ = description["name"]
+
+    def _update(self, description):
+        """A function from an earlier cell may pass arguments in an earlier order, so a position that has changed is closed."""
+        self._description = description        # see ToolModule.cs
+        for index, parameter in enumerate(description["parameters"]):
+            key = parameter["key"]
+            if index == len(self._order):
+                self._order.append(key)
+            self._order[index] = key if self._order[index] in (key, *parameter["former_keys"]) else None
 
     def __repr__(self):
         return f"<tool {self._description['signature']}>"
@@ -150,6 +161,8 @@ class Tool:
         parameters, given = self._description["parameters"], {}
         if len(args) > len(parameters):
             raise self._mistake(f"takes {len(parameters)} argument{'s' * (len(parameters) != 1)} but {len(args)} were given")
+        if None in self._order[:len(args)]:
+            raise self._mistake("has changed the order of its parameters since this notebook first used it, so pass them by keyword")
         for parameter, value in zip(parameters, args):
             given[parameter["key"]] = value
         for name, value in kwargs.items():
@@ -167,7 +180,7 @@ class Tool:
         """Accepts customer_id for customerId, because models write Python's names."""
         parameters = self._description["parameters"]
         found = [one for one in parameters if name in (one["name"], one["key"])] or [
-            one for one in parameters if _fold(one["name"]) == _fold(name)]
+            one for one in parameters if _fold(name) in map(_fold, [one["name"], *one["former_keys"]])]
         if found:
             return found[0]["key"]
         if self._description["takes_others"]:
@@ -494,7 +507,7 @@ class Notebook:
         """Asks the node for the current tools of some names, or for all. The journal records its reply."""
         reply = ask("_tools.find", names)
         for description in reply["tools"]:
-            self._tools.setdefault(description["name"], Tool(self, description))._description = description
+            self._tools.setdefault(description["name"], Tool(self, description))._update(description)
         return [description["name"] for description in reply["tools"]], reply["names"]
 
     def _find_mistake(self, names, calls, tool_names):

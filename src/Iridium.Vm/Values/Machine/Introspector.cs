@@ -250,7 +250,7 @@ internal sealed unsafe class Introspector(ValueMachine machine)
 
     /// <summary>Returns the frames of a traceback or generator, or else the active frames, innermost first.</summary>
     [ChargedByCaller("The depth, for the active frames.")]
-    public List<TracebackEntry> CallsOf(Value source)
+    public List<TracebackEntry> CallsOf(Value source, int limit = int.MaxValue)
     {
         if (source.Ref is TracebackObject traceback)
             return traceback.Exception.Traceback;
@@ -258,7 +258,7 @@ internal sealed unsafe class Introspector(ValueMachine machine)
             return generator.IsCompleted ? [] : [new TracebackEntry(generator.Body.Number, generator.Instruction)];
         var calls = new List<TracebackEntry>();
         Op* at = machine.Next;
-        for (int depth = machine.Stack.Depth; depth > 0; at = machine.Stack.Frames[depth--].Call)
+        for (int depth = machine.Stack.Depth; depth > 0 && calls.Count < limit; at = machine.Stack.Frames[depth--].Call)
         {
             FunctionBody body = Program.FunctionAt(at);
             calls.Add(new TracebackEntry(body.Number, (int)(at - body.Start)));
