@@ -238,7 +238,7 @@ public interface IProgramHandle
 
     /// <summary>
     /// Removes a named program with its data, in any status, without activating it. The next call creates a new
-    /// instance.
+    /// instance. Calls that were made earlier fail with <see cref="ProgramEndedException"/>, and never run in that one.
     /// </summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>Whether the program existed.</returns>

@@ -278,7 +278,7 @@ public sealed class StoreOptions
 
     /// <summary>
     /// How long a program that has ended keeps its name and data. It keeps them for <see cref="ResultRetention"/> at
-    /// least. A job that has ended is kept as long.
+    /// least. A job that has ended is kept as long, and so is the hash of a deleted program's name.
     /// </summary>
     [PositiveDuration]
     public TimeSpan EndedRetention { get; set; } = TimeSpan.FromDays(7);

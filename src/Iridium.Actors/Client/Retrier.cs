@@ -240,6 +240,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
             return new TryRetry(history, target, order.Mode, node.Clock.Now)
             {
                 Call = order.Call,
+                LatestDeletion = node.Outbox.LatestDeletion.Value,
                 PrefersUnobserved = program.OpenFailures > 0,
                 IdempotencyKey = order.Key,
                 Filter = order.Filter,

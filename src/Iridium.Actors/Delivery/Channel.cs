@@ -29,6 +29,12 @@ internal sealed class Channel
     /// <summary>Whether the program was busy, and nothing is transmitted until the next <see cref="Rewind"/>.</summary>
     public bool IsPaused { get; private set; }
 
+    /// <summary>
+    /// The number of the latest deletion that has failed a request. Those that waited behind it were meant for the same
+    /// program, although they have never reached it.
+    /// </summary>
+    public long FailedByDeletion { get; set; }
+
     public static long PreviousOf(PendingRequest request) => request.InUnaccepted?.Previous?.Value.Number ?? 0;
 
     public void Add(PendingRequest request)

@@ -25,6 +25,9 @@ internal interface IOutboxHost
 
     void SendToNode(Peer node, Request request);
 
+    /// <summary>Has the node's later requests come after this deletion.</summary>
+    void NoteDeletion(long number);
+
     /// <summary>Calls <see cref="OutboxMachine.OnReply"/> for a request that cannot be sent.</summary>
     void Answer(Reply reply);
 

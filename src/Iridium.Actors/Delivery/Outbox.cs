@@ -23,17 +23,21 @@ internal sealed class Outbox(long node, int actors, NodeEnvironment environment)
         public long Number { get; set; }
     }
 
+    public LatestDeletion LatestDeletion { get; init; } = new(() => null);
+
     /// <summary>Starts the actors as children of the guardian. Nothing may be submitted before.</summary>
     public void Start(IActorRefFactory guardian, Routes routes, Membership membership)
     {
         NodeEnvironment outside = environment;
-        Props props = Props.Create(() => new OutboxActor(routes, membership, outside));
+        LatestDeletion deletion = LatestDeletion;
+        Props props = Props.Create(() => new OutboxActor(routes, membership, deletion, outside));
         for (int index = 0; index < _lanes.Length; index++)
             _lanes[index] = new Lane(guardian.ActorOf(props, $"outbox-{index}"));
     }
 
     public PendingRequest Submit(PendingRequest request)
     {
+        request.LatestDeletion ??= LatestDeletion.Value;
         Lane lane = LaneOf(request);
         // Requests must reach the mailbox in the order of their numbers.
         lock (lane)

@@ -13,13 +13,15 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers, IOutboxHost
 {
     private readonly Routes _routes;
     private readonly Membership _membership;
+    private readonly LatestDeletion _deletion;
     private readonly NodeEnvironment _environment;
     private readonly OutboxMachine _machine;
 
-    public OutboxActor(Routes routes, Membership membership, NodeEnvironment environment)
+    public OutboxActor(Routes routes, Membership membership, LatestDeletion deletion, NodeEnvironment environment)
     {
         _routes = routes;
         _membership = membership;
+        _deletion = deletion;
         _environment = environment;
         _machine = new OutboxMachine(this, firstCorrelation: environment.Random.NextInt64(1L << 40));
         Receive<PendingRequest>(_machine.OnSubmit);
@@ -60,6 +62,8 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers, IOutboxHost
         (bypassesSharding ? _routes.LocalEntities : _routes.Entities)?.Tell(request);
 
     void IOutboxHost.SendToNode(Peer node, Request request) => _routes.NodeOf(node).Tell(request, Self);
+
+    void IOutboxHost.NoteDeletion(long number) => _deletion.Raise(number);
 
     void IOutboxHost.Answer(Reply reply) => Self.Tell(reply);
 

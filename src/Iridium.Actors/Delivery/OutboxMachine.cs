@@ -13,6 +13,10 @@ namespace Iridium.Actors.Delivery;
 /// copy has the same sender and number, which the recipient's journal records. Calls keep their order, because each
 /// names the one that the recipient must accept first; see <see cref="Channel"/>.
 /// <para>
+/// A successor of a deleted recipient has no such record. So each copy also names the latest deletion before the call,
+/// and once the call has been accepted, the instance that has it.
+/// </para>
+/// <para>
 /// A request goes to the program's entity until the program's VmActor has replied, and directly to that from then on.
 /// </para>
 /// </remarks>
@@ -93,7 +97,10 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
         recipient.Add(request);
         if (!_isTicking)
             ScheduleTick();
-        if (request.Channel is { } channel)
+        // An earlier activation of its sender has had it accepted.
+        if (request is { IsOrdered: true, Instance: not 0 })
+            OnAccepted(request, request.Instance);
+        if (request is { IsAccepted: false, Channel: { } channel })
             Pump(channel);
         else
             Transmit(request);
@@ -101,8 +108,12 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
 
     public void OnReply(Reply reply, object sender)
     {
+        if (((reply.Body as Outdated)?.Deletion ?? reply.LatestDeletion) is { } deletion)
+            host.NoteDeletion(deletion);
         if (!_pending.TryGetValue(reply.Correlation, out PendingRequest? request))
             return;
+        if (IsRefusal(reply) && reply.Attempt == request.RefusedAttempts + 1)
+            request.RefusedAttempts++;
         if (reply.Instance != 0)
             request.Recipient!.Activation = sender;
         request.HasReply = true;
@@ -111,6 +122,8 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
         switch (reply.Body)
         {
             case LargeBody large:
+                // If the fetch fails, the Resend that stands in for this reply must not count as a refusal.
+                request.RefusedAttempts = -1;
                 request.RetryAt = Now + RetryMilliseconds + TransferMilliseconds(large.Length);
                 host.Fetch(reply, large, sender);
                 break;
@@ -129,6 +142,12 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
                     request.Recipient!.Activation = null;
                 if (request.IsInFlight && reply.Attempt == request.Attempt)
                     OnResend(request);
+                break;
+            case Outdated outdated:
+                // A worker could give this reply to a current request, which would be repeated without a pause.
+                bool isOlder = (request.LatestDeletion ?? 0) < outdated.Deletion;
+                if (isOlder && reply.Attempt == request.Attempt && !request.IsAccepted)
+                    OnOutdated(request, outdated.Deletion);
                 break;
             case Failed { Kind: FailureKind.CallNotFound or FailureKind.NotFound }
                 when HasOvertakenCall(request, reply):
@@ -173,6 +192,13 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
         }
     }
 
+    /// <summary>
+    /// Returns whether a reply shows that its copy has not been accepted. One that finds a program busy or suspended
+    /// does not count, because the request has then met that program, and is not for a successor.
+    /// </summary>
+    private static bool IsRefusal(Reply reply) =>
+        reply is { Body: Outdated or Resend } or { Body: Busy { IsSuspended: false }, Instance: 0 };
+
     /// <summary>Returns the call that a request asks about; null if it is another kind of request.</summary>
     private static CallKey? SubjectOf(IRequest request) =>
         request switch
@@ -195,7 +221,10 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
         Channel? channel = request.Channel;
         channel?.Accepted(request);
         request.IsAccepted = true;
+        bool isNews = request.Instance == 0;
         request.Instance = instance;
+        if (isNews)
+            request.WhenAccepted?.Invoke(request);
         request.RetryAt = Now + ReminderMilliseconds;
         request.BusyReason = null;
         request.Resends = 0;
@@ -203,6 +232,34 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
         request.IsInFlight = true;
         if (channel is not null)
             Pump(channel);
+    }
+
+    /// <summary>
+    /// The recipient's name was deleted after the latest deletion that this node knew of. The request may still be the
+    /// later of the two, because a node learns of some deletions only with its lease. If the request has never run and
+    /// somebody waits for it, it is for the successor.
+    /// </summary>
+    private void OnOutdated(PendingRequest request, long deletion)
+    {
+        bool followsFailedOne = request.Channel?.FailedByDeletion >= deletion;
+        if (request.FailsWhenBusy)
+        {
+            Finish(request, new Busy("it has been deleted meanwhile"));
+        }
+        else if (request is { HasNeverRun: true, HasTimedOut: false } && !followsFailedOne)
+        {
+            Coverage.Reach(RareBranch.RequestPassedToSuccessor);
+            request.LatestDeletion = deletion;
+            // A channel that has been rewound transmits it by itself.
+            if (request.IsInFlight)
+                Transmit(request);
+        }
+        else
+        {
+            Coverage.Reach(RareBranch.RequestOutdated);
+            request.Channel?.FailedByDeletion = deletion;
+            Finish(request, Failed.Deleted(request.Program));
+        }
     }
 
     private void OnResend(PendingRequest request)
@@ -238,6 +295,7 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
 
     public void OnDetach(PendingRequest request)
     {
+        request.HasTimedOut = request.Owner is null;
         if (!request.IsCompleted)
             request.Detachment?.SetResult();
         if (request.Original is { } original)
@@ -363,7 +421,11 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
         request.HasReply = false;
         request.UnansweredSince ??= Now;
         request.Attempt++;
-        if (SubjectOf(request.Body) is { } call && request.Recipient!.IsUnaccepted(call))
+        long previous = Channel.PreviousOf(request);
+        bool mayOvertakeCall = SubjectOf(request.Body) is { } call
+            ? request.Recipient!.IsUnaccepted(call)
+            : request.Body is Invoke { Cancels: not 0 } && previous != 0;
+        if (mayOvertakeCall)
             request.LastAttemptBeforeCall = request.Attempt;
         request.RetryAt = Now + patience + TransferMilliseconds(SizeOf(body));
         var envelope = new Request(request.Program, body)
@@ -373,9 +435,10 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
             Sender = request.Sender,
             Number = request.Number,
             Generation = request.Generation,
-            Previous = Channel.PreviousOf(request),
+            Previous = previous,
             Acknowledged = request.Owner is null ? request.Channel?.Oldest ?? 0 : request.Acknowledged,
             Instance = request.IsOrdered || body is BatchRequest ? request.Instance : 0,
+            LatestDeletion = request.LatestDeletion ?? 0,
             Creation = request.IsAccepted ? null : request.Creation,
         };
         if (request.Recipient!.Activation is { } activation)
@@ -409,6 +472,8 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
         {
             request.BusyReason = "this node has not joined its cluster yet";
             request.UnansweredSince = null;
+            if (request.Attempt == request.RefusedAttempts + 1)
+                request.RefusedAttempts++;
             return;
         }
         bool bypassesSharding = Now - request.UnansweredSince >= BypassMilliseconds;

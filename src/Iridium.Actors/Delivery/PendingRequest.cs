@@ -18,7 +18,37 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
 
     public IRequest Body { get; set; } = body;
 
-    public Creation? Creation { get; init; } = body is Invoke ? Creation.FromDeployment : null;
+    /// <remarks>A cancellation has none, because it would bring back a callee that was deleted.</remarks>
+    public Creation? Creation { get; init; } = body is Invoke { Cancels: 0 } ? Creation.FromDeployment : null;
+
+    /// <summary>What the journal of the sending program knows about the recipient.</summary>
+    public Addressee? Addressee
+    {
+        init
+        {
+            LatestDeletion = value?.LatestDeletion;
+            HasOtherCopies = value is { IsRepeated: true };
+            Instance = value?.Instance ?? 0;
+        }
+    }
+
+    /// <summary>Its <see cref="Request.LatestDeletion"/>; null if its node knew of none.</summary>
+    public long? LatestDeletion { get; set; }
+
+    /// <summary>Whether an earlier activation of its sender may have transmitted it.</summary>
+    public bool HasOtherCopies { get; private init; }
+
+    /// <summary>How many of its transmissions, from the first on, are known not to have been accepted.</summary>
+    public int RefusedAttempts { get; set; }
+
+    /// <summary>
+    /// Whether it cannot have run anywhere. With an idempotency key, it may have run as a call through another node. A
+    /// node that knew of no deletion must disregard that, or it could not call any name that was ever deleted.
+    /// </summary>
+    public bool HasNeverRun =>
+        RefusedAttempts == Attempt
+        && !HasOtherCopies
+        && (Body is not Invoke { IdempotencyKey: not null } || LatestDeletion is null);
 
     /// <summary>The activation that numbers the request; null if the node does.</summary>
     public object? Owner { get; init; }
@@ -42,6 +72,9 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
     /// <summary>Whether the node's own client makes it, which may call the programs that have reserved names.</summary>
     public bool IsTrusted { get; init; }
 
+    /// <summary>Called on the outbox's thread when the request gets its <see cref="Instance"/>.</summary>
+    public Action<PendingRequest>? WhenAccepted { get; init; }
+
     /// <summary>Released with the final response.</summary>
     public IDisposable? Permit { get; set; }
 
@@ -61,6 +94,9 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
     /// gets that call's response.
     /// </summary>
     public PendingRequest? Original { get; private set; }
+
+    /// <summary>Whether a client has stopped waiting for it.</summary>
+    public bool HasTimedOut { get; set; }
 
     /// <summary>Whether the caller of a call with an idempotency key has stopped waiting.</summary>
     public bool IsDetached { get; set; }

@@ -92,7 +92,10 @@ internal sealed class NodeFactory(
         );
         var session = new StoreSession(store, lease, membership, environment);
         var clock = new ClusterClock(services.GetService<TimeProvider>(), environment);
-        var outbox = new Outbox(id, cluster.Outboxes, environment);
+        var outbox = new Outbox(id, cluster.Outboxes, environment)
+        {
+            LatestDeletion = new LatestDeletion(() => session.Store),
+        };
         var catalog = new ProgramCatalog(session);
         var reader = new StoreReader(session, membership, catalog, outbox, options, environment.Time);
         var tenants = new TenantRegistry(system, session, reader, options, environment);

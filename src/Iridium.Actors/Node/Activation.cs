@@ -133,9 +133,19 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
         Blob? image,
         Tenant tenant,
         ClusterClock clock,
-        string? preferredNode = null
+        string? preferredNode = null,
+        long previousDeletion = 0
     ) =>
-        new(NewRecord(id, template, templateHash, preferredNode, clock), IsNew: true, template, image, tenant)
+        new(
+            NewRecord(id, template, templateHash, preferredNode, clock) with
+            {
+                PreviousDeletion = previousDeletion,
+            },
+            IsNew: true,
+            template,
+            image,
+            tenant
+        )
         {
             Secret = clock.Environment.NewSecret(16),
         };

@@ -38,7 +38,8 @@ internal sealed record ActivationSettings(
 /// <item>
 /// <b>A call does not run twice.</b> The commit that accepts it also records its sender and number, or its idempotency
 /// key, so every later activation recognizes a copy. Each commit requires this activation's epoch and its predecessor
-/// in the journal, so of two activations only one can commit.
+/// in the journal, so of two activations only one can commit. A successor of the program recognizes no copy, so it
+/// accepts no request that is older than the deletion; see <see cref="DeletionLog"/>.
 /// </item>
 /// <item>
 /// <b>After any failure the activation simply ends.</b> Nothing has left it that was not committed, and it tells its
@@ -59,6 +60,12 @@ internal sealed class ActivationMachine
     /// How long a recovered program waits for the request that activated it, which may have been withdrawn.
     /// </summary>
     private static readonly TimeSpan ClaimDelay = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>
+    /// How long after its acceptance a call's callee is journaled. Most calls end sooner, and cost no commit for that.
+    /// Until then only the <see cref="DeletionLog"/> protects the call, and an archive does not have that.
+    /// </summary>
+    private static readonly TimeSpan CalleeDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>How long a program stays at least while <see cref="IsInExchange"/>.</summary>
     private static readonly TimeSpan DeliveryTime = TimeSpan.FromSeconds(2);
@@ -305,6 +312,13 @@ internal sealed class ActivationMachine
         Continue();
     }
 
+    /// <summary>Another program has accepted a call of this one, and has no result for it yet.</summary>
+    public void OnAccepted(StepInput.MessageAccepted accepted)
+    {
+        if (_phase == Phase.Running && _inputs.Hold(accepted))
+            _host.StartTimer(ActivationTimer.NoteCallees, CalleeDelay);
+    }
+
     public void OnTimer(ActivationTimer timer)
     {
         if (timer == ActivationTimer.Release && _phase == Phase.Releasing)
@@ -322,6 +336,9 @@ internal sealed class ActivationMachine
                 break;
             case ActivationTimer.Claim:
                 _isClaimDue = true;
+                break;
+            case ActivationTimer.NoteCallees:
+                _inputs.ReleaseAcceptances();
                 break;
             case ActivationTimer.Continue:
                 CheckProbation();
@@ -548,7 +565,8 @@ internal sealed class ActivationMachine
             Coverage.Reach(RareBranch.RequestFromLostHistory);
             return new Busy("the store has gone back in time");
         }
-        if (request.Instance != 0 && request.Instance != _activation.Record.Instance)
+        ProgramRecord record = _activation.Record;
+        if (request.Instance != 0 && request.Instance != record.Instance && request.Instance != record.Sender)
         {
             // Until its claim is committed, the other instance may be the one that has the name.
             if (!_row.IsClaimed)
@@ -769,6 +787,7 @@ internal sealed class ActivationMachine
             SkipsCall = _row.State.Crashes is { SkipsCall: true },
             IsCautious = _row.State.Crashes is { IsOnProbation: true },
             IsTracing = Telemetry.IsTracing,
+            LatestDeletion = _host.LatestDeletion,
         };
 
     private void Send(Step step)
@@ -1059,6 +1078,7 @@ internal sealed class ActivationMachine
     {
         _phase = Phase.Passivating;
         _passivation = reason;
+        _inputs.ReleaseAcceptances();
         _host.StopCalls();
         _host.StartTimer(ActivationTimer.Leave, _node.Options.Isolation.Deadline);
         NotifyCorrespondents();

@@ -32,7 +32,10 @@ internal sealed class Correspondence(Activation activation, IActivationHost host
         DeliveredResultBytes += ready.Stored?.Size ?? 0;
         Request request = ready.Requester.Request;
         Request delivered = ReferenceEquals(body, request.Body) ? request : request with { Body = body };
-        return new DeliveredRequest(_requesters.Add(ready.Requester), delivered, ready.IsLookedUp, ready.Stored);
+        return new DeliveredRequest(_requesters.Add(ready.Requester), delivered, ready.IsLookedUp, ready.Stored)
+        {
+            IsOutdated = request.LatestDeletion < activation.Record.PreviousDeletion,
+        };
     }
 
     /// <summary>Notes that the step in flight has ended.</summary>
@@ -65,6 +68,7 @@ internal sealed class Correspondence(Activation activation, IActivationHost host
         IResponse response = respond.Response switch
         {
             Done when to.IsUpgrade => new Descriptions([activation.Description]),
+            Outdated => new Outdated(activation.Record.PreviousDeletion),
             StateInspected state => new Inspected(
                 new ProgramInspection(
                     activation.Description,
@@ -77,11 +81,11 @@ internal sealed class Correspondence(Activation activation, IActivationHost host
             ),
             var other => other,
         };
-        host.Tell(to.Address, new Reply(to.Correlation, respond.Attempt, response, activation.Record.Instance));
+        Reply(to.Address, to.Correlation, respond.Attempt, response);
     }
 
     public void Respond(Requester to, IResponse response) =>
-        host.Tell(to.Address!, to.Request.ReplyWith(response, activation.Record.Instance));
+        Reply(to.Address!, to.Request.Correlation, to.Request.Attempt, response);
 
     /// <summary>Responds without inviting the sender to address this activation directly.</summary>
     public void TurnAway(Requester to, IResponse response) => host.Tell(to.Address!, to.Request.ReplyWith(response));
@@ -90,7 +94,7 @@ internal sealed class Correspondence(Activation activation, IActivationHost host
     public void FailDelivered(Failed failure)
     {
         foreach (Requesters.Entry to in _requesters.TakeAll())
-            host.Tell(to.Address, new Reply(to.Correlation, to.Attempt, failure, activation.Record.Instance));
+            Reply(to.Address, to.Correlation, to.Attempt, failure);
     }
 
     /// <summary>Tells everyone that the activation takes no more requests.</summary>
@@ -101,4 +105,10 @@ internal sealed class Correspondence(Activation activation, IActivationHost host
             host.Tell(address, new Deactivated(activation.Id));
         _addresses.Clear();
     }
+
+    private void Reply(object address, long correlation, int attempt, IResponse response) =>
+        host.Tell(
+            address,
+            new Reply(correlation, attempt, response, activation.Record.Sender) { LatestDeletion = host.LatestDeletion }
+        );
 }

@@ -35,6 +35,8 @@ internal sealed class HostCallRunner(
     private readonly Dictionary<long, PendingRequest> _denied = [];
     private readonly HashSet<long> _abandoned = [];
     private readonly Dictionary<long, CancellationTokenSource> _functions = [];
+    private readonly Action<PendingRequest> _tellAccepted = request =>
+        actor.Tell(new StepInput.MessageAccepted(request.Number, request.Instance), ActorRefs.NoSender);
     private long _waitingResultBytes;
     private long _sentResultBytes;
 
@@ -119,6 +121,8 @@ internal sealed class HostCallRunner(
             Number = send.Number,
             Acknowledged = send.Acknowledged,
             Generation = operations.Generation,
+            Addressee = send.Addressee,
+            WhenAccepted = Id.Node is null ? _tellAccepted : null,
         };
         if (activation.Grants.DenyCall(send.Program, Id.Name) is { } denial)
         {

@@ -19,6 +19,9 @@ internal interface IActivationHost
     /// <summary>The generation of the store that this node knows.</summary>
     long Generation { get; }
 
+    /// <summary>The number of the latest deletion that the node knows of; null if it has yet to learn one.</summary>
+    long? LatestDeletion { get; }
+
     /// <summary>Whether a host call, or a call or send to another program, has no outcome yet.</summary>
     bool HasCallsInFlight { get; }
 
@@ -137,6 +140,9 @@ internal enum ActivationTimer
     Alarm,
     CheckIdle,
     Claim,
+
+    /// <summary>Journals which programs have accepted the calls that are still in flight.</summary>
+    NoteCallees,
 
     /// <summary>What held the program back may be over.</summary>
     Continue,

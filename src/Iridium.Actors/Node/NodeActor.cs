@@ -151,6 +151,8 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
         string tenant = request.Program.Tenant;
         IActorRef sender = Sender;
         var done = new Acknowledgement(sender, request.ReplyWith(new Done()));
+        if (request.Body is Evict or EvictDeleted)
+            _parts.Reconciler.NoteDeletion(request.LatestDeletion);
         switch (request.Body)
         {
             case LargeBody large:

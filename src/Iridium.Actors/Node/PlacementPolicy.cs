@@ -94,6 +94,20 @@ internal static class PlacementPolicy
         return CheckCrashes(request, state, now);
     }
 
+    /// <summary>
+    /// Keeps a request that may have run in a deleted program from creating the successor. The deletion by which
+    /// <c>start()</c> takes over a name is later than that very request, and does not count against it.
+    /// </summary>
+    /// <returns>Null if the request may create the program.</returns>
+    public static Placement? CheckDeletions(Activate request, NameDeletions deletions)
+    {
+        long deletion = request.Creation?.Template is null ? deletions.Latest : deletions.LatestExceptReplacement;
+        if (request.LatestDeletion >= deletion)
+            return null;
+        Coverage.Reach(RareBranch.OutdatedCreation);
+        return new Placement.Refuse(new Outdated(deletion));
+    }
+
     /// <summary>Notes in a request that this node does not run a program whose row names it.</summary>
     public static Activate Disown(Activate request, ProgramRecord record, ClusterView view)
     {

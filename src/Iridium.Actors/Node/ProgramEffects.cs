@@ -36,6 +36,9 @@ internal sealed class ProgramEffects(
     /// <summary>The bytes of the host calls and sends that are in flight.</summary>
     public long Bytes => _hostCalls?.Bytes ?? 0;
 
+    /// <inheritdoc cref="IActivationHost.LatestDeletion"/>
+    public long? LatestDeletion => outlets.Outbox.LatestDeletion.Value;
+
     /// <summary>
     /// Returns why the tenant's or the program's limits do not let it do new work now; null if they do.
     /// </summary>

@@ -55,7 +55,7 @@ internal sealed class ProgramOperations(
                         HostCallRequest.Start start => StartAsync(start, call, code, stopped),
                         HostCallRequest.Find find => FindAsync(find.Program),
                         HostCallRequest.Watch watch => WatchAsync(watch, call),
-                        HostCallRequest.End end => EndAsync(end, call.Cause, stopped),
+                        HostCallRequest.End end => EndAsync(end, call, stopped),
                         _ => throw new InvalidOperationException(
                             $"{call.Request} is not performed outside the runtime."
                         ),
@@ -73,6 +73,7 @@ internal sealed class ProgramOperations(
             // An outage of the store is never a durable program's result.
             catch (IridiumException outage) when (activation.Id.Node is null && IsOutage(outage))
             {
+                call = call with { Addressee = call.Addressee is { } sent ? sent with { IsRepeated = true } : null };
                 await session.PauseAsync(stopped).ConfigureAwait(false);
             }
             catch (IridiumException failure) when (failure is not NodeUnavailableException)
@@ -104,6 +105,7 @@ internal sealed class ProgramOperations(
         var request = new PendingRequest(new ProgramId(Id.Tenant, name), new Invoke("", [], CallMode.Call))
         {
             Generation = Generation,
+            Addressee = call.Addressee,
             Creation = creation with { Node = start.Node.Length > 0 ? start.Node : null },
         };
         // The wait is bounded even for a durable program, because the new program's top-level code could call back.
@@ -157,12 +159,17 @@ internal sealed class ProgramOperations(
         return HostResultData.None;
     }
 
-    private async Task<HostResultData> EndAsync(HostCallRequest.End end, Guid cause, CancellationToken stopped)
+    private async Task<HostResultData> EndAsync(
+        HostCallRequest.End end,
+        StepEffect.CallHost call,
+        CancellationToken stopped
+    )
     {
-        var terminate = new Terminate { Graceful = new GracefulEnd(cause, end.FreesName, end.Waits) };
+        var terminate = new Terminate { Graceful = new GracefulEnd(call.Cause, end.FreesName, end.Waits) };
         var request = new PendingRequest(ProgramId.Parse(Id.Tenant, end.Program), terminate)
         {
             Generation = Generation,
+            Addressee = call.Addressee,
         };
         IResponse response = await SendAsync(request, limits.CallTimeout, stopped).ConfigureAwait(false);
         if (response is Failed { Kind: FailureKind.Faulted } faulted)

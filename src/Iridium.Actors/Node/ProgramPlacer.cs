@@ -84,11 +84,11 @@ internal sealed class ProgramPlacer(
         long deadNode = 0;
         for (int decisions = 0; decisions < MaxDecisions; decisions++)
         {
-            ProgramRecord? record = await store
-                .FindProgramAsync(request.Program, includesStaged: true)
+            (ProgramRecord? record, NameDeletions deletions) = await store
+                .FindNameAsync(request.Program)
                 .ConfigureAwait(false);
             if (record is null)
-                return await CreateAsync(request, tenant).ConfigureAwait(false);
+                return await CreateAsync(request, tenant, deletions).ConfigureAwait(false);
             request = Disown(request, record, membership.View);
             Placement placement = Examine(request, record, membership.View, deadNode, clock.Now);
             if (placement is Placement.Recover recover)
@@ -105,7 +105,7 @@ internal sealed class ProgramPlacer(
                     await OverwriteAsync(store, record, overwrite.State).ConfigureAwait(false);
                     break;
                 case Placement.Delete:
-                    await store.DeleteProgramAsync(record.Instance).ConfigureAwait(false);
+                    await store.DeleteProgramAsync(record.Instance, isReplacement: true).ConfigureAwait(false);
                     break;
                 default:
                     return placement;
@@ -123,7 +123,7 @@ internal sealed class ProgramPlacer(
             logger.ProgramStalled(record.Id.Tenant, record.Id.Name, state.Detail!);
     }
 
-    private async Task<Placement> CreateAsync(Activate request, Tenant tenant)
+    private async Task<Placement> CreateAsync(Activate request, Tenant tenant, NameDeletions deletions)
     {
         ProgramId id = request.Program;
         if (request.Creation is not { } creation)
@@ -140,6 +140,8 @@ internal sealed class ProgramPlacer(
         Template template = await catalog.GetTemplateAsync(tenant.Name, hash).ConfigureAwait(false);
         if (template.ProgramKind == ProgramKind.Script && id.Key.Length > 0)
             return Fail(FailureKind.NotFound, $"There is no program '{id}'.");
+        if (CheckDeletions(request, deletions) is { } outdated)
+            return outdated;
         Rollout? rollout = await FindRolloutAsync(tenant, template).ConfigureAwait(false);
         if (rollout is { Latest.IsSuspended: true })
             return Suspended($"the deployment '{template.Deployment}'", $"--deployment {template.Deployment}");
@@ -151,7 +153,16 @@ internal sealed class ProgramPlacer(
         if (!await TryLoadImagesAsync(tenant, template, mayBeBehind ? rollout?.For(id) : null).ConfigureAwait(false))
             return WaitForMemory(tenant);
         Blob image = await catalog.GetImageAsync(tenant.Name, template.Image).ConfigureAwait(false);
-        Activation activation = Activation.OfNewProgram(id, template, hash, image, tenant, clock, creation.Node);
+        Activation activation = Activation.OfNewProgram(
+            id,
+            template,
+            hash,
+            image,
+            tenant,
+            clock,
+            creation.Node,
+            deletions.Latest
+        );
         if (mayBeBehind)
             activation.Offer(await upgrades.FindAsync(id, template.Deployment, template.Version).ConfigureAwait(false));
         return new Placement.Here(activation);

@@ -6,6 +6,7 @@ namespace Iridium.Actors.Node;
 internal sealed class StepInputs(Activation activation)
 {
     private readonly List<StepInput> _inputs = [];
+    private List<StepInput>? _acceptances;
     private Opening? _opening;
     private RecordedLimits? _sentLimits;
     private OfferedVersion? _seenOffer;
@@ -29,6 +30,20 @@ internal sealed class StepInputs(Activation activation)
     }
 
     public void Add(StepInput input) => _inputs.Add(input);
+
+    /// <summary>Keeps an acceptance from the steps until <see cref="ReleaseAcceptances"/>.</summary>
+    /// <returns>Whether it is the first one that is kept.</returns>
+    public bool Hold(StepInput.MessageAccepted accepted)
+    {
+        (_acceptances ??= []).Add(accepted);
+        return _acceptances.Count == 1;
+    }
+
+    public void ReleaseAcceptances()
+    {
+        _inputs.AddRange(_acceptances ?? []);
+        _acceptances = null;
+    }
 
     /// <summary>Takes the version that the program has been offered, unless it is held back from that.</summary>
     public void NoteOffer(int heldVersion)

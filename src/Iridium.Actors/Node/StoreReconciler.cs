@@ -32,6 +32,9 @@ internal sealed class StoreReconciler(
 
     public void InvalidateDeployments() => catalog.InvalidateDeployments();
 
+    /// <summary>Notes an announced deletion, so that this node's next request is one for the successor.</summary>
+    public void NoteDeletion(long number) => outbox.LatestDeletion.Raise(number);
+
     /// <summary>Offers active programs the versions of their deployments.</summary>
     /// <param name="offer">Sends a program its offer, from any thread.</param>
     /// <returns>

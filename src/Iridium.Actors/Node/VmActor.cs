@@ -75,6 +75,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     long IActivationHost.Generation => _parts.Storage.Generation;
 
+    long? IActivationHost.LatestDeletion => _parts.Effects.LatestDeletion;
+
     bool IActivationHost.HasCallsInFlight => _parts.Effects.Bytes > 0;
 
     public static Props Props(Activation activation, ActivationSettings settings, PartsFactory createParts) =>
@@ -119,6 +121,9 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
                 break;
 
             // What the program waits for.
+            case StepInput.MessageAccepted accepted:
+                _machine.OnAccepted(accepted);
+                break;
             case StepInput input:
                 _machine.OnInput(input, _parts.Effects.HostCalls.Complete(input));
                 break;

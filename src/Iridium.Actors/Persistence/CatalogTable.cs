@@ -15,7 +15,7 @@ internal static class CatalogTable
         p.wake_at, p.ended_at, p.exit_code, p.restarts, p.calls, p.fuel, p.memory_bytes, p.failures, p.crashes,
         p.detail, p.last_failure,
         p.held_version, p.rejection, p.reserved_until, p.unobserved_failures, p.waits_at, p.labels, p.preferred_node,
-        p.dismissed_failures, p.sender, p.suspension,
+        p.dismissed_failures, p.sender, p.previous_deletion, p.suspension,
         CASE WHEN p.suspension IS NOT NULL THEN (SELECT i.id FROM iridium_import i WHERE i.id = p.suspension) END
         """;
 
@@ -38,15 +38,23 @@ internal static class CatalogTable
         );
 
     /// <summary>Inserts the row unless its name or instance is taken. The first entry is billed at once.</summary>
+    /// <remarks>
+    /// Since the placement, a namesake may have been created, have run the same request, and have been deleted. If that
+    /// deletion is still in flight, the statement cannot see it, and the unique index would only wait for it. So the
+    /// statement also looks for the namesake itself.
+    /// </remarks>
     public static SqlStatement Insert(SqlTransaction transaction, OriginKey origin, ProgramCommit commit) =>
         transaction.Add(
-            $"""
+            $$"""
             INSERT INTO iridium_program (tenant, origin, instance, epoch, status, owner, wake_at, ended_at, exit_code,
                 restarts, calls, fuel, memory_bytes, failures, crashes, detail, last_failure, held_version, rejection,
-                unobserved_failures, waits_at, labels, name, created_at, preferred_node, billed_bytes, billed_sequence)
+                unobserved_failures, waits_at, labels, name, created_at, preferred_node, billed_bytes, billed_sequence,
+                previous_deletion)
             SELECT o.tenant, o.id, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22, $23, $24,
-                $25, $26, $27, $28, $29, $30, $31, $32
-            {OriginTable.ByKey} AND NOT EXISTS (SELECT 1 FROM iridium_tombstone WHERE instance = $8)
+                $25, $26, $27, $28, $29, $30, $31, $32, $33
+            {{OriginTable.ByKey}} AND NOT EXISTS (SELECT 1 FROM iridium_tombstone WHERE instance = $8)
+                AND NOT EXISTS (SELECT 1 FROM iridium_deletion WHERE tenant = $1 AND subject = $34 AND number > $33)
+                {if_concurrent AND NOT EXISTS (SELECT 1 FROM iridium_program WHERE tenant = o.tenant AND name = $28)}
             ON CONFLICT DO NOTHING
             """,
             [
@@ -57,6 +65,8 @@ internal static class CatalogTable
                 commit.Program.PreferredNode,
                 StoredBytes.Of(commit.Entry?.Data.Length),
                 commit.Entry?.SequenceNr ?? 0,
+                commit.Program.PreviousDeletion,
+                DeletionLog.SubjectOf(commit.Program.Id.Name),
             ]
         );
 
@@ -182,6 +192,7 @@ internal static class CatalogTable
         {
             DismissedFailures = row.Long(),
             ImportedSender = row.LongOrNull(),
+            PreviousDeletion = row.Long(),
             Suspension = row.LongOrNull(),
             IsStaged = row.LongOrNull() is not null,
         };

@@ -144,6 +144,8 @@ internal sealed class DeletionJobs(SqlDatabase database)
     {
         JobTable.Insert(transaction, job);
         LeaseTable.AdvanceRevision(transaction);
+        bool isOfTenant = job.Description.Action == JobAction.DeleteTenant;
+        DeletionLog.Add(transaction, job.Description.Tenant, isOfTenant ? DeletionLog.WholeTenant : job.Id);
         return job;
     }
 

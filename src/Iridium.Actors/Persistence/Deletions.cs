@@ -3,15 +3,16 @@ using Iridium.Actors.Persistence.Sql;
 namespace Iridium.Actors.Persistence;
 
 /// <summary>
-/// Deletes programs. A program's row is replaced by a tombstone, and <see cref="Tombstones"/> purges its data.
+/// Deletes programs. A program's row is replaced by a tombstone, and <see cref="Tombstones"/> purges its data. The
+/// <see cref="DeletionLog"/> keeps its requests from its successors.
 /// </summary>
 internal static class Deletions
 {
-    public static Task<ProgramRecord?> DeleteProgramAsync(SqlDatabase database, long instance) =>
+    public static Task<ProgramRecord?> DeleteProgramAsync(SqlDatabase database, long instance, bool isReplacement) =>
         database.DeleteAsync(async transaction =>
         {
             List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, [instance]).ConfigureAwait(false);
-            Delete(transaction, programs);
+            Delete(transaction, programs, isReplacement);
             return programs.SingleOrDefault()?.Record;
         });
 
@@ -68,11 +69,11 @@ internal static class Deletions
             && await database
                 .WriteAsync("delete", async transaction =>
                 {
-                    foreach (
-                        LockedProgram program in await CatalogTable
-                            .LockAsync(transaction, holders)
-                            .ConfigureAwait(false)
-                    )
+                    List<LockedProgram> locked = await CatalogTable
+                        .LockAsync(transaction, holders)
+                        .ConfigureAwait(false);
+                    DeletionLog.Add(transaction, locked);
+                    foreach (LockedProgram program in locked)
                     {
                         // No program's name starts with a slash.
                         transaction.Add(
@@ -87,13 +88,15 @@ internal static class Deletions
                 .ConfigureAwait(false);
     }
 
-    public static void Delete(SqlTransaction transaction, List<LockedProgram> programs)
+    /// <param name="isReplacement">Whether the programs have ended, and a request needs their names.</param>
+    public static void Delete(SqlTransaction transaction, List<LockedProgram> programs, bool isReplacement = false)
     {
         if (programs.Count == 0)
             return;
         IEnumerable<LockedProgram> failed = programs.Where(program => program.Record.State.LastFailure is not null);
         foreach (IGrouping<long, LockedProgram> ofTenant in failed.GroupBy(one => one.Tenant).OrderBy(one => one.Key))
             FailureTable.Forget(transaction, ofTenant.Key, [.. ofTenant.Select(program => program.Instance)]);
+        DeletionLog.Add(transaction, programs, isReplacement);
         long[] instances = [.. programs.Select(program => program.Instance)];
         transaction.Add(
             "INSERT INTO iridium_tombstone (instance, tenant) "

@@ -57,8 +57,13 @@ internal interface IProgramStore : IAsyncDisposable
     /// <returns>False if one of them was rejected, or its program was being written.</returns>
     Task<bool> TryCommitTogetherAsync(IReadOnlyList<ProgramCommit> commits);
 
-    /// <param name="includesStaged">Whether to find a program whose import has not been published.</param>
-    Task<ProgramRecord?> FindProgramAsync(ProgramId id, bool includesStaged = false);
+    Task<ProgramRecord?> FindProgramAsync(ProgramId id);
+
+    /// <summary>
+    /// Reads from one snapshot which program has a name, even if its import has not been published, and which deletions
+    /// a new one would come after.
+    /// </summary>
+    Task<(ProgramRecord? Program, NameDeletions Deletions)> FindNameAsync(ProgramId id);
 
     /// <summary>Returns those of the instances that have not been deleted.</summary>
     Task<IReadOnlyList<long>> FindInstancesAsync(long[] instances);
@@ -117,8 +122,9 @@ internal interface IProgramStore : IAsyncDisposable
     /// Its data is left for <see cref="PurgeProgramAsync"/> or <see cref="SweepAsync"/>. A durable script's deployment
     /// is deleted with it.
     /// </summary>
+    /// <param name="isReplacement">Whether the program has ended, and a request needs its name.</param>
     /// <returns>The row as it was; null if it does not exist.</returns>
-    Task<ProgramRecord?> DeleteProgramAsync(long instance);
+    Task<ProgramRecord?> DeleteProgramAsync(long instance, bool isReplacement = false);
 
     /// <summary>Removes the data of a deleted program, and the sources that only it used.</summary>
     Task PurgeProgramAsync(long instance);

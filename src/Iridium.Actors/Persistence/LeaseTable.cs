@@ -41,6 +41,7 @@ internal static class LeaseTable
                     node,
                     maxAge.Ticks
                 );
+                DeletionLog.ReadLatest(transaction);
                 return ValueTask.FromResult(new Reading(transaction, grant));
             })
             .ConfigureAwait(false);
@@ -64,6 +65,7 @@ internal static class LeaseTable
                     if (!isAllowed(before.ToRenewal().Nodes))
                         return before;
                 }
+                DeletionLog.ReadLatest(transaction);
                 return new Reading(transaction, Register(transaction, node));
             })
             .ConfigureAwait(false);

@@ -64,6 +64,8 @@ internal sealed class SqlProgramStore : IProgramStore
     {
         string id = await _database.OpenAsync().ConfigureAwait(false);
         await ObsoletePrograms.DeleteAsync(_database, _logger).ConfigureAwait(false);
+        if (_database.LatestDeletion.Value is null)
+            await DeletionLog.ReadLatestAsync(_database).ConfigureAwait(false);
         return id;
     }
 
@@ -73,12 +75,23 @@ internal sealed class SqlProgramStore : IProgramStore
     public Task<bool> TryCommitTogetherAsync(IReadOnlyList<ProgramCommit> commits) =>
         _writer.TryCommitTogetherAsync(commits);
 
-    public async Task<ProgramRecord?> FindProgramAsync(ProgramId id, bool includesStaged = false) =>
+    public async Task<ProgramRecord?> FindProgramAsync(ProgramId id) =>
         (
             await _database
                 .ReadAsync(transaction => ValueTask.FromResult(CatalogTable.Find(transaction, id)))
                 .ConfigureAwait(false)
-        ).Rows.SingleOrDefault(program => includesStaged || !program.IsStaged);
+        ).Rows.SingleOrDefault(program => !program.IsStaged);
+
+    public async Task<(ProgramRecord? Program, NameDeletions Deletions)> FindNameAsync(ProgramId id)
+    {
+        var (programs, deletions) = await _database
+            .ReadAsync(transaction =>
+                ValueTask.FromResult((CatalogTable.Find(transaction, id), DeletionLog.Find(transaction, id)))
+            )
+            .ConfigureAwait(false);
+        _database.LatestDeletion.Raise(deletions.Rows[0].Latest);
+        return (programs.Rows.SingleOrDefault(), deletions.Rows[0].OfName);
+    }
 
     public Task<IReadOnlyList<long>> FindInstancesAsync(long[] instances) =>
         CatalogQueries.FindInstancesAsync(_database, instances);
@@ -118,7 +131,8 @@ internal sealed class SqlProgramStore : IProgramStore
             alias
         );
 
-    public Task<ProgramRecord?> DeleteProgramAsync(long instance) => Deletions.DeleteProgramAsync(_database, instance);
+    public Task<ProgramRecord?> DeleteProgramAsync(long instance, bool isReplacement = false) =>
+        Deletions.DeleteProgramAsync(_database, instance, isReplacement);
 
     public Task PurgeProgramAsync(long instance) => Deletions.PurgeProgramAsync(_database, instance);
 

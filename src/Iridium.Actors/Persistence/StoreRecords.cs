@@ -35,6 +35,12 @@ internal sealed record ProgramRecord(
     /// </summary>
     public long Sender => ImportedSender ?? Instance;
 
+    /// <summary>
+    /// The number of the latest deletion of its name before it was created. It runs no request that is older; see
+    /// <see cref="DeletionLog"/>.
+    /// </summary>
+    public long PreviousDeletion { get; init; }
+
     /// <summary>The id of the move or import that has suspended the program; null if it may run.</summary>
     public long? Suspension { get; init; }
 
@@ -258,7 +264,8 @@ internal enum CommitKind
     Append,
 
     /// <summary>
-    /// Inserts the row. Requires the name to be free, and the deployment's version to exist if there is one.
+    /// Inserts the row. Requires the name to be free, and the deployment's version to exist if there is one. The name
+    /// must not have been deleted after <see cref="ProgramRecord.PreviousDeletion"/>.
     /// </summary>
     Create,
 

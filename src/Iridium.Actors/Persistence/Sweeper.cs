@@ -16,14 +16,16 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
     /// <returns>Whether more work is waiting.</returns>
     public async Task<bool> SweepAsync(DateTimeOffset now)
     {
-        // A program's idempotency keys are deleted with it, and a repeated call would then run again in a new instance.
+        // A program's idempotency keys are deleted with it, and a client's retry would then run in a new instance.
         TimeSpan endedRetention =
             options.EndedRetention > options.ResultRetention ? options.EndedRetention : options.ResultRetention;
+        TimeSpan nameRetention = endedRetention > DeletionLog.MinRetention ? endedRetention : DeletionLog.MinRetention;
         Func<Task<bool>>[] steps =
         [
             () => DeleteEndedAsync(HistoryRetention.Cutoff(now, endedRetention)),
             () => ImportTable.SweepAsync(database),
             () => Tombstones.PurgeAnyAsync(database),
+            () => DeletionLog.SweepAsync(database, HistoryRetention.Cutoff(now, nameRetention)),
             () => ResultTable.SweepAsync(database, now, MaxExpiredResults),
             () => PendingCallTable.SweepAsync(database, now, PageSize),
             () => PruneByAgeAsync(HistoryRetention.Cutoff(now, options.HistoryRetention)),

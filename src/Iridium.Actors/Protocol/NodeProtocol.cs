@@ -64,12 +64,18 @@ internal sealed record Drain : INodeRequest;
 /// The id of a node that has confirmed that it does not run the program, although the catalog may name it.
 /// </param>
 internal sealed record Activate(ProgramId Program, Creation? Creation, int Hops = 0, long ReleasedBy = 0)
-    : IIridiumMessage;
+    : IIridiumMessage
+{
+    /// <summary>The <see cref="Request.LatestDeletion"/> of the request that may create the program.</summary>
+    public long LatestDeletion { get; init; }
+}
 
 /// <summary>The sender is the program's VmActor.</summary>
 internal sealed record Activated : IIridiumMessage;
 
-/// <param name="Response">A <see cref="Failed"/> or <see cref="Busy"/>, for the requests that wait.</param>
+/// <param name="Response">
+/// A <see cref="Failed"/>, <see cref="Busy"/> or <see cref="Outdated"/>, for the requests that wait.
+/// </param>
 /// <param name="Creation">
 /// That of the request which has failed. It can be an earlier one than the request that the entity waits for.
 /// </param>

@@ -107,7 +107,8 @@ internal sealed class ProgramEntity : UntypedActor
     private void BeginActivation()
     {
         _knownInstances = [.. _buffer.Select(one => one.Request.Instance)];
-        AskNode(new Activate(_buffer[0].Request.Program, _buffer[0].Request.Creation));
+        Request first = _buffer[0].Request;
+        AskNode(new Activate(first.Program, first.Creation) { LatestDeletion = first.LatestDeletion });
     }
 
     private void AskNode(Activate activation)
@@ -149,6 +150,10 @@ internal sealed class ProgramEntity : UntypedActor
     /// <summary>Returns what a refused activation means for a request; null if that needs its own attempt.</summary>
     private IResponse? ResponseTo(Request request, IResponse refusal, Creation? tried)
     {
+        if (refusal is Outdated outdated)
+            return RankOf(request.Creation) == RankOf(tried) && request.LatestDeletion < outdated.Deletion
+                ? refusal
+                : null;
         if (refusal is Failed && RankOf(request.Creation) > RankOf(tried))
             return null;
         if (refusal is not Failed { Kind: FailureKind.NotFound } || request.Instance == 0)

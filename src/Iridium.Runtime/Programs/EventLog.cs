@@ -44,6 +44,9 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
     public string Tenant { get; set; } =
         snapshot.Identity.Tenant.Length > 0 ? snapshot.Identity.Tenant : ProgramId.DefaultTenant;
 
+    /// <summary>The latest deletion that the node knows of, which is recorded with the time; null if unknown.</summary>
+    public long? LatestDeletion { get; set; }
+
     public long SequenceNr { get; private set; } = sequenceNr;
 
     /// <summary>Whether recovery has completed, and new events are recorded.</summary>
@@ -91,6 +94,7 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
                     is not (
                         { ClockRead.Count: > 0 }
                         or { HostCallCompleted: not null }
+                        or { HasProgramAddressed: true }
                         or { Exited: not null }
                         or { Upgraded: not null }
                         or { Restored: not null }
@@ -164,7 +168,7 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
     /// Records the time behind a deadline that is set or has passed, so that no later activation's monotonic clock is
     /// earlier.
     /// </summary>
-    public void RecordTime() => Record(new ProgramEvent { ClockRead = Clock.Reading });
+    public void RecordTime() => Record(new ProgramEvent { ClockRead = Clock.Read(LatestDeletion) });
 
     /// <summary>
     /// Reads the clock, which also means that the same events have been applied live and in a replay.

@@ -162,16 +162,20 @@ internal sealed class HostCallBroker(
         // Messages must leave in the order of their numbers.
         List<(long Number, Action Emit)> effects =
         [
-            .. Schedule.Outgoing.Select(message => (message.Number, (Action)(() => Transmit(message)))),
+            .. Schedule.Outgoing.Select(message =>
+                (message.Number, (Action)(() => Transmit(message, isRepeated: true)))
+            ),
         ];
         effects.AddRange(
             Operations.PythonCalls.Select(call =>
-                (call.Message, (Action)(() => Operations.Emit(call, machine!, Acknowledged)))
+                (call.Message, (Action)(() => Operations.Emit(call, machine!, Acknowledged, isRepeated: true)))
             )
         );
         if (Pending is not null)
             effects.Add(
-                (_request is HostCallRequest.Call ? Pending.Message : long.MaxValue, () => EmitPending(machine!))
+                (_request is HostCallRequest.Call ? Pending.Message : long.MaxValue, () =>
+                    EmitPending(machine!, isRepeated: true)
+                )
             );
         foreach ((_, Action emit) in effects.OrderBy(effect => effect.Number))
             emit();
@@ -317,6 +321,25 @@ internal sealed class HostCallBroker(
 
     public bool IsWaitingForReply(long message) => _request is HostCallRequest.Call && Pending!.Message == message;
 
+    /// <summary>Returns whether the program waits for the result of a call, and does not know who has it.</summary>
+    public bool LacksCallee(long message) =>
+        IsWaitingForReply(message) ? Pending!.Callee == 0 : Operations.FindByMessage(message) is { Callee: 0 };
+
+    public void NoteCallee(Acceptance accepted)
+    {
+        if (Operations.FindByMessage(accepted.Message) is { } awaited)
+            awaited.Callee = accepted.Callee;
+        else if (Pending?.Message == accepted.Message)
+            Pending.Callee = accepted.Callee;
+    }
+
+    public void NoteAddressed(long latestDeletion)
+    {
+        if (Pending is null)
+            throw log.Diverged("it does not start or end a program where it had");
+        Pending.LatestDeletion = latestDeletion;
+    }
+
     public HostResult ToEvent(RuntimeMachine machine, HostResultData result) =>
         HostResult.Of(machine.HostCalls + 1, machine.Calls!.HashHostCall(), result, Pending!.FailedAttempts, log.Clock);
 
@@ -365,6 +388,7 @@ internal sealed class HostCallBroker(
         )
             Schedule.Keep(
                 Pending.Message,
+                Pending.LatestDeletion,
                 call.Program,
                 new Call
                 {
@@ -730,6 +754,7 @@ internal sealed class HostCallBroker(
             {
                 Deadline = log.Clock.After(TimeSpan.FromMilliseconds(limits.CallTimeout)),
                 Message = Schedule.NextMessageNumber(),
+                LatestDeletion = log.Clock.LatestDeletion,
             }
         );
     }
@@ -797,7 +822,22 @@ internal sealed class HostCallBroker(
             }
             : request;
 
-    private void EmitPending(RuntimeMachine machine)
+    /// <summary>
+    /// Dates a <c>start()</c> or an <c>end()</c>. They read no clock, so they need an event of their own. Without it,
+    /// the next activation would take the request for a new one, and start a deleted program again.
+    /// </summary>
+    private Addressee? AddressPending(bool isRepeated)
+    {
+        if (_request is not (HostCallRequest.Start or HostCallRequest.End))
+            return null;
+        if (Pending!.HasLatestDeletion)
+            return new Addressee(Pending.LatestDeletion, isRepeated);
+        Pending.LatestDeletion = log.LatestDeletion ?? log.Clock.LatestDeletion;
+        log.Record(new ProgramEvent { ProgramAddressed = Pending.LatestDeletion });
+        return new Addressee(Pending.LatestDeletion, IsRepeated: false);
+    }
+
+    private void EmitPending(RuntimeMachine machine, bool isRepeated = false)
     {
         if (!log.IsLive)
             return;
@@ -814,6 +854,9 @@ internal sealed class HostCallBroker(
                     },
                     AcknowledgedBy(call.Program)
                 )
+                {
+                    Addressee = new Addressee(Pending.LatestDeletion, isRepeated, Pending.Callee),
+                }
             );
         else if (SkipsHostCall && _request is HostCallRequest.HostFunction)
             Skip(machine);
@@ -824,6 +867,7 @@ internal sealed class HostCallBroker(
                     Key = Causes.KeyOf(CauseOfPending(machine), machine.Calls!.HashHostCall()),
                     IsDeferred = Pending!.Deferred > 0,
                     MayHaveStarted = Pending.MayHaveStarted,
+                    Addressee = AddressPending(isRepeated),
                     CallKey = CallKeyOf(machine),
                     TraceParent = TraceParentOf(machine) ?? "",
                 }
@@ -851,7 +895,7 @@ internal sealed class HostCallBroker(
         Transmit(message);
     }
 
-    private void Transmit(ScheduledCall message)
+    private void Transmit(ScheduledCall message, bool isRepeated = false)
     {
         if (!log.IsLive)
             return;
@@ -872,6 +916,9 @@ internal sealed class HostCallBroker(
                 invoke,
                 Math.Min(AcknowledgedBy(message.Program), message.Number)
             )
+            {
+                Addressee = new Addressee(message.LatestDeletion, isRepeated),
+            }
         );
     }
 }

@@ -123,6 +123,7 @@ internal sealed class Operations
             operation.Function = call.Function;
             operation.Arguments = call.Arguments.ToByteString();
             operation.Message = _schedule.NextMessageNumber();
+            operation.LatestDeletion = _log.Clock.LatestDeletion;
             operation.Chain.AddRange(chain);
         }
         else if (request is LoopRequest.StartFunction function)
@@ -193,7 +194,7 @@ internal sealed class Operations
                 .OrderBy(operation => operation.Number),
         ];
 
-    public void Emit(Operation operation, RuntimeMachine machine, long acknowledged)
+    public void Emit(Operation operation, RuntimeMachine machine, long acknowledged, bool isRepeated = false)
     {
         if (!_log.IsLive)
             return;
@@ -229,6 +230,9 @@ internal sealed class Operations
                 invoke,
                 Math.Min(acknowledged, OldestMessageTo(operation.Program))
             )
+            {
+                Addressee = new Addressee(operation.LatestDeletion, isRepeated, operation.Callee),
+            }
         );
     }
 
@@ -340,6 +344,7 @@ internal sealed class Operations
         if (operation is { Message: not 0, Cancellation: 0 })
             _schedule.Keep(
                 operation.Message,
+                operation.LatestDeletion,
                 operation.Program,
                 new Call
                 {

@@ -18,7 +18,26 @@ internal sealed class ProgramClock(ClockReading? restored)
 
     public DateTimeOffset Now => DateTimeOffset.UnixEpoch.AddTicks(_wall * TimeSpan.TicksPerMicrosecond);
 
+    /// <summary>
+    /// The number of the latest deletion that the journal has recorded. It dates the program's requests in the store's
+    /// order; see <see cref="Protocol.Request.LatestDeletion"/>.
+    /// </summary>
+    public long LatestDeletion { get; private set; } = restored?.LatestDeletion ?? 0;
+
     public ClockReading Reading => new() { Wall = _wall, Skew = _skew };
+
+    /// <summary>Returns the reading for a snapshot.</summary>
+    public ClockReading Save() =>
+        LatestDeletion == 0 ? Reading : new ClockReading(Reading) { LatestDeletion = LatestDeletion };
+
+    /// <summary>Returns the reading for an event, which has the latest deletion only if that has changed.</summary>
+    public ClockReading Read(long? latestDeletion)
+    {
+        ClockReading reading = Reading;
+        if (latestDeletion is { } latest && latest != LatestDeletion)
+            reading.LatestDeletion = LatestDeletion = latest;
+        return reading;
+    }
 
     public void Advance(DateTimeOffset now)
     {
@@ -32,6 +51,8 @@ internal sealed class ProgramClock(ClockReading? restored)
     {
         _wall = reading.Wall;
         _skew = reading.Skew;
+        if (reading.HasLatestDeletion)
+            LatestDeletion = reading.LatestDeletion;
     }
 
     public long After(TimeSpan delay) => Monotonic + Math.Max(0, delay.Ticks / TimeSpan.TicksPerMicrosecond);

@@ -42,6 +42,9 @@ internal abstract record ProgramEffect
 
         /// <summary>The key of the call that the program is in; empty if no caller can ask for its result.</summary>
         public string CallKey { get; init; } = "";
+
+        /// <summary>For <c>start()</c> and <c>end()</c>; null if an upgrade has deferred the request.</summary>
+        public Addressee? Addressee { get; init; }
     }
 
     /// <summary>
@@ -50,7 +53,10 @@ internal abstract record ProgramEffect
     /// <param name="Acknowledged">
     /// The program needs no result below this number, as of the commit that releases the effect.
     /// </param>
-    public sealed record Send(long Number, string Program, Invoke Invoke, long Acknowledged) : ProgramEffect;
+    public sealed record Send(long Number, string Program, Invoke Invoke, long Acknowledged) : ProgramEffect
+    {
+        public required Addressee Addressee { get; init; }
+    }
 
     /// <summary>The program no longer waits for the result of a <see cref="Send"/>.</summary>
     /// <param name="IsWithdrawn">
@@ -71,6 +77,12 @@ internal abstract record ProgramEffect
     /// <param name="IsFinal">Whether the program has ended.</param>
     public sealed record Exited(ProgramExit Exit, bool IsFinal) : ProgramEffect;
 }
+
+/// <summary>Says which of the programs that have had a name may run a request.</summary>
+/// <param name="LatestDeletion">As in <see cref="Request.LatestDeletion"/>.</param>
+/// <param name="IsRepeated">Whether an earlier activation may have sent the request.</param>
+/// <param name="Instance">As in <see cref="Request.Instance"/>.</param>
+internal sealed record Addressee(long LatestDeletion, bool IsRepeated, long Instance = 0);
 
 /// <summary>A request and the address for its reply, which the runtime does not interpret.</summary>
 internal sealed record Requester(Request Request, object? Address);

@@ -169,6 +169,12 @@ internal sealed class ProgramRuntime
         set => _log.Observer = value;
     }
 
+    /// <inheritdoc cref="EventLog.LatestDeletion"/>
+    public long? LatestDeletion
+    {
+        set => _log.LatestDeletion = value;
+    }
+
     /// <summary>When <see cref="Tick"/> next has something to do.</summary>
     public DateTimeOffset? NextWakeUp => NextDeadline is var next and < long.MaxValue ? _log.Clock.ToWall(next) : null;
 
@@ -338,6 +344,9 @@ internal sealed class ProgramRuntime
     /// <inheritdoc cref="RequestHandler.KeyToLookUp"/>
     public CallKey? KeyToLookUp(Request request) => _requests.KeyToLookUp(request);
 
+    /// <inheritdoc cref="RequestHandler.WouldTakeEffect"/>
+    public bool WouldTakeEffect(Request request, CallResult? stored) => _requests.WouldTakeEffect(request, stored);
+
     /// <summary>
     /// Handles an <see cref="Invoke"/>, <see cref="WriteLine"/>, <see cref="GetResult"/>, <see cref="CancelCall"/> or
     /// <see cref="Terminate"/>.
@@ -499,6 +508,18 @@ internal sealed class ProgramRuntime
 
     /// <inheritdoc cref="HostCallBroker.Check"/>
     public void CheckHostCall(long number) => _host.Check(_executor.Current, number);
+
+    /// <summary>Records which instance has accepted a <see cref="ProgramEffect.Send"/> without a result yet.</summary>
+    public void NoteCallee(long number, long instance)
+    {
+        if (_host.LacksCallee(number))
+            Record(
+                new ProgramEvent
+                {
+                    CalleeNoted = new Acceptance { Message = number, Callee = instance },
+                }
+            );
+    }
 
     /// <summary>Delivers the outcome of a <see cref="ProgramEffect.Send"/>.</summary>
     public void CompleteMessage(long number, IResponse response, DateTimeOffset now)
@@ -744,7 +765,7 @@ internal sealed class ProgramRuntime
         var snapshot = new ProgramSnapshot
         {
             Progress = _log.Progress.Current,
-            Clock = _log.Clock.Reading,
+            Clock = _log.Clock.Save(),
             OutputEnd = _output.End,
         };
         _executor.Save(snapshot);
@@ -950,6 +971,12 @@ internal sealed class ProgramRuntime
                 break;
             case { HasMessageDelivered: true }:
                 _host.NoteDelivered(happened.MessageDelivered, Limits);
+                break;
+            case { CalleeNoted: { } accepted }:
+                _host.NoteCallee(accepted);
+                break;
+            case { HasProgramAddressed: true }:
+                _host.NoteAddressed(happened.ProgramAddressed);
                 break;
             case { HasCancellationOverdue: true }:
                 _host.Inquire(happened.CancellationOverdue);

@@ -47,6 +47,17 @@ internal sealed class RequestHandler(
             ? !IsDuplicate(request)
             : stored is null && !inbox.Knows(CallKey.Of(0, 0, invoke.IdempotencyKey));
 
+    /// <summary>
+    /// Returns whether a request would change the program. One without a function only waits for the top-level code.
+    /// </summary>
+    public bool WouldTakeEffect(Request request, CallResult? stored) =>
+        request.Body switch
+        {
+            Invoke invoke => invoke is { Function.Length: > 0, Cancels: 0 } && IsNew(request, invoke, stored),
+            WriteLine => !IsDuplicate(request),
+            var other => other is Terminate,
+        };
+
     /// <summary>Returns the event by which a message that starts no call is recognized when it is repeated.</summary>
     public ProgramEvent EventForMessage(Request request, Invoke invoke) =>
         new()

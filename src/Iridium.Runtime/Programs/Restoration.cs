@@ -95,8 +95,9 @@ internal static class Restoration
         past.Calls = present.Calls;
         past.Failures = present.Failures;
         past.Run = present.Run;
+        // A call that is made again keeps its latest deletion, so it does not bring back a callee that was deleted.
         if (past.Pending is { Message: > 0 })
-            past.Pending.Message = ++past.Messages;
+            (past.Pending.Message, past.Pending.Callee) = (++past.Messages, 0);
         if (past.Loop is not { } loop)
             return;
         // The tasks continue, but their callers have had their results or failures.
@@ -115,7 +116,7 @@ internal static class Restoration
             );
         Replace(loop.Operations, loop.Operations.Where(operation => operation.Cancellation == 0));
         foreach (Operation call in loop.Operations.Where(operation => operation.Message > 0))
-            call.Message = ++past.Messages;
+            (call.Message, call.Callee) = (++past.Messages, 0);
     }
 
     public static void Replace<T>(RepeatedField<T> field, IEnumerable<T> items)

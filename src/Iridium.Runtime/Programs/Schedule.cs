@@ -113,6 +113,7 @@ internal sealed class Schedule
             Number = NextMessageNumber(),
             Program = program,
             Call = call,
+            LatestDeletion = _clock.LatestDeletion,
         };
         AddOutgoing(message);
         return message;
@@ -134,10 +135,11 @@ internal sealed class Schedule
         );
 
     /// <summary>Adds a message that already has its number.</summary>
-    public void Keep(long number, string program, Call call) =>
+    public void Keep(long number, long latestDeletion, string program, Call call) =>
         AddOutgoing(
             new ScheduledCall
             {
+                LatestDeletion = latestDeletion,
                 Number = number,
                 Program = program,
                 Call = call,

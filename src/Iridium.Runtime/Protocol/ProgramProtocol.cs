@@ -40,6 +40,12 @@ internal sealed record Request(ProgramId Program, IRequest Body) : IIridiumMessa
     public long Instance { get; init; }
 
     /// <summary>
+    /// The number of the latest deletion that the sender knew of when it made the request. If the recipient's name has
+    /// been deleted since, a copy may have run before that, although the sender has had no reply.
+    /// </summary>
+    public long LatestDeletion { get; init; }
+
+    /// <summary>
     /// For a durable program's request: the generation of the store that has the request's causes. If the store has
     /// gone back in time since, they may be lost, and the request must have no effect.
     /// </summary>
@@ -71,9 +77,17 @@ internal sealed record Request(ProgramId Program, IRequest Body) : IIridiumMessa
 }
 
 /// <param name="Instance">
-/// Not 0 if the sender is the program's VmActor, which later requests can then address directly.
+/// Not 0 if the sender is the program's VmActor, which later requests can then address directly. It is the id under
+/// which the program sends, because that survives an export.
 /// </param>
-internal sealed record Reply(long Correlation, int Attempt, IResponse Body, long Instance) : IIridiumMessage;
+internal sealed record Reply(long Correlation, int Attempt, IResponse Body, long Instance) : IIridiumMessage
+{
+    /// <summary>
+    /// The latest deletion that the program's node knows of; null if no program has replied. A caller that is told of a
+    /// successor thus also learns of the deletion before it.
+    /// </summary>
+    public long? LatestDeletion { get; init; }
+}
 
 internal interface IRequest : IIridiumMessage;
 
@@ -235,6 +249,13 @@ internal sealed record Busy(string Reason) : IResponse
 /// at once.
 /// </summary>
 internal sealed record Resend : IResponse;
+
+/// <summary>
+/// This copy of the request was not accepted, because the program's name was deleted after its
+/// <see cref="Request.LatestDeletion"/>.
+/// </summary>
+/// <param name="Deletion">The number of that deletion. A worker leaves it to its node.</param>
+internal sealed record Outdated(long Deletion = 0) : IResponse;
 
 internal sealed record Returned(byte[] Value) : IResponse
 {

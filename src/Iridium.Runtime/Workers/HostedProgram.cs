@@ -66,6 +66,7 @@ internal sealed class HostedProgram
         _observer.IsTracing = step.IsTracing;
         _runtime.IsCautious = step.IsCautious;
         _runtime.HoldsSchedules = step.HoldsSchedules;
+        _runtime.LatestDeletion = step.LatestDeletion;
         _newLimits = step.Limits ?? _newLimits;
         _newOffer = step.Offer ?? _newOffer;
         if (step.IsCommitted)
@@ -148,6 +149,9 @@ internal sealed class HostedProgram
             case StepInput.MessageCompleted message:
                 _runtime.CompleteMessage(message.Number, message.Response, now);
                 break;
+            case StepInput.MessageAccepted accepted:
+                _runtime.NoteCallee(accepted.Number, accepted.Instance);
+                break;
             case StepInput.FindSilentCallers find:
                 _observer.Note(new StepNotice.CallersFound(_runtime.Callers.FindSilent(find.Since)));
                 break;
@@ -176,6 +180,11 @@ internal sealed class HostedProgram
         var requester = new Requester(request, delivery.Requester);
         switch (request.Body)
         {
+            // A request that this program has accepted is its own, even if a later copy has an earlier deletion.
+            case var _
+                when delivery.IsOutdated && _runtime.WouldTakeEffect(request, needsResult ? delivery.Stored : null):
+                _runtime.Respond(requester, new Outdated());
+                break;
             case Invoke or WriteLine or GetResult or CancelCall or Terminate:
                 _runtime.Handle(requester, now, needsResult ? delivery.Stored : null);
                 break;
@@ -336,7 +345,10 @@ internal sealed class HostedProgram
                 log.TraceParent
             ),
             ProgramEffect.CallHost call => ToData(call),
-            ProgramEffect.Send send => new StepEffect.Send(send.Number, send.Program, send.Invoke, send.Acknowledged),
+            ProgramEffect.Send send => new StepEffect.Send(send.Number, send.Program, send.Invoke, send.Acknowledged)
+            {
+                Addressee = send.Addressee,
+            },
             ProgramEffect.Abandon abandon => new StepEffect.Abandon(abandon.Number, abandon.IsWithdrawn),
             ProgramEffect.CancelHostCall cancel => new StepEffect.CancelHostCall(cancel.Number),
             ProgramEffect.WakeCaller wake => new StepEffect.WakeCaller(wake.Program),
@@ -352,6 +364,7 @@ internal sealed class HostedProgram
             IsDeferred = call.IsDeferred,
             MayHaveStarted = call.MayHaveStarted,
             CallKey = call.CallKey,
+            Addressee = call.Addressee,
         };
         if (call.Request is not HostCallRequest.Start start)
             return data;

@@ -50,6 +50,7 @@ internal sealed class RetryBuilder(
         (ProgramSnapshot past, int reads) = recording.Rewind(attempt.Start);
         Resumption.Prepare(past, present, Failure.Call, request.Mode == RetryMode.ResumeForCaller);
         ProgramRuntime copy = Open(past, context);
+        copy.LatestDeletion = request.LatestDeletion;
         RetrySummary summary = Summarize(copy, attempt.Steps.Except(attempt.FailedSteps));
 
         // A call that never reads the clock leaves no time in the journal but that of its arrival.

@@ -13,6 +13,9 @@ internal sealed record TryRetry(RecordedHistory History, OfferedVersion? Target,
     /// <summary>The <see cref="Protocol.CallKey"/> of the call; null for the latest failure.</summary>
     public string? Call { get; init; }
 
+    /// <summary>The latest deletion that the node knows of. The requests that the retry makes come after it.</summary>
+    public long? LatestDeletion { get; init; }
+
     /// <summary>Whether the latest failure is the latest of those that no caller has seen.</summary>
     public bool PrefersUnobserved { get; init; }
 

@@ -29,6 +29,9 @@ internal sealed record Step(long Program, DateTimeOffset Now) : WorkerRequest
 
     public OfferedVersion? Offer { get; init; }
 
+    /// <inheritdoc cref="EventLog.LatestDeletion"/>
+    public long? LatestDeletion { get; init; }
+
     /// <summary>Only a live program gets inputs.</summary>
     public ImmutableArray<StepInput> Inputs { get; init; } = [];
 
@@ -105,6 +108,9 @@ internal abstract record StepInput
 
     public sealed record MessageCompleted(long Number, IResponse Response) : StepInput;
 
+    /// <summary>A call to another program has been accepted by this instance, and has no result yet.</summary>
+    public sealed record MessageAccepted(long Number, long Instance) : StepInput;
+
     /// <summary>Asks for a <see cref="StepNotice.CallersFound"/>.</summary>
     /// <param name="Since">Unix milliseconds.</param>
     public sealed record FindSilentCallers(long Since) : StepInput;
@@ -116,7 +122,11 @@ internal abstract record StepInput
 /// <param name="Requester">The node's number for the sender and its request.</param>
 /// <param name="IsLookedUp">Whether the node has looked for a stored result of the request.</param>
 /// <param name="Stored">That result, if there is one.</param>
-internal sealed record DeliveredRequest(long Requester, Request Request, bool IsLookedUp, CallResult? Stored);
+internal sealed record DeliveredRequest(long Requester, Request Request, bool IsLookedUp, CallResult? Stored)
+{
+    /// <summary>Whether the request is older than the deletion of the program's predecessor.</summary>
+    public bool IsOutdated { get; init; }
+}
 
 /// <param name="Handled">
 /// How many of the step's requests were handled. The others must be delivered again: the program is not live yet, has
@@ -246,10 +256,16 @@ internal abstract record StepEffect
 
         /// <inheritdoc cref="ProgramEffect.CallHost.CallKey"/>
         public string CallKey { get; init; } = "";
+
+        /// <inheritdoc cref="ProgramEffect.CallHost.Addressee"/>
+        public Addressee? Addressee { get; init; }
     }
 
     /// <inheritdoc cref="ProgramEffect.Send"/>
-    public sealed record Send(long Number, string Program, Invoke Invoke, long Acknowledged) : StepEffect;
+    public sealed record Send(long Number, string Program, Invoke Invoke, long Acknowledged) : StepEffect
+    {
+        public Addressee Addressee { get; init; } = new(0, IsRepeated: false);
+    }
 
     /// <inheritdoc cref="ProgramEffect.Abandon"/>
     public sealed record Abandon(long Number, bool IsWithdrawn = false) : StepEffect;

@@ -18,11 +18,13 @@ public sealed class OutboxSpec : TestKit
     private readonly Outbox _outbox;
     private readonly ActorSelection _actor;
     private readonly Routes _routes;
+    private readonly ClusterView _view;
 
     public OutboxSpec()
         : base(TestConfigs.TestSchedulerConfig)
     {
         var membership = new Membership(Sys, new NodeOptions { Alias = "a" }, []);
+        _view = membership.View;
         _routes = new Routes(Sys, membership, _ => TestActor) { Entities = TestActor, LocalEntities = TestActor };
         _outbox = new Outbox(node: 1, actors: 1, new NodeEnvironment(_time, Random.Shared));
         _outbox.Start(Sys, _routes, membership);
@@ -124,6 +126,59 @@ public sealed class OutboxSpec : TestKit
         Assert.Equal([0, 0, 0, 0, 25, 50, 100, 175, 325, 500], waits);
     }
 
+    [Theory]
+    [InlineData(null, false, true)]
+    [InlineData(null, true, false)]
+    [InlineData("key", false, false)]
+    public async Task An_outdated_call_goes_to_the_successor_only_if_it_cannot_have_run(
+        string? key,
+        bool isRepeated,
+        bool isPassedOn
+    )
+    {
+        var invoke = new Invoke("add", [], CallMode.Call) { IdempotencyKey = key };
+        var host = new OutboxRecorder(_view);
+        var machine = new OutboxMachine(host, firstCorrelation: 0);
+        var call = new PendingRequest(ProgramId.Create("tenant", "p"), invoke)
+        {
+            Number = 1,
+            Addressee = new Addressee(LatestDeletion: 5, isRepeated),
+        };
+        machine.OnSubmit(call);
+
+        machine.OnReply(host.Sent[0].ReplyWith(new Outdated(7)), TestActor);
+
+        Assert.Equal(isPassedOn ? [5, 7] : [5], host.Sent.Select(request => request.LatestDeletion));
+        Assert.Equal(isPassedOn ? null : Failed.Deleted(call.Program), call.IsCompleted ? await call.Response : null);
+    }
+
+    [Fact]
+    public async Task Calls_that_waited_behind_one_for_a_deleted_program_fail_with_it()
+    {
+        var host = new OutboxRecorder(_view);
+        var machine = new OutboxMachine(host, firstCorrelation: 0);
+        PendingRequest[] lines =
+        [
+            .. Enumerable
+                .Range(1, 2)
+                .Select(number => new PendingRequest(ProgramId.Create("tenant", "p"), new WriteLine(""))
+                {
+                    Number = number,
+                    LatestDeletion = 5,
+                }),
+        ];
+        machine.OnSubmit(lines[0]);
+        machine.OnReply(host.Sent[0].ReplyWith(new Busy("its queue is full"), instance: 1), TestActor);
+        machine.OnSubmit(lines[1]);
+        machine.OnDeactivated(lines[0].Program);
+
+        foreach (Request request in host.Sent[1..])
+            machine.OnReply(request.ReplyWith(new Outdated(7)), TestActor);
+
+        Assert.True(lines[1].IsCompleted);
+        Assert.Equal(Failed.Deleted(lines[1].Program), await lines[1].Response);
+    }
+
     private PendingRequest Submit(string? key, string function = "add") =>
         _outbox.Submit(
             new PendingRequest(
@@ -157,5 +212,31 @@ public sealed class OutboxSpec : TestKit
         while (sent.LastOrDefault()?.Number != last.Number)
             sent.Add(await ExpectMsgAsync<Request>(TestNode.Patience));
         return sent;
+    }
+
+    /// <summary>A host whose time stands still, so that no timeout adds a transmission.</summary>
+    private sealed class OutboxRecorder(ClusterView view) : IOutboxHost
+    {
+        public List<Request> Sent { get; } = [];
+
+        public long Milliseconds => 0;
+
+        public ClusterView View => view;
+
+        public bool HasEntities => true;
+
+        public void SendToActivation(object activation, Request request) => Sent.Add(request);
+
+        public void SendToEntity(Request request, bool bypassesSharding) => Sent.Add(request);
+
+        public void SendToNode(Peer node, Request request) => Sent.Add(request);
+
+        public void NoteDeletion(long number) { }
+
+        public void Answer(Reply reply) { }
+
+        public void Fetch(Reply reply, LargeBody body, object sender) { }
+
+        public void ScheduleTick(TimeSpan delay) { }
     }
 }

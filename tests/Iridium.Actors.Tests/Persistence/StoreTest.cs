@@ -108,6 +108,7 @@ public abstract class StoreTest : IAsyncLifetime
 
     private protected async Task<ProgramRecord> CreateAsync(ProgramRecord program)
     {
+        program = program with { PreviousDeletion = (await Store.FindNameAsync(program.Id)).Deletions.Latest };
         await CommitAsync(Creation(program));
         return program;
     }

@@ -226,7 +226,7 @@ public sealed class HostileTenantTests : IDisposable
         var faults = new FaultyStore();
         var released = new TaskCompletionSource();
         faults.Before = operation =>
-            operation is { Name: "FindProgramAsync", Arguments: [ProgramId { Tenant: Hostile, Key.Length: > 0 }, ..] }
+            operation is { Name: "FindNameAsync", Arguments: [ProgramId { Tenant: Hostile, Key.Length: > 0 }, ..] }
                 ? released.Task
                 : Task.CompletedTask;
         await using TestNode node = await TestNode.StartAsync(

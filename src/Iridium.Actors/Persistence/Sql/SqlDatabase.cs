@@ -36,6 +36,9 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     /// </summary>
     public bool HasGoneBack => _receipts.IsBroken;
 
+    /// <summary>The number of the latest deletion that this process has seen committed.</summary>
+    public HighWaterMark LatestDeletion { get; } = new();
+
     protected ILogger Logger => logger;
 
     public static SqlDatabase Create(StoreLocation location, ILogger logger) =>
@@ -81,10 +84,12 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
         long start = Stopwatch.GetTimestamp();
         ReceiptChain.Receipt receipt = _receipts.Begin();
         WriteOutcome outcome = WriteOutcome.Unknown;
+        SqlTransaction? lastAttempt = null;
         try
         {
             T result = await TranslateErrorsAsync(RunAsync(WithReceipt, isWrite: true)).ConfigureAwait(false);
             outcome = WriteOutcome.Committed;
+            LatestDeletion.Raise(lastAttempt!.LatestDeletion?.Rows[0]);
             StoreMetrics.RecordTransaction(location.Dialect.Name, operation, start, error: null);
             return result;
         }
@@ -107,6 +112,7 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
 
         ValueTask<T> WithReceipt(SqlTransaction transaction)
         {
+            lastAttempt = transaction;
             receipt.Write(transaction);
             return body(transaction);
         }

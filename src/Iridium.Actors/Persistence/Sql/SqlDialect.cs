@@ -15,6 +15,8 @@ internal sealed class SqlDialect
         // A shared lock keeps a row from being deleted, as a foreign key would. Only an exclusive one waits for it.
         ("share", "", "FOR KEY SHARE"),
         ("exclusive", "", "FOR UPDATE"),
+        // A condition that matters only if another transaction can write at the same time.
+        ("if_concurrent", "", "*"),
         ("in", "IN (SELECT value FROM json_each(*))", "= ANY(*)"),
         ("index", "INDEXED BY *", ""),
         ("by_key", "NOT INDEXED", ""),

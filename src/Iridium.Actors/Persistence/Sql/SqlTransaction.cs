@@ -12,6 +12,9 @@ internal abstract class SqlTransaction
     /// <summary>Starts the timeout again, for a long read that has made progress. The database sets it.</summary>
     public Action RenewDeadline { get; set; } = () => { };
 
+    /// <summary>A query whose result raises <see cref="SqlDatabase.LatestDeletion"/> if the write commits.</summary>
+    public SqlQuery<long>? LatestDeletion { get; set; }
+
     /// <summary>Adds a statement that returns no rows.</summary>
     /// <param name="sql">SQL with the placeholders of <see cref="SqlDialect"/>.</param>
     public SqlStatement Add(string sql, params SqlValue[] arguments) => Submit(new SqlStatement(sql, arguments));

@@ -6,7 +6,7 @@ namespace Iridium.Actors.Persistence.Sql;
 /// <remarks>Scripts use the placeholders of <see cref="SqlDialect"/>, and semicolons only between statements.</remarks>
 internal static class StoreMigrations
 {
-    public static string[] All { get; } = [Version1];
+    public static string[] All { get; } = [Version1, Version2];
 
     // Large values are in the last column and outside the primary key's b-tree, so that SQLite finds a row without
     // reading them.
@@ -238,5 +238,20 @@ internal static class StoreMigrations
             tenant BIGINT NOT NULL, name {name} NOT NULL, host TEXT NOT NULL, header TEXT NOT NULL,
             updated_at BIGINT NOT NULL, key_id BIGINT NOT NULL, ciphertext {bytes} NOT NULL,
             PRIMARY KEY (tenant, name));
+        """;
+
+    private const string Version2 = """
+        -- The latest deletion of each name. The subject is a hash of that name. The tenant is a name, because a request
+        -- can outlive its tenant.
+        CREATE TABLE iridium_deletion (
+            tenant {name} NOT NULL, subject BIGINT NOT NULL, number BIGINT NOT NULL, is_replacement BIGINT NOT NULL,
+            PRIMARY KEY (tenant, subject));
+        CREATE INDEX iridium_deletion_number ON iridium_deletion (number);
+
+        -- The number of the tenant's latest deletion whose row has expired.
+        ALTER TABLE iridium_tenant ADD COLUMN expired_deletion BIGINT NOT NULL DEFAULT 0;
+
+        -- The number of the latest deletion of the program's name before it was created.
+        ALTER TABLE iridium_program ADD COLUMN previous_deletion BIGINT NOT NULL DEFAULT 0;
         """;
 }

@@ -1,0 +1,174 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
+using Iridium.Actors.Persistence.Sql;
+
+namespace Iridium.Actors.Persistence;
+
+/// <summary>The deletions that a new program of some name comes after. Each is 0 if there has been none.</summary>
+/// <param name="Latest">The number of the latest one.</param>
+/// <param name="LatestExceptReplacement">The same, unless that one only made room for <c>start()</c>.</param>
+internal readonly record struct NameDeletions(long Latest, long LatestExceptReplacement);
+
+/// <summary>
+/// Numbers deletions in the store's order, and remembers the latest for each name. What a program knows of the requests
+/// that it has run is deleted with it. So each request has the number of the latest deletion that preceded it, and no
+/// program runs one that is older than the deletion of its own predecessor.
+/// </summary>
+/// <remarks>
+/// <para>
+/// A deletion takes its number after it has locked its program, and exceeds every committed one. It therefore exceeds
+/// the number in each request that the program has accepted, although deletions do not wait for each other. Numbers
+/// also keep up with the database's clock, only so that they do not repeat after a rewind or an import, and can expire.
+/// </para>
+/// <para>
+/// The subject of a row is the hash of a program's name, the id of the job that deletes a deployment, or
+/// <see cref="WholeTenant"/>. An expired row leaves its number in its tenant's row, where it counts for every name. A
+/// request that is older than the retention can then be rejected needlessly, but it never runs twice.
+/// </para>
+/// </remarks>
+internal static class DeletionLog
+{
+    public const long WholeTenant = 0;
+
+    /// <summary>With a shorter retention, a request that has only waited for a failover could be rejected.</summary>
+    public static readonly TimeSpan MinRetention = TimeSpan.FromMinutes(10);
+
+    private const int PageSize = 1024;
+
+    private const string Latest = "(SELECT COALESCE(MAX(number), 0) FROM iridium_deletion)";
+
+    private const string Next = $$"""(SELECT MAX(n) FROM (SELECT {{Latest}} + 1 AS n UNION ALL SELECT {now}) later)""";
+
+    private const string Insert = "INSERT INTO iridium_deletion (tenant, subject, is_replacement, number)";
+
+    private const string KeepLater = """
+        ON CONFLICT (tenant, subject) DO UPDATE SET number = excluded.number, is_replacement = excluded.is_replacement
+            WHERE excluded.number > iridium_deletion.number
+        """;
+
+    /// <summary>Returns the subject for a program's name. The name itself can be personal data.</summary>
+    public static long SubjectOf(string name) =>
+        BinaryPrimitives.ReadInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(name)));
+
+    /// <summary>Has a write transaction update <see cref="SqlDatabase.LatestDeletion"/> once it is committed.</summary>
+    public static void ReadLatest(SqlTransaction transaction) =>
+        transaction.LatestDeletion = transaction.Add($"SELECT {Latest}", row => row.Long());
+
+    /// <summary>Updates <see cref="SqlDatabase.LatestDeletion"/>.</summary>
+    public static async Task ReadLatestAsync(SqlDatabase database) =>
+        database.LatestDeletion.Raise(
+            (await database.QueryAsync($"SELECT {Latest}", row => row.Long()).ConfigureAwait(false))[0]
+        );
+
+    /// <summary>
+    /// Reads the deletions of a name. The program of a deleted deployment counts although it still has its row.
+    /// </summary>
+    /// <returns>They, and the store's latest deletion.</returns>
+    public static SqlQuery<(NameDeletions OfName, long Latest)> Find(SqlTransaction transaction, ProgramId id) =>
+        transaction.Add(
+            $$"""
+            SELECT MAX(number), MAX(number * (1 - is_replacement)), {{Latest}} FROM (
+                SELECT number, is_replacement FROM iridium_deletion
+                WHERE tenant = $1 AND subject IN ($3, $4, (
+                    SELECT o.deleted_by FROM iridium_program p {index iridium_program_name}
+                        JOIN iridium_origin o ON o.id = p.origin
+                    WHERE p.tenant = {{TenantTable.IdByName}} AND p.name = $2))
+                UNION ALL SELECT expired_deletion, 0 FROM iridium_tenant WHERE name = $1) found
+            """,
+            row => (new NameDeletions(row.LongOrNull() ?? 0, row.LongOrNull() ?? 0), row.Long()),
+            id.Tenant,
+            id.Name,
+            SubjectOf(id.Name),
+            WholeTenant
+        );
+
+    /// <summary>Records that programs lose their names. Their origins must still exist.</summary>
+    /// <param name="isReplacement">Whether they have ended, and a request needs their names.</param>
+    public static void Add(SqlTransaction transaction, IEnumerable<LockedProgram> programs, bool isReplacement = false)
+    {
+        foreach (LockedProgram program in programs.Where(one => MayHaveRunRequests(one.Record)))
+        {
+            // The program of a deleted deployment was deleted with that. A new number would reject the requests that
+            // were made for its successor since.
+            transaction.Add(
+                $"""
+                {Insert} SELECT $1, $2, $3, number FROM (
+                    SELECT CASE WHEN o.deleted_by IS NULL THEN {Next}
+                        ELSE (SELECT number FROM iridium_deletion WHERE tenant = $1 AND subject = o.deleted_by)
+                        END AS number
+                    FROM iridium_origin o WHERE o.id = $4) found
+                WHERE number IS NOT NULL {KeepLater}
+                """,
+                program.Record.Id.Tenant,
+                SubjectOf(program.Record.Id.Name),
+                isReplacement,
+                program.Origin
+            );
+        }
+        ReadLatest(transaction);
+    }
+
+    /// <summary>Records the deletion of a deployment or a tenant.</summary>
+    public static void Add(SqlTransaction transaction, string tenant, long subject)
+    {
+        transaction.Add($"{Insert} VALUES ($1, $2, 0, {Next}) {KeepLater}", tenant, subject);
+        ReadLatest(transaction);
+    }
+
+    /// <summary>Removes a page of the rows before a time. The latest stays, so that numbers never go back.</summary>
+    /// <returns>Whether there may be more.</returns>
+    public static async Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset cutoff)
+    {
+        IReadOnlyList<(string Tenant, long Subject, long Number)> page = await database
+            .QueryAsync(
+                $"""
+                SELECT tenant, subject, number FROM iridium_deletion WHERE number < $1 AND number < {Latest}
+                ORDER BY number LIMIT $2
+                """,
+                row => (row.Text(), row.Long(), row.Long()),
+                cutoff,
+                PageSize
+            )
+            .ConfigureAwait(false);
+        // One transaction for each tenant, and no waiting for a row, because deletions lock both in other orders.
+        foreach (var expired in page.GroupBy(row => row.Tenant))
+        {
+            long number = expired.Max(row => row.Number);
+            long[] subjects = [.. expired.Select(row => row.Subject)];
+            await database
+                .WriteAsync("sweep", transaction =>
+                    ValueTask.FromResult(Expire(transaction, expired.Key, number, subjects))
+                )
+                .ConfigureAwait(false);
+        }
+        return page.Count == PageSize;
+    }
+
+    private static SqlStatement Expire(SqlTransaction transaction, string tenant, long number, long[] subjects)
+    {
+        transaction.Add(
+            "UPDATE iridium_tenant SET expired_deletion = $2 WHERE name = $1 AND expired_deletion < $2",
+            tenant,
+            number
+        );
+        return transaction.Add(
+            """
+            DELETE FROM iridium_deletion WHERE tenant = $1 AND subject IN (
+                SELECT subject FROM iridium_deletion
+                WHERE tenant = $1 AND subject {in $3} AND number <= $2 {skip_locked})
+            """,
+            tenant,
+            number,
+            subjects
+        );
+    }
+
+    /// <summary>
+    /// An import that was not published and a service that never started have run none. A row that has given up its
+    /// name was recorded then.
+    /// </summary>
+    private static bool MayHaveRunRequests(ProgramRecord program) =>
+        program is not ({ IsStaged: true } or { Origin.Kind: ProgramKind.Service, State.Status: ProgramStatus.Failed })
+        && !program.Id.Name.StartsWith('/');
+}

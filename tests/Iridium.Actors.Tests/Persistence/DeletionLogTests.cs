@@ -1,0 +1,86 @@
+using Iridium.Actors.Persistence;
+
+namespace Iridium.Actors.Tests.Persistence;
+
+public sealed class DeletionLogTests : StoreTest
+{
+    [Fact]
+    public async Task A_creation_that_was_decided_before_a_namesake_came_and_went_is_fenced()
+    {
+        ProgramRecord late = NewProgram("cart");
+        await Store.DeleteProgramAsync((await CreateAsync("cart")).Instance);
+
+        Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Creation(late)));
+
+        long deletion = await LatestOfAsync("cart");
+        await CommitAsync(Creation(late with { PreviousDeletion = deletion }));
+        Assert.Equal(deletion, (await Store.FindProgramAsync(late.Id))!.PreviousDeletion);
+    }
+
+    [Fact]
+    public async Task Numbers_ascend_although_the_clock_has_gone_back()
+    {
+        await Store.DeleteProgramAsync((await CreateAsync("first")).Instance);
+        Database.Execute("UPDATE iridium_deletion SET number = 2 * number");
+
+        await Store.DeleteProgramAsync((await CreateAsync("second")).Instance);
+
+        Assert.Equal(await LatestOfAsync("first") + 1, await LatestOfAsync("second"));
+    }
+
+    [Fact]
+    public async Task The_programs_of_a_deployment_are_deleted_when_it_is_and_not_when_its_job_reaches_them()
+    {
+        await CreateAsync("cart/ada", of: await DeployAsync("cart"));
+        JobRecord? job = await Store.DeletionJobs.DeleteDeploymentAsync(Tenant, "cart", null, Now);
+        long? deletion = Store.Database.LatestDeletion.Value;
+        Assert.Equal(deletion, await LatestOfAsync("cart/ada"));
+
+        await FinishAsync(job);
+
+        Assert.Equal((deletion, 0L), (await LatestOfAsync("cart/ada"), await LatestOfAsync("cart/bob")));
+    }
+
+    [Fact]
+    public async Task The_deletion_of_a_tenant_counts_for_every_name()
+    {
+        await CreateAsync("cart");
+
+        await DeleteTenantAsync();
+
+        Assert.NotEqual(0, await LatestOfAsync("other"));
+        Assert.Equal(1, Database.Count("iridium_deletion"));
+    }
+
+    [Fact]
+    public async Task So_does_one_that_has_expired()
+    {
+        await Store.DeleteProgramAsync((await CreateAsync("first")).Instance);
+        await Store.DeleteProgramAsync((await CreateAsync("second")).Instance);
+        long first = await LatestOfAsync("first");
+        await SweepAsync(DateTimeOffset.UtcNow.AddDays(6));
+        Assert.Equal(0, await LatestOfAsync("other"));
+
+        await SweepAsync(DateTimeOffset.UtcNow.AddDays(8));
+
+        Assert.Equal((first, first), (await LatestOfAsync("first"), await LatestOfAsync("other")));
+        Assert.Equal(1, Database.Count("iridium_deletion"));
+    }
+
+    [Fact]
+    public async Task A_node_learns_the_latest_deletion_when_it_opens_the_store_and_with_its_lease()
+    {
+        IProgramStore node = Connect();
+        await Store.DeleteProgramAsync((await CreateAsync("first")).Instance);
+        await node.OpenAsync();
+        Assert.Equal(await LatestOfAsync("first"), node.Database.LatestDeletion.Value);
+
+        await Store.DeleteProgramAsync((await CreateAsync("second")).Instance);
+        await node.ExtendLeaseAsync(node: 1, TimeSpan.FromSeconds(1));
+
+        Assert.Equal(await LatestOfAsync("second"), node.Database.LatestDeletion.Value);
+    }
+
+    private async Task<long> LatestOfAsync(string name) =>
+        (await Store.FindNameAsync(ProgramId.Parse(Tenant, name))).Deletions.Latest;
+}

@@ -1,0 +1,276 @@
+using Iridium.Actors.Persistence;
+using Iridium.Actors.Tests.Archives;
+using Iridium.Palladium;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Iridium.Actors.Tests.Programs;
+
+/// <summary>A request that was meant for a deleted program never runs in a later one of that name.</summary>
+public sealed class SuccessorTests : IAsyncLifetime
+{
+    private const string Tenant = "acme";
+
+    private const string Bank = """
+        charges = 0
+        def charge():
+            global charges
+            charges += 1
+        """;
+
+    private const string Child = """
+        import asyncio
+        from iridium import instance
+        async def work():
+            instance("bank").charge()
+            await asyncio.sleep(1_000_000_000)
+        def ping(): return "pong"
+        """;
+
+    private const string Parent = """
+        import temp
+        from iridium import Ended, call, instance, start
+        async def run():
+            try:
+                await call(instance("child").work)
+            except Ended:
+                return "Ended"
+        def hire(): start(temp, name="temp")
+        def ping(): return instance("child").ping()
+        """;
+
+    private readonly TestStore _store = new();
+    private readonly FaultyStore _faults = new();
+    private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
+    private TestNode _node = null!;
+
+    /// <summary>A connection whose deletions nobody announces to the node.</summary>
+    private SqlProgramStore _other = null!;
+
+    public enum Removal
+    {
+        Deletion,
+        DeletionAndSuccessor,
+        Redeployment,
+        Retention,
+    }
+
+    private IIridiumClient Client => _node.Client.ForTenant(Tenant);
+
+    public async Task InitializeAsync()
+    {
+        await StartNodeAsync();
+        _other = new SqlProgramStore(new StoreOptions { Location = _store.Location }, NullLogger.Instance);
+        await _node.DeployAsync("bank", Bank, tenant: Tenant);
+        await _node.DeployAsync("child", Child, tenant: Tenant);
+        await _node.DeployAsync("parent", Parent, tenant: Tenant, modules: ("temp", "def ping(): pass"));
+    }
+
+    public async Task DisposeAsync()
+    {
+        await _node.DisposeAsync();
+        await _other.DisposeAsync();
+        _store.Dispose();
+    }
+
+    [Theory]
+    [InlineData(Removal.Deletion)]
+    [InlineData(Removal.DeletionAndSuccessor)]
+    [InlineData(Removal.Redeployment)]
+    [InlineData(Removal.Retention)]
+    public async Task A_passivated_parent_learns_that_its_child_is_gone(Removal removal)
+    {
+        CallId run = await RunAsync();
+        await PassivateAsync();
+        await RemoveChildAsync(removal);
+
+        await AssertEndedAsync(Client, run, hasSuccessor: removal == Removal.DeletionAndSuccessor);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task So_does_one_that_has_crashed_before_it_journaled_the_callee(bool hasNameExpired)
+    {
+        _faults.Before = operation => HasCallee(operation) ? new TaskCompletionSource().Task : Task.CompletedTask;
+        CallId run = await RunAsync();
+        await _node.CrashAsync();
+        _faults.Before = FaultyStore.Pass;
+        await _node.DisposeAsync();
+        await DeleteUnannouncedAsync("child");
+        if (hasNameExpired)
+        {
+            // The latest deletion never expires.
+            await _other.DeletionJobs.DeleteDeploymentAsync(Tenant, "bank", null, _time.GetUtcNow());
+            await _other.SweepAsync(_time.GetUtcNow().AddDays(30));
+        }
+        _store.ExpireLeases();
+        await StartNodeAsync();
+
+        Assert.Equal("Ended", await Client.GetResultAsync<string>(run));
+        Assert.False(await ExistsAsync(Client, "child"));
+    }
+
+    [Fact]
+    public async Task So_does_one_that_was_active_when_it_was_moved()
+    {
+        var isJournaled = new TaskCompletionSource();
+        _faults.After = operation => Task.FromResult(HasCallee(operation) && isJournaled.TrySetResult());
+        CallId run = await RunAsync();
+        await isJournaled.Task.WaitAsync(TestNode.Patience);
+        await Client.ExportAsync(new ExportOptions { Move = true });
+        await RemoveChildAsync(Removal.Deletion);
+        IIridiumClient moved = _node.Client.ForTenant("globex");
+
+        ImportSummary import = await moved.ImportAsync(await Client.ExportAsync());
+        await moved.ResumeAsync(new ResumeOptions { Import = import.Id });
+
+        await AssertEndedAsync(moved, run, hasSuccessor: false);
+    }
+
+    [Fact]
+    public async Task A_parent_that_is_imported_with_its_child_gets_the_result()
+    {
+        CallId run = await RunAsync();
+        await PassivateAsync();
+        IIridiumClient moved = _node.Client.ForTenant("globex");
+        ImportSummary import = await moved.ImportAsync(await Client.ExportAsync());
+        await moved.ResumeAsync(new ResumeOptions { Import = import.Id });
+
+        _time.Advance(TimeSpan.FromSeconds(1_000_000_001));
+
+        Assert.Null(await moved.GetResultAsync<string?>(run));
+    }
+
+    [Fact]
+    public async Task A_cancellation_does_not_bring_the_child_back()
+    {
+        CallId run = await RunAsync();
+        await PassivateAsync();
+        await RemoveChildAsync(Removal.Deletion);
+
+        await Client.CancelAsync(run);
+        await TestNode.Until(Client.GetProgram("parent"), parent => parent.Pending == 0);
+
+        Assert.False(await ExistsAsync(Client, "child"));
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("key")]
+    public async Task A_call_whose_reply_was_lost_does_not_create_the_program_again(string? key)
+    {
+        DeleteAfterCreation("child");
+
+        Task call = Client.GetProgram("child").CallAsync<string>("ping", [], new CallOptions { IdempotencyKey = key });
+
+        await Assert.ThrowsAsync<ProgramEndedException>(() => call);
+        Assert.False(await ExistsAsync(Client, "child"));
+    }
+
+    [Fact]
+    public async Task Neither_does_a_start()
+    {
+        DeleteAfterCreation("temp");
+
+        var failure = await Assert.ThrowsAsync<UncaughtException>(() => Client.GetProgram("parent").Call("hire"));
+
+        Assert.Contains("was deleted", failure.Message, StringComparison.Ordinal);
+        Assert.False(await ExistsAsync(Client, "temp"));
+    }
+
+    [Theory]
+    [InlineData("child")]
+    [InlineData("parent")]
+    public async Task A_new_call_reaches_the_successor_before_its_node_knows_of_the_deletion(string called)
+    {
+        await Client.GetProgram("child").Call("ping");
+        await PassivateAsync();
+        await Client.GetProgram("parent").StartAsync();
+        await DeleteUnannouncedAsync("child");
+
+        Assert.Equal("pong", await Client.GetProgram(called).Call<string>("ping"));
+    }
+
+    private async Task StartNodeAsync() =>
+        _node = await TestNode.StartAsync(
+            _store.Location,
+            build: iridium => _faults.Install(iridium, _store.Location),
+            time: _time
+        );
+
+    /// <summary>Has the parent await the child, which has charged once.</summary>
+    private async Task<CallId> RunAsync()
+    {
+        await Client.GetProgram("bank").StartAsync();
+        CallId run = await Client.GetProgram("parent").SendAsync("run", []);
+        await TestNode.Until(async () => await Client.GetProgram("bank").QueryAsync<int>("charges") == 1);
+        await TestNode.Until(Client.GetProgram("child"), child => child.NextWakeUp > _time.GetUtcNow().AddDays(1));
+        return run;
+    }
+
+    /// <summary>A parent that has waited for an hour asks again in another, which never comes.</summary>
+    private async Task PassivateAsync()
+    {
+        _time.Advance(TimeSpan.FromHours(1));
+        await _node.Tenants.SuspendAsync(Tenant);
+        await TestNode.Until(() => _store.Scalar("SELECT COUNT(*) FROM iridium_program WHERE owner IS NOT NULL") == 0);
+        await _node.Tenants.ResumeAsync(Tenant);
+    }
+
+    private async Task RemoveChildAsync(Removal removal)
+    {
+        switch (removal)
+        {
+            case Removal.Redeployment:
+                await Client.StartDeleteDeploymentAsync("child");
+                await _node.DeployAsync("child", Child, tenant: Tenant);
+                break;
+            case Removal.Retention:
+                await _node.Tenants.SuspendAsync(Tenant);
+                await Client.GetProgram("child").TerminateAsync();
+                await _other.SweepAsync(_time.GetUtcNow().AddDays(30));
+                await _node.Tenants.ResumeAsync(Tenant);
+                break;
+            default:
+                await Client.GetProgram("child").DeleteAsync();
+                break;
+        }
+        Assert.False(await ExistsAsync(Client, "child"));
+        if (removal == Removal.DeletionAndSuccessor)
+            await Client.GetProgram("child").Call("ping");
+    }
+
+    private async Task DeleteUnannouncedAsync(string name) =>
+        await _other.DeleteProgramAsync((await _other.FindProgramAsync(ProgramId.Parse(Tenant, name)))!.Instance);
+
+    /// <summary>Deletes a program as soon as its first commit has succeeded, and loses that commit's reply.</summary>
+    private void DeleteAfterCreation(string name) =>
+        _faults.After = async operation =>
+        {
+            if (operation.Commit?.Program.Id.Name != name)
+                return;
+            _faults.After = FaultyStore.Pass;
+            await DeleteUnannouncedAsync(name);
+            await FaultyStore.Refuse(operation);
+        };
+
+    private static bool HasCallee(FaultyStore.Operation operation) =>
+        operation.Commit?.Entry is { } entry
+        && JournalEntry.Parser.ParseFrom(entry.Data.Span).Events.Any(happened => happened.CalleeNoted is not null);
+
+    private static async Task AssertEndedAsync(IIridiumClient client, CallId run, bool hasSuccessor)
+    {
+        Task<string> result = client.GetResultAsync<string>(run);
+        await TestNode.Until(async () => result.IsCompleted || await ChargesAsync() > 1);
+
+        Assert.Equal(1, await ChargesAsync());
+        Assert.Equal("Ended", await result);
+        Assert.Equal(hasSuccessor, await ExistsAsync(client, "child"));
+
+        Task<int> ChargesAsync() => client.GetProgram("bank").QueryAsync<int>("charges");
+    }
+
+    private static async Task<bool> ExistsAsync(IIridiumClient client, string name) =>
+        await client.ListProgramsAsync().AnyAsync(program => program.Id.Name == name);
+}
