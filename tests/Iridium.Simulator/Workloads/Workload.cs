@@ -31,6 +31,7 @@ internal abstract partial class Workload(Simulation world, Clients clients)
             new RestoreWorkload(world, clients),
             new DeletionWorkload(world, clients),
             new RecreationWorkload(world, clients),
+            new SuccessorWorkload(world, clients),
             new ChildWorkload(world, clients),
             new QuotaWorkload(world, clients),
             new JobWorkload(world, clients),
