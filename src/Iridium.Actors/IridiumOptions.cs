@@ -12,6 +12,9 @@ public sealed class IridiumOptions
     /// <summary>Identity, capacity and joining.</summary>
     public NodeOptions Node { get; set; } = new();
 
+    /// <summary>When a node loses its programs, and when it is removed from the cluster.</summary>
+    public MembershipOptions Membership { get; set; } = new();
+
     /// <summary>How programs are executed.</summary>
     public VmOptions Vm { get; set; } = new();
 

@@ -80,7 +80,9 @@ public static class IridiumStore
                     return new StoreReport(
                         $"{parsed}",
                         version,
-                        version == 0 ? [] : [.. await LeaseTable.DescribeAsync(transaction).ConfigureAwait(false)]
+                        version < StoreSchema.Version
+                            ? []
+                            : [.. await LeaseTable.DescribeAsync(transaction).ConfigureAwait(false)]
                     );
                 })
                 .WaitAsync(cancellationToken)

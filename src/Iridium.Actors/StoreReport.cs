@@ -5,7 +5,10 @@ namespace Iridium.Actors;
 /// <summary>What a store says about itself and the nodes that use it.</summary>
 /// <param name="Description">Its location without credentials.</param>
 /// <param name="SchemaVersion">The version of its schema; 0 if it has no tables yet.</param>
-/// <param name="Nodes">The nodes that have registered, ordered by alias. Nodes that crashed remain for a while.</param>
+/// <param name="Nodes">
+/// The nodes that have registered, ordered by alias; empty until the schema is current. Nodes that crashed remain for a
+/// while.
+/// </param>
 public sealed record StoreReport(string Description, int SchemaVersion, ImmutableArray<RegisteredNode> Nodes);
 
 /// <summary>A node that has registered in a store.</summary>
@@ -16,14 +19,14 @@ public sealed record StoreReport(string Description, int SchemaVersion, Immutabl
 /// </param>
 /// <param name="IsJoining">Whether it is still looking for its cluster.</param>
 /// <param name="Problem">Why it has not joined, if it knows; otherwise <see langword="null"/>.</param>
-/// <param name="Release">Its version of Iridium; <see langword="null"/> until it hosts programs.</param>
-/// <param name="HostFunctions">The qualified names of its host functions; empty until it hosts programs.</param>
+/// <param name="Release">Its version of Iridium.</param>
+/// <param name="HostFunctions">The qualified names of its host functions.</param>
 public sealed record RegisteredNode(
     string Alias,
     string Address,
     TimeSpan Silence,
     bool IsJoining,
     string? Problem,
-    string? Release,
+    string Release,
     ImmutableArray<string> HostFunctions
 );

@@ -15,7 +15,6 @@ public sealed class DependencyTests
         "Hosting",
         "Client",
         "HostModules",
-        "Sharding",
         "Node",
         "Workers",
         "Delivery",

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using Iridium.Actors.Hosting;
 using Iridium.Actors.Persistence;
+using Iridium.Actors.Persistence.Sql;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -12,7 +13,10 @@ namespace Iridium.Actors.Tests;
 /// </summary>
 internal sealed class FaultyStore
 {
-    /// <summary>A call of a member of <see cref="IProgramStore"/>.</summary>
+    /// <summary>The name of every operation that writes to the table of nodes.</summary>
+    public const string LeaseWrite = nameof(LeaseWrite);
+
+    /// <summary>A call of a member of <see cref="IProgramStore"/>, or a transaction on the table of nodes.</summary>
     public sealed record Operation(string Name, object?[] Arguments)
     {
         public ProgramCommit? Commit =>
@@ -47,18 +51,32 @@ internal sealed class FaultyStore
         iridium.Services.AddSingleton(new ConfiguredStore(store));
     }
 
+    private async Task<T?> RunAsync<T>(Operation operation, Func<Task> start)
+    {
+        Operations.Enqueue(operation);
+        await Before(operation);
+        Task running = start();
+        await running;
+        await After(operation);
+        return running is Task<T> withResult ? await withResult : default;
+    }
+
     /// <summary>A proxy can use the internal types of the assemblies whose interfaces it implements.</summary>
     internal interface IProxiedStore : IProgramStore, ILocalMessage;
 
     internal class Proxy : DispatchProxy
     {
+        private LeaseTable? _leases;
+
         public FaultyStore Faults { get; set; } = null!;
 
         public IProgramStore Store { get; set; } = null!;
 
         protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
         {
-            Type returned = targetMethod!.ReturnType;
+            if (targetMethod!.ReturnType == typeof(LeaseTable))
+                return _leases ??= new LeaseTable(new FaultyDatabase(Faults, Store.Database));
+            Type returned = targetMethod.ReturnType;
             if (!returned.IsAssignableTo(typeof(Task)))
                 return targetMethod.Invoke(Store, args);
             return typeof(Proxy)
@@ -67,15 +85,26 @@ internal sealed class FaultyStore
                 .Invoke(this, [targetMethod, args]);
         }
 
-        public async Task<T?> RunAsync<T>(MethodInfo method, object?[] arguments)
-        {
-            var operation = new Operation(method.Name, arguments);
-            Faults.Operations.Enqueue(operation);
-            await Faults.Before(operation);
-            var running = (Task)method.Invoke(Store, arguments)!;
-            await running;
-            await Faults.After(operation);
-            return running is Task<T> withResult ? await withResult : default;
-        }
+        public Task<T?> RunAsync<T>(MethodInfo method, object?[] arguments) =>
+            Faults.RunAsync<T>(new Operation(method.Name, arguments), () => (Task)method.Invoke(Store, arguments)!);
+    }
+
+    private sealed class FaultyDatabase(FaultyStore faults, SqlDatabase inner)
+        : SqlDatabase(inner.Location, NullLogger.Instance)
+    {
+        public override bool IsRejection(Exception? cause) => inner.IsRejection(cause);
+
+        public override ValueTask DisposeAsync() => default;
+
+        protected override Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite) =>
+            faults.RunAsync<T>(new Operation(isWrite ? LeaseWrite : "LeaseRead", []), () =>
+                isWrite ? inner.WriteAsync("lease", body) : inner.ReadAsync(body)
+            )!;
+
+        protected override Task ConfigureAsync() => Task.CompletedTask;
+
+        protected override Task<bool> VacuumAsync() => Task.FromResult(false);
+
+        protected override string? Advise(Exception error) => null;
     }
 }

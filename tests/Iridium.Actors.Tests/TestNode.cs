@@ -25,7 +25,7 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
 
     public IIridiumTenants Tenants => Get<IIridiumTenants>();
 
-    public ActorSystem System => Get<ActorSystem>();
+    public ActorSystem System => field ??= Get<ActorSystem>();
 
     /// <remarks>The node finishes starting on an actor's thread, shortly after its host.</remarks>
     public NodeServices Services => Get<NodeAccessor>().Started.WaitAsync(Patience).GetAwaiter().GetResult();
@@ -86,6 +86,8 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
         });
         node._host = builder.Build();
         await node._host.StartAsync();
+        // The actor system stays known after the host has been disposed.
+        _ = node.System;
         return node;
     }
 
@@ -100,11 +102,14 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
         await Until(() =>
             nodes.All(node =>
                 node.Services.Membership.View is { IsUp: true } view
-                && node.Services.Routes.Entities is not null
                 && (node.Services.Session.HasLease || node.Services.Session.IsProblemLasting)
                 && nodes.All(other =>
                     view.Find(other.Services.Id)?.Profile.Revision
-                    == other.Services.Membership.View.Self.Profile.Revision
+                        == other.Services.Membership.View.Self.Profile.Revision
+                    && (
+                        !node.Services.Session.HasLease
+                        || view.Leases.Contains(other.Services.Id) == other.Services.Session.HasLease
+                    )
                 )
             )
         );

@@ -150,7 +150,7 @@ internal sealed class TestStore : IDisposable
         );
 
     /// <summary>Stands in for the time that the lease of a crashed node takes to expire.</summary>
-    public void ExpireLeases() => Execute("UPDATE iridium_node SET renewed_at = 0");
+    public void ExpireLeases() => Execute("UPDATE iridium_node SET is_revoked = 1, has_crashed = 1");
 
     public void MakeRoom() =>
         Execute(

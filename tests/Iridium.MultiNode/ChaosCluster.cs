@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
 using Microsoft.Data.Sqlite;
+using Npgsql;
 
 namespace Iridium.MultiNode;
 
@@ -28,7 +29,7 @@ internal sealed class ChaosCluster(
     public NodeProcess[] Nodes { get; } = new NodeProcess[3];
 
     /// <summary>
-    /// Starts the observer last, so that the first faults can hit the oldest node, which runs the cluster's singletons.
+    /// Starts the observer last, so that the first faults can hit the oldest node, which runs the scheduler.
     /// </summary>
     public async Task Form()
     {
@@ -77,6 +78,34 @@ internal sealed class ChaosCluster(
 
     public Task Partition(NodeProcess node, TimeSpan duration) =>
         _network.Cut(_publicPorts[Array.IndexOf(Nodes, node)], Task.Delay(duration));
+
+    /// <summary>Breaks the link from a node to the other one that is not the observer. Both still reach that.</summary>
+    public Task BreakLink(NodeProcess node, bool isOneWay, TimeSpan duration)
+    {
+        int index = Array.IndexOf(Nodes, node);
+        return _network.Cut(_publicPorts[index], _publicPorts[Nodes.Length - index], isOneWay, Task.Delay(duration));
+    }
+
+    /// <summary>
+    /// Makes every write wait. Each leaves a receipt, so on PostgreSQL a lock on that table is enough.
+    /// </summary>
+    public async Task HoldCommits(TimeSpan duration)
+    {
+        if (Postgres is null)
+        {
+            await InterruptStore(duration);
+            return;
+        }
+        await using var connection = new NpgsqlConnection($"{Postgres};Pooling=false");
+        await connection.OpenAsync();
+        await using var hold = new NpgsqlCommand(
+            "LOCK TABLE iridium_receipt IN SHARE MODE; SELECT pg_sleep(@time)",
+            connection
+        );
+        hold.Parameters.AddWithValue("time", duration.TotalSeconds);
+        await using NpgsqlTransaction transaction = await connection.BeginTransactionAsync();
+        await hold.ExecuteNonQueryAsync();
+    }
 
     /// <summary>
     /// Crashes and restarts PostgreSQL. SQLite has no server, so another writer holds its lock instead.

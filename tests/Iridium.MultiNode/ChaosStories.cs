@@ -4,9 +4,9 @@ using Xunit.Abstractions;
 namespace Iridium.MultiNode;
 
 /// <summary>
-/// Nodes and their workers are killed, nodes are paused, partitioned and starved of memory at random, and the store is
-/// interrupted, while durable scripts print and services are called and upgraded. No line or call may be lost,
-/// duplicated or changed. <c>scripts/chaos</c> runs this for any length of time.
+/// Nodes and their workers are killed, nodes are paused, stalled, partitioned and starved of memory at random, links
+/// break, and the store is slow or interrupted, while durable scripts print and services are called and upgraded. No
+/// line or call may be lost, duplicated or changed. <c>scripts/chaos</c> runs this for any length of time.
 /// </summary>
 [Trait("Category", "Long")]
 public sealed class ChaosStories : NodeStories
@@ -108,7 +108,11 @@ public sealed class ChaosStories : NodeStories
         Kill,
         KillWorkers,
         Partition,
+        BrokenLink,
+        OneWayLink,
         Pause,
+        Stalls,
+        SlowCommits,
         MemoryPressure,
         StoreOutage,
     }
@@ -338,10 +342,9 @@ public sealed class ChaosStories : NodeStories
                     : 41
             )
         );
-        string target = fault is Fault.StoreOutage or Fault.MemoryPressure ? "" : $" {node.Name}";
-        _run.Note(
-            $"{fault}{target}{(fault is Fault.Partition or Fault.Pause or Fault.StoreOutage ? $" for {duration.TotalSeconds} s" : "")}"
-        );
+        string target = fault is Fault.StoreOutage or Fault.SlowCommits or Fault.MemoryPressure ? "" : $" {node.Name}";
+        bool isSudden = fault is Fault.Terminate or Fault.Kill or Fault.KillWorkers or Fault.MemoryPressure;
+        _run.Note($"{fault}{target}{(isSudden ? "" : $" for {duration.TotalSeconds} s")}");
         switch (fault)
         {
             case Fault.Terminate:
@@ -362,6 +365,31 @@ public sealed class ChaosStories : NodeStories
             case Fault.Partition:
                 await _cluster.Partition(node, duration);
                 break;
+            case Fault.BrokenLink or Fault.OneWayLink:
+                // Half of the broken links meet a slow store.
+                await Task.WhenAll(
+                    _cluster.BreakLink(node, isOneWay: fault == Fault.OneWayLink, duration + duration),
+                    _run.Random.Next(2) == 0 ? SlowCommitsDown() : Task.CompletedTask
+                );
+                Assert.False(_cluster.Nodes[1].HasExited && _cluster.Nodes[2].HasExited, "Both ends have exited.");
+                break;
+            case Fault.Stalls:
+                for (
+                    TimeSpan until = Elapsed + duration;
+                    Elapsed < until;
+                    await Task.Delay(_run.Random.Next(200, 2000))
+                )
+                {
+                    await node.Send("STOP");
+                    await Task.Delay(_run.Random.Next(500, 3000));
+                    await node.Send("CONT");
+                }
+                Assert.False(node.HasExited, "A node that only stalls has exited.");
+                break;
+            case Fault.SlowCommits:
+                await SlowCommitsDown();
+                Assert.DoesNotContain(_cluster.Nodes, one => one.HasExited);
+                break;
             case Fault.Pause:
                 await node.Send("STOP");
                 await Task.Delay(duration);
@@ -377,6 +405,12 @@ public sealed class ChaosStories : NodeStories
                 await node.Kill();
                 await GrowBallast();
                 break;
+        }
+
+        async Task SlowCommitsDown()
+        {
+            for (TimeSpan until = Elapsed + duration; Elapsed < until; await Task.Delay(100))
+                await _cluster.HoldCommits(TimeSpan.FromMilliseconds(_run.Random.Next(500, 4000)));
         }
 
         async Task GrowBallast() =>

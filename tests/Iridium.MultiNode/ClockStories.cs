@@ -46,6 +46,7 @@ public sealed class ClockStories(ITestOutputHelper output) : NodeStories(output)
     }
 
     [FakeTimeFact]
+    [Trait("Category", "Promise")]
     public async Task Calls_and_timers_continue_between_nodes_whose_clocks_are_hours_apart()
     {
         Application[] nodes = await FormApplications(3, index => SetClock(((string[])["+0", "+3h", "-3h"])[index]));

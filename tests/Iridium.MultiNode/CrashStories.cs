@@ -10,6 +10,7 @@ public sealed class CrashStories(ITestOutputHelper output) : NodeStories(output)
 
     [Trait("Category", "Long")]
     [Fact]
+    [Trait("Category", "Promise")]
     public async Task A_worker_that_computes_without_end_does_not_outlive_its_killed_node()
     {
         NodeProcess node = Start("node1", "--default-isolation=dedicated");
@@ -55,6 +56,7 @@ public sealed class CrashStories(ITestOutputHelper output) : NodeStories(output)
     }
 
     [Fact, Trait("Category", "Long")]
+    [Trait("Category", "Promise")]
     public async Task A_node_that_is_killed_and_restarted_at_once_is_a_new_member_on_its_old_address()
     {
         (NodeProcess[] nodes, int port) = await Form("node1", "node2", "node3");
@@ -77,6 +79,7 @@ public sealed class CrashStories(ITestOutputHelper output) : NodeStories(output)
 
     [Trait("Category", "Long")]
     [Fact]
+    [Trait("Category", "Promise")]
     public async Task A_cluster_of_seed_nodes_survives_the_loss_of_its_first_which_then_rejoins()
     {
         string config = Seeds(out int[] ports);

@@ -11,6 +11,7 @@ public sealed class EndingStories(ITestOutputHelper output) : NodeStories(output
 
     [Trait("Category", "Long")]
     [Fact]
+    [Trait("Category", "Promise")]
     public async Task A_daemon_that_gets_SIGTERM_leaves_gracefully_and_its_programs_are_reported()
     {
         (NodeProcess[] nodes, int port) = await Form("node1");

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Xunit.Abstractions;
 
 namespace Iridium.MultiNode;
@@ -9,34 +8,35 @@ public sealed class FailureDetectionStories(ITestOutputHelper output) : NodeStor
 {
     internal const string Removal = "was removed|was downed|removed this node";
 
-    /// <summary>
-    /// A silent node is kept for at least this long, so an earlier removal shows that the cluster recognized a dead
-    /// process. It is four times what failover takes on an idle machine, which the <c>failover</c> benchmark measures.
-    /// </summary>
-    private const int ToleratedPauseSeconds = 5;
-
+    /// <summary>Row 1 of the reliability table. No timeout would remove the node, so its refused port must.</summary>
     [Fact]
-    public async Task A_killed_node_is_removed_sooner_than_a_silent_one()
+    [Trait("Category", "Promise")]
+    public async Task A_killed_node_is_removed_without_a_timeout_and_its_scripts_are_reported_lost()
     {
+        Membership = "unreachable-timeout = 1h, broken-link-timeout = 1h, slow-link-timeout = 1h";
         (NodeProcess[] nodes, _) = await Form("node1", "node2", "node3");
-        long killed = Stopwatch.GetTimestamp();
+        await nodes[0].Type($"!spawn {Endless} --on node2");
+        await nodes[0].Says("Spawned node2/1 endless.iasm");
+
         await nodes[1].Kill();
-        await Task.WhenAll(nodes[0].Says("node2 was removed"), nodes[2].Says("node2 was removed"));
-        Assert.InRange(Stopwatch.GetElapsedTime(killed).TotalSeconds, 0, ToleratedPauseSeconds);
+
+        await nodes[0].SaysAll("node2 was removed", "node2/1 endless.iasm was lost");
+        await nodes[2].Says("node2 was removed");
     }
 
     /// <summary>
-    /// The applications differ from Akka.NET's defaults only by <c>WithFastFailover()</c>. Node 0 is the oldest.
+    /// The applications differ from Akka.NET's defaults only by <c>WithFastFailover()</c>, so its resolver decides
+    /// removals. Node 0 is the oldest.
     /// </summary>
     [Theory]
     [InlineData(0)]
     [InlineData(2)]
-    public async Task An_application_replies_after_a_kill_sooner_than_a_silent_node_is_removed(int killed)
+    public async Task An_application_replies_after_a_kill_before_its_resolver_has_removed_the_node(int killed)
     {
         Application[] nodes = await FormApplications(3);
         Application caller = nodes[(killed + 1) % 3];
         await caller.Deploy("counter", File("counter.py", Services.Counter));
-        // Each node hosts programs and, very likely, the shards of some programs that run on the others.
+        // Each node hosts programs and, very likely, is the home of some programs that run on the others.
         string[] counters = [.. Enumerable.Range(0, 12).Select(key => $"counter/{key}")];
         foreach ((int index, string counter) in counters.Index())
         {
@@ -44,35 +44,35 @@ public sealed class FailureDetectionStories(ITestOutputHelper output) : NodeStor
             await caller.Call<int>(counter, "add", 1);
         }
 
-        long began = Stopwatch.GetTimestamp();
         await nodes[killed].Process.Kill();
         foreach (string counter in counters)
             Assert.Equal(2, await caller.Call<int>(counter, "add", 1));
 
-        TimeSpan elapsed = Stopwatch.GetElapsedTime(began);
-        Output.WriteLine($"All {counters.Length} programs replied {elapsed.TotalSeconds:0.00} s after the kill.");
-        Assert.InRange(elapsed.TotalSeconds, 0, ToleratedPauseSeconds);
+        Assert.Equal(0, caller.Process.Count("Change = (Downed|Removed)"));
     }
 
+    /// <summary>Rows 2 and 36. A paused process accepts connections, so it looks like a lost machine.</summary>
     [Fact]
-    public async Task A_node_stays_after_a_pause_of_five_seconds_and_is_removed_and_exits_after_a_long_one()
+    [Trait("Category", "Promise")]
+    public async Task A_node_stays_after_a_short_pause_and_after_a_long_one_its_programs_move_and_it_exits()
     {
+        Membership = "unreachable-timeout = 15s";
         (NodeProcess[] nodes, _) = await Form("node1", "node2", "node3");
+        await nodes[0].Type($"!spawn {File("echo.py", "while True: print(input())")} --durable --name echo --on node2");
+        await nodes[0].Says("Spawned echo on node2");
         await nodes[1].Send("STOP");
-        await Task.WhenAll(
-            nodes[0].Says("node2 is unreachable"),
-            Task.Delay(TimeSpan.FromSeconds(ToleratedPauseSeconds))
-        );
+        await nodes[0].Says("node2 is unreachable");
         await nodes[1].Send("CONT");
         await nodes[0].Says("node2 is reachable again");
         foreach (NodeProcess node in nodes)
             await node.Lists("node1", "node2", "node3");
         Assert.Equal(0, nodes.Sum(node => node.Count(Removal)));
 
-        long stopped = Stopwatch.GetTimestamp();
-        await nodes[1].Send("STOP");
+        await nodes[1].StopOutsideTransaction(SqliteFile);
+        await nodes[0].Type("!send echo moved");
+        await nodes[0].Says(@"^echo \| moved");
+        Assert.Equal(0, nodes[0].Count(Removal));
         await Task.WhenAll(nodes[0].Says("node2 was removed"), nodes[2].Says("node2 was removed"));
-        Assert.InRange(Stopwatch.GetElapsedTime(stopped).TotalSeconds, ToleratedPauseSeconds, 20);
         await nodes[1].Send("CONT");
         await nodes[1].Says("The cluster removed this node");
         Assert.Equal(8, await nodes[1].Exits());

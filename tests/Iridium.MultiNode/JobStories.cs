@@ -28,6 +28,7 @@ public sealed class JobStories(ITestOutputHelper output) : StoreStories(output)
     private protected override string PassivateAfter => "1s";
 
     [Fact]
+    [Trait("Category", "Promise")]
     public async Task Another_node_finishes_each_job_and_acts_on_each_program_once()
     {
         StoreNode[] nodes = await FormOnPostgres(3);

@@ -66,6 +66,7 @@ public sealed class JoiningStories(ITestOutputHelper output) : NodeStories(outpu
     /// </summary>
     [Trait("Category", "Long")]
     [Fact]
+    [Trait("Category", "Promise")]
     public async Task A_second_node_with_a_taken_alias_names_the_holder_and_ends_and_the_first_is_undisturbed()
     {
         (NodeProcess[] nodes, int port) = await Form("node1");
@@ -94,6 +95,7 @@ public sealed class JoiningStories(ITestOutputHelper output) : NodeStories(outpu
 
     [Trait("Category", "Long")]
     [Fact]
+    [Trait("Category", "Promise")]
     public async Task One_port_belongs_to_one_node()
     {
         int port = FreePort();

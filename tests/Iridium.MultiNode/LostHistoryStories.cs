@@ -150,6 +150,7 @@ public sealed class LostHistoryStories(ITestOutputHelper output) : StoreStories(
     [InlineData(Loss.LaggingReplica)]
     [InlineData(Loss.RestoreWhileRunning)]
     [InlineData(Loss.RestoreWhileStopped)]
+    [Trait("Category", "Promise")]
     public async Task No_key_of_a_host_call_gets_another_meaning_and_a_surviving_timer_keeps_its_key(Loss loss)
     {
         await StartServer();

@@ -24,6 +24,7 @@ public sealed class MemoryStories : NodeStories
         : base(output) => LimitHeap();
 
     [Fact]
+    [Trait("Category", "Promise")]
     public async Task No_acknowledged_call_is_lost_when_a_program_fails_over_to_a_full_node()
     {
         Application[] nodes = await FormApplications(2);

@@ -9,12 +9,18 @@ namespace Iridium.MultiNode;
 /// </summary>
 internal sealed class Network
 {
-    private volatile Outage _outage = new(0, Task.CompletedTask);
+    private volatile Outage _outage = new((_, _) => false, Task.CompletedTask);
 
-    private sealed record Outage(int Port, Task Healed);
+    /// <param name="Blocks">Takes the public ports of the node that has opened a connection, and of the other.</param>
+    private sealed record Outage(Func<int, int, bool> Blocks, Task Healed);
 
     /// <summary>Isolates the node with this public port until the task completes.</summary>
-    public Task Cut(int port, Task until) => (_outage = new Outage(port, until)).Healed;
+    public Task Cut(int port, Task until) => Block((from, to) => from == port || to == port, until);
+
+    /// <summary>Breaks the link between two nodes until the task completes.</summary>
+    /// <param name="isOneWay">Whether the connections that the second node opens still work.</param>
+    public Task Cut(int one, int other, bool isOneWay, Task until) =>
+        Block((from, to) => (from, to) == (one, other) || (!isOneWay && (from, to) == (other, one)), until);
 
     /// <summary>
     /// Forwards connections until the node exits. Then they are refused, as its host would refuse them.
@@ -26,6 +32,8 @@ internal sealed class Network
         while (listener.AcceptTcpClientAsync() is var next && await Task.WhenAny(next, ended) == next)
             _ = Connect(await next, publicPort, port);
     }
+
+    private Task Block(Func<int, int, bool> blocks, Task until) => (_outage = new Outage(blocks, until)).Healed;
 
     // A failure here closes both connections, which the nodes handle.
     private async Task Connect(TcpClient accepted, int publicPort, int port)
@@ -46,10 +54,7 @@ internal sealed class Network
         await Task.WhenAny(Copy(from.GetStream(), to.GetStream()), Copy(to.GetStream(), from.GetStream()));
         await Open();
 
-        Task Open() =>
-            _outage is var outage && (outage.Port == origin || outage.Port == publicPort)
-                ? outage.Healed
-                : Task.CompletedTask;
+        Task Open() => _outage is var outage && outage.Blocks(origin, publicPort) ? outage.Healed : Task.CompletedTask;
 
         async Task Copy(Stream source, Stream target)
         {

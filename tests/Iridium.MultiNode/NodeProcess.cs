@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using System.Text.RegularExpressions;
+using Microsoft.Data.Sqlite;
 
 namespace Iridium.MultiNode;
 
@@ -245,6 +246,17 @@ internal sealed class NodeProcess : IAsyncDisposable
     }
 
     /// <summary>Sends SIGKILL.</summary>
+    /// <summary>
+    /// Pauses the process at a moment at which it does not hold SQLite's lock, which all writers need.
+    /// </summary>
+    public async Task StopOutsideTransaction(string sqliteFile)
+    {
+        await using var connection = new SqliteConnection($"Data Source={sqliteFile};Pooling=false");
+        await connection.OpenAsync();
+        await using SqliteTransaction writeLock = connection.BeginTransaction(deferred: false);
+        await Send("STOP");
+    }
+
     public async Task Kill()
     {
         _process.Kill();

@@ -34,6 +34,11 @@ public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
     /// <summary>How long a node may be silent before it is unreachable.</summary>
     private protected virtual string HeartbeatPause => "1s";
 
+    /// <summary>
+    /// Keys of <c>iridium.membership</c>, in HOCON, for a story that shortens or rules out a timeout.
+    /// </summary>
+    private protected string Membership { get; set; } = "";
+
     /// <summary>The environment variables of the nodes that are started next.</summary>
     private protected Dictionary<string, string> Environment =>
         field ??= new()
@@ -42,6 +47,7 @@ public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
                 "timeouts.conf",
                 $$"""
                 iridium { node { join-timeout = 60s, list-timeout = 60s }, shell.request-timeout = 60s }
+                iridium.membership { {{Membership}} }
                 akka.cluster.failure-detector.acceptable-heartbeat-pause = {{HeartbeatPause}}
                 """
             ),

@@ -44,6 +44,7 @@ public sealed class OutputStories(ITestOutputHelper output) : NodeStories(output
     /// <summary>On Linux every write to this device fails with ENOSPC.</summary>
     [Trait("Category", "Long")]
     [Fact]
+    [Trait("Category", "Promise")]
     public async Task A_full_disk_under_the_log_is_reported_once_and_harms_nothing()
     {
         NodeProcess node = Start("node1", "--log-file=/dev/full", "--log-level=DEBUG", "--start-cluster");

@@ -9,6 +9,7 @@ public sealed class QuarantineStories(ITestOutputHelper output) : NodeStories(ou
     private const int MaxCrashes = 10;
 
     [Fact]
+    [Trait("Category", "Promise")]
     public async Task A_program_that_crashes_its_node_at_each_activation_is_quarantined_and_the_others_run()
     {
         Application node = await StartApplication("node1");

@@ -35,6 +35,7 @@ public sealed class SecurityStories(ITestOutputHelper output) : NodeStories(outp
 
     [Trait("Category", "Long")]
     [Fact]
+    [Trait("Category", "Promise")]
     public async Task Only_nodes_with_a_certificate_from_the_trusted_authority_join()
     {
         using var authority = new TestAuthority("right");

@@ -18,6 +18,7 @@ public sealed class StalledTransactionStories(ITestOutputHelper output) : StoreS
     [Theory]
     [InlineData(Route.Direct)]
     [InlineData(Route.PgBouncer)]
+    [Trait("Category", "Promise")]
     public async Task All_work_continues_after_a_stalled_transaction_whether_its_node_lives_or_dies(Route route)
     {
         StoreNode[] nodes = await FormOnPostgres(3, route);

@@ -12,6 +12,7 @@ public sealed class StarvationStories(ITestOutputHelper output) : NodeStories(ou
     /// turn is long enough for its node to mark the others as unreachable, before it has stalled itself.
     /// </summary>
     [Fact]
+    [Trait("Category", "Promise")]
     public async Task No_node_stops_while_all_are_starved_of_cpu()
     {
         (NodeProcess[] nodes, _) = await Form("node1", "node2", "node3");

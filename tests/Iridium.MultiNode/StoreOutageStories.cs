@@ -51,6 +51,7 @@ public sealed class StoreOutageStories(ITestOutputHelper output) : StoreStories(
     }
 
     [Fact]
+    [Trait("Category", "Promise")]
     public async Task Retries_that_pile_up_during_a_pause_run_once_and_cost_at_most_one_lookup_each()
     {
         const int clients = 10;
@@ -78,6 +79,7 @@ public sealed class StoreOutageStories(ITestOutputHelper output) : StoreStories(
     }
 
     [Fact]
+    [Trait("Category", "Promise")]
     public async Task Nothing_moves_after_a_general_outage_but_a_node_that_alone_loses_the_store_gives_way()
     {
         StoreNode[] nodes = await FormOnPostgres(3);
@@ -102,16 +104,19 @@ public sealed class StoreOutageStories(ITestOutputHelper output) : StoreStories(
         // The oldest node runs the scheduler. Nothing calls the alarm, so only a scheduler can make it ring.
         await api.Call<object>("alarm/cut", "arm", 3);
         await api.Move("alarm/cut", nodes[0].Name);
-        // No call has passed through this node, so it has cached no deployment for the HTTP API.
         nodes[0].Proxy.Blackhole();
-        Task<int> inDoubt = nodes[0].Api.Call<int>("ledger/node1", "append", "in-doubt");
+        Task<int> inDoubt = api.Call<int>("ledger/node1", "append", "in-doubt");
         await nodes[0].Api.BecomesReady(false);
         await AssertLedger(api, "ledger/alarms", "first", "rang", "rang");
         Assert.Equal(2, await inDoubt);
         Assert.NotEqual("node1", await api.NodeOf("ledger/node1"));
-        // The node still forwards calls, and no new program is placed on it.
+        // The node has not cached this deployment, and does not read it through the others.
+        await api.Deploy("late", Ledger);
+        Reply refused = await nodes[0].Api.Send(HttpMethod.Post, "call/late/append", (string[])["first"]);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, refused.Status);
+        // No new program is placed on it.
         int[] created = await Task.WhenAll(
-            Enumerable.Range(0, 12).Select(number => nodes[0].Api.Call<int>($"ledger/new-{number}", "append", "first"))
+            Enumerable.Range(0, 12).Select(number => api.Call<int>($"ledger/new-{number}", "append", "first"))
         );
         Assert.All(created, length => Assert.Equal(1, length));
         Assert.Equal(3, await api.CountMembersUp());

@@ -1,4 +1,3 @@
-using Iridium.Actors.Persistence;
 using Iridium.Simulator.World;
 
 namespace Iridium.Simulator;
@@ -10,19 +9,25 @@ internal enum Fault
     AllNodesCrash,
     NodeRestart,
     AllNodesRestart,
+    MachineLoss,
     NodePause,
+    NodeStutter,
+    Starvation,
     PoisonousCall,
     ViolatedInvariant,
     WorkerCrash,
     WorkerPause,
     Partition,
+    BrokenLink,
+    OneWayLink,
+    FlappingLink,
     LossyNetwork,
-    LostShard,
     StaleViews,
     SlowActors,
     FlakyStore,
     StoreOutage,
     StoreStall,
+    SlowCommits,
     NodeWithoutStore,
     StoreRewind,
     ClockJump,
@@ -32,6 +37,11 @@ internal enum Fault
 /// <summary>Causes faults at random for a while. Several can be in effect at once.</summary>
 internal sealed class Nemesis(Simulation world)
 {
+    /// <summary>
+    /// The seconds that a fault of the network or a pause can last. A node can be removed in that time.
+    /// </summary>
+    private const double Long = 75;
+
     private readonly List<Task> _faults = [];
     private readonly HashSet<Fault> _exclusive = [];
 
@@ -63,17 +73,25 @@ internal sealed class Nemesis(Simulation world)
             Fault.AllNodesRestart => Task.WhenAll(Running.Select(one => one.StopAsync())),
             Fault.ViolatedInvariant => ViolateInvariant(node),
             Fault.StoreClockJump => JumpStoreClock(),
-            Fault.NodePause => DuringAsync(fault, $"{node} is paused", node.Process.Pause, node.Process.Resume),
+            Fault.MachineLoss => LoseMachineAsync(node),
+            Fault.NodePause => DuringAsync(fault, $"{node} is paused", node.Process.Pause, node.Process.Resume, Long),
+            Fault.NodeStutter => RepeatAsync(fault, $"{node} stutters", [() => StutterAsync(node, (1, 2.5), (3, 6))]),
+            Fault.Starvation => RepeatAsync(
+                fault,
+                "all nodes are starved",
+                [.. Running.Select(one => (Func<Task>)(() => StutterAsync(one, (0.3, 8), (0.1, 1))))]
+            ),
             Fault.PoisonousCall => PoisonAsync(),
             Fault.WorkerCrash or Fault.WorkerPause => Disturb(node, fault),
             Fault.Partition => PartitionAsync(node),
+            Fault.BrokenLink or Fault.OneWayLink or Fault.FlappingLink => BreakLinkAsync(fault, node),
             Fault.LossyNetwork => SetAsync(fault, Random.Pick(0.01, 0.1, 0.3), rate => world.Network.FaultRate = rate),
-            Fault.LostShard => SetAsync(fault, (int?)Random.Next(8), shard => world.Cluster.LostShard = shard),
-            Fault.StaleViews => SetAsync(fault, 0.3, rate => world.Cluster.StaleViewRate = rate),
+            Fault.StaleViews => SetAsync(fault, 0.3, rate => world.StaleViewRate = rate),
             Fault.SlowActors => SetAsync(fault, Random.Pick(0.02, 0.3), rate => world.SlowActorRate = rate),
             Fault.FlakyStore => SetAsync(fault, Random.Pick(0.01, 0.05, 0.2), rate => Store.FaultRate = rate),
             Fault.StoreOutage => SetAsync(fault, PickOutage(), outage => Store.GeneralOutage = outage),
             Fault.StoreStall => StallAsync(),
+            Fault.SlowCommits => SetAsync(fault, Random.Between(0.3, 5), delay => Store.CommitDelay = delay),
             Fault.NodeWithoutStore => SetAsync(fault, PickOutage(), outage => node.StoreOutage = outage, node),
             Fault.StoreRewind => DuringAsync(fault, "the store's replica lags", Store.BackUp, Store.Rewind),
             _ => JumpClockAsync(node),
@@ -118,16 +136,70 @@ internal sealed class Nemesis(Simulation world)
         return world.Timeline.DelayAsync(pause);
     }
 
+    private Task LoseMachineAsync(SimulatedNode node)
+    {
+        node.IsMachineLost = true;
+        node.Crash("is lost with its machine");
+        return world.Membership.CheckFailoverAsync(node);
+    }
+
+    /// <summary>Pauses a node and lets it run, each for a time between two bounds in seconds.</summary>
+    private async Task StutterAsync(SimulatedNode node, (double, double) paused, (double, double) running)
+    {
+        node.Process.Pause();
+        await world.DelayAsync(paused.Item1, paused.Item2);
+        node.Process.Resume();
+        await world.DelayAsync(running.Item1, running.Item2);
+    }
+
     private Task PartitionAsync(SimulatedNode node)
     {
-        SimulatedNode[] others = [.. world.Nodes.Where(other => other != node && Random.Chance(0.3))];
-        SimulatedNode[] minority = [node, .. others.Take(Math.Max(0, world.Nodes.Count / 2 - 1))];
-        return DuringAsync(
-            Fault.Partition,
-            $"{string.Join(" and ", minority.AsEnumerable())} cannot reach the other nodes",
-            () => world.Network.Minority.UnionWith(minority),
-            world.Network.Minority.Clear
-        );
+        string[] side = [.. world.Nodes.Where(one => one == node || Random.Chance(0.3)).Select(one => one.Alias)];
+        var cut = new Cut(side, [.. world.Nodes.Select(one => one.Alias).Except(side)])
+        {
+            IsRefusing = Random.Chance(0.2),
+        };
+        return CutAsync(Fault.Partition, cut);
+    }
+
+    private Task BreakLinkAsync(Fault fault, SimulatedNode node)
+    {
+        if (world.Nodes.Count == 1 || _exclusive.Contains(fault))
+            return Task.CompletedTask;
+        var link = new Cut([node.Alias], [Random.Pick(world.Nodes.FindAll(other => other != node)).Alias])
+        {
+            IsOneWay = fault == Fault.OneWayLink,
+            IsRefusing = Random.Chance(0.2),
+        };
+        world.Membership.NoteBrokenLink(link);
+        return fault == Fault.FlappingLink
+            ? RepeatAsync(fault, $"now and then, {link}", [FlapAsync])
+            : CutAsync(fault, link);
+
+        async Task FlapAsync()
+        {
+            world.Network.Cuts.Add(link);
+            await world.DelayAsync(0.5, 6);
+            world.Network.Cuts.Remove(link);
+            await world.DelayAsync(2, 6);
+        }
+    }
+
+    private Task CutAsync(Fault fault, Cut cut) =>
+        DuringAsync(fault, $"{cut}", () => world.Network.Cuts.Add(cut), () => world.Network.Cuts.Remove(cut), Long);
+
+    /// <summary>Repeats each of some cycles for a while, unless another fault of the kind is in effect.</summary>
+    private async Task RepeatAsync(Fault fault, string description, Func<Task>[] cycles)
+    {
+        bool isInEffect = false;
+        Task during = DuringAsync(fault, description, () => isInEffect = true, () => isInEffect = false, Long);
+        await Task.WhenAll([during, .. cycles.Select(RunAsync)]);
+
+        async Task RunAsync(Func<Task> cycle)
+        {
+            while (isInEffect)
+                await cycle();
+        }
     }
 
     private Task StallAsync()
@@ -169,14 +241,14 @@ internal sealed class Nemesis(Simulation world)
         );
 
     /// <summary>Keeps a fault in effect for a while, unless another of its kind is.</summary>
-    private async Task DuringAsync(Fault fault, string description, Action begin, Action end)
+    private async Task DuringAsync(Fault fault, string description, Action begin, Action end, double maxSeconds = 20)
     {
         if (!_exclusive.Add(fault))
             return;
         world.Log.Write("fault", description);
         begin();
         // Nodes take over from each other only if a fault outlasts a lease.
-        await world.DelayAsync(Random.Pick(0.2, 0.2, LeasePolicy.Duration.TotalSeconds + 1), 20);
+        await world.DelayAsync(Random.Pick(0.2, 0.2, Settings.Lease.TotalSeconds + 1), maxSeconds);
         world.Log.Write("fault", fault == Fault.StoreRewind ? "the store goes back in time" : $"ends: {description}");
         end();
         _exclusive.Remove(fault);

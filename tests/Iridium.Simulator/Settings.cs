@@ -9,6 +9,8 @@ namespace Iridium.Simulator;
 /// <param name="faults">The kinds of faults; null or empty to choose some.</param>
 internal sealed class Settings(Random random, Fault[]? faults = null)
 {
+    public static readonly TimeSpan Lease = new MembershipOptions().LeaseDuration;
+
     private readonly TimeSpan _passivateAfter = random.Between(0.05, 30);
     private readonly TimeSpan _snapshotInterval = random.Between(0.5, 600);
     private readonly int _maxActivePrograms = random.Pick(5, 12, 10_000, 10_000);
@@ -28,6 +30,9 @@ internal sealed class Settings(Random random, Fault[]? faults = null)
     public double MaxStoreLatency { get; init; } = random.Pick(0.001, 0.01, 0.1);
 
     public int CommitLanes { get; } = random.Pick(1, 4);
+
+    /// <summary>Whether nodes find their cluster through the store. Otherwise they have seed nodes.</summary>
+    public bool JoinsThroughStore { get; } = random.Chance(0.6);
 
     public Fault[] Faults { get; } = faults is [_, ..] ? faults : ChooseFaults(random);
 
@@ -57,14 +62,18 @@ internal sealed class Settings(Random random, Fault[]? faults = null)
     }
 
     public override string ToString() =>
-        $"{Nodes} nodes, {_maxActivePrograms} active programs each, passivated after "
+        $"{Nodes} nodes that join through {(JoinsThroughStore ? "the store" : "seed nodes")}, "
+        + $"{_maxActivePrograms} active programs each, passivated after "
         + $"{_passivateAfter.TotalSeconds:0.##} s; {Duration.TotalSeconds:0} s of faults: {string.Join(", ", Faults)}";
 
     /// <summary>
-    /// Half of the seeds have few kinds, because a crash or a rewind excuses what other faults must not do.
+    /// Half of the seeds have few kinds, because a crash or a rewind excuses what other faults must not do. A
+    /// quarter have only those that the <see cref="MembershipChecks"/> need.
     /// </summary>
     private static Fault[] ChooseFaults(Random random)
     {
+        if (random.Chance(0.25))
+            return [.. MembershipChecks.SurvivableFaults.Where(_ => random.Chance(0.35))];
         double share = random.Pick(0.15, 0.4);
         return [.. Enum.GetValues<Fault>().Where(one => random.Chance(one == Fault.PoisonousCall ? share / 4 : share))];
     }

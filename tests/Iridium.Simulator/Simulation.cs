@@ -28,9 +28,15 @@ internal sealed class Simulation : IDisposable
         Random = new Random(seed);
         Settings = settings ?? new Settings(Random, Focus.Faults);
         Log = new RunLog(Timeline);
-        Store = new SimulatedStore(Timeline, Random, Log) { MaxLatency = Settings.MaxStoreLatency };
         Network = new SimulatedNetwork(Timeline, Random);
-        Cluster = new SimulatedCluster(Timeline, Random, Network, Log);
+        Store = new SimulatedStore(Timeline, Random, Log)
+        {
+            MaxLatency = Settings.MaxStoreLatency,
+            MayHaveRefused = id =>
+                Network.HasRefused || AllNodes.Exists(node => node.Id == id && node.Process.HasEnded),
+        };
+        Membership = new MembershipChecks(this);
+        Store.Removed += Membership.CheckRemoval;
         Host = new SimulatedHost(this);
         Items = new Items(Timeline, Store);
     }
@@ -49,7 +55,7 @@ internal sealed class Simulation : IDisposable
 
     public SimulatedNetwork Network { get; }
 
-    public SimulatedCluster Cluster { get; }
+    public MembershipChecks Membership { get; }
 
     public SimulatedHost Host { get; }
 
@@ -69,6 +75,12 @@ internal sealed class Simulation : IDisposable
 
     /// <summary>The probability that an actor waits long for a thread.</summary>
     public double SlowActorRate { get; set; }
+
+    /// <summary>The probability that a node's view stays as it is for up to five seconds.</summary>
+    public double StaleViewRate { get; set; }
+
+    /// <summary>Whether one node has been left without the store while the others finish the work.</summary>
+    public bool HasNodeCutOff => Settings.LeavesNodeCutOff && FaultsOver.IsCompleted;
 
     public bool HasClockJumped { get; set; }
 
@@ -171,7 +183,10 @@ internal sealed class Simulation : IDisposable
             Log.Write("fault", $"{cutOff} loses the store for good");
         await work;
         cutOff?.StoreOutage = SimulatedStore.Outage.None;
-        await UntilAsync("all nodes are back", () => Nodes.TrueForAll(node => Cluster.IsSettled(node)));
+        await UntilAsync("all nodes are back", () =>
+            Nodes.TrueForAll(node => node.IsSettled)
+            && Store.Read("SELECT COUNT(*) FROM iridium_node WHERE is_revoked = 0 AND unreachable <> ''") == 0
+        );
     }
 
     /// <summary>
@@ -218,9 +233,8 @@ internal sealed class Simulation : IDisposable
             if (life == 1)
                 Nodes.Add(node);
             Nodes[index] = node;
-            Cluster.Add(node);
             await node.Process.Ended;
-            await DelayAsync(0.1, 15);
+            await DelayAsync(node.IsMachineLost ? 5 : 0.1, node.IsMachineLost ? 50 : 15);
         }
     }
 }

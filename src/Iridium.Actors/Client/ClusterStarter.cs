@@ -1,4 +1,4 @@
-using Akka.Actor;
+using Iridium.Actors.Cluster;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 
@@ -16,7 +16,7 @@ internal sealed class ClusterStarter(NodeServices node, TimeSpan joinTimeout)
         long began = node.Environment.Time.GetTimestamp();
         while (await FindLiveHolderAsync(cancellationToken).ConfigureAwait(false) is { } holder)
         {
-            if (Address.Parse(holder.Address) is not { Host: { } host, Port: { } port })
+            if (holder.Member.Endpoint is not { Host: { } host, Port: { } port })
                 break;
             try
             {
@@ -46,7 +46,7 @@ internal sealed class ClusterStarter(NodeServices node, TimeSpan joinTimeout)
 
     /// <summary>
     /// Returns another node that holds the store. The lease of a killed node outlives it by a few seconds, so this
-    /// waits until a lease has been renewed or all have expired.
+    /// waits until a lease has been renewed or all have been revoked.
     /// </summary>
     /// <returns>Null if there is none, or the store cannot be read.</returns>
     private async Task<NodeRecord?> FindLiveHolderAsync(CancellationToken cancellationToken)
@@ -74,5 +74,5 @@ internal sealed class ClusterStarter(NodeServices node, TimeSpan joinTimeout)
         return null;
     }
 
-    private bool IsRival(NodeRecord other) => LeasePolicy.FindRival([other], node.Membership.View) is not null;
+    private bool IsRival(NodeRecord other) => other.HasLease && other.Id != node.Id;
 }

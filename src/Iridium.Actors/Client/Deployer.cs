@@ -188,14 +188,18 @@ internal sealed class Deployer(
     }
 
     /// <summary>
-    /// Waits until every member has offered its active programs the stored versions, or has been removed.
+    /// Waits until every member has offered its active programs the stored versions, or has no lease. A node drops its
+    /// activations before it gets a new one.
     /// </summary>
+    /// <remarks>
+    /// A member without a lease is asked once, because it may have taken one since the table was read.
+    /// </remarks>
     public async Task AnnounceAsync(CancellationToken cancellationToken)
     {
         await Task.WhenAll(
                 node.Membership.View.Nodes.Select(async peer =>
                 {
-                    while (node.Membership.View.Find(peer.Profile.Id) is not null)
+                    while (true)
                     {
                         try
                         {
@@ -215,6 +219,8 @@ internal sealed class Deployer(
                         {
                             // The member is slow or unreachable, and may still serve calls on the previous version.
                         }
+                        if (!node.Membership.View.HasLease(peer))
+                            return;
                         if (node.HasStopped)
                             throw new NodeUnavailableException(
                                 $"This node stopped before all members had acknowledged the version of "

@@ -32,9 +32,15 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
     public async Task<ProgramImage> GetImageAsync(int? version = null, CancellationToken cancellationToken = default)
     {
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
-        var find = new FindDeployment(name, version, IncludesImage: true);
-        var found = (DeploymentFound)await node.Reader.ReadAsync(tenant, find, cancellationToken).ConfigureAwait(false);
-        return new ProgramImage((found.Deployment ?? throw NotFound(version)).File, found.Image);
+        return await node.Session.ReadAsync(ReadAsync, cancellationToken).ConfigureAwait(false);
+
+        async Task<ProgramImage> ReadAsync(IProgramStore store)
+        {
+            DeploymentRecord record = await store.FindDeploymentAsync(tenant, name, version).ConfigureAwait(false)
+                ?? throw NotFound(version);
+            Deployment deployment = await node.Catalog.DescribeAsync(record).ConfigureAwait(false);
+            return new ProgramImage(deployment.File, await store.GetBlobAsync(record.Image).ConfigureAwait(false));
+        }
     }
 
     /// <remarks>A call over HTTP needs the interface, so it is read in the worker that the call needs anyway.</remarks>

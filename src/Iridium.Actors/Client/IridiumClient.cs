@@ -129,9 +129,12 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     {
         Names.ValidateDeployment(name, nameof(name));
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
-        var find = new FindDeployment(name, Version: null, IncludesImage: false);
-        var found = (DeploymentFound)await node.Reader.ReadAsync(tenant, find, cancellationToken).ConfigureAwait(false);
-        return found.Deployment;
+        return await node.Session.ReadAsync(ReadAsync, cancellationToken).ConfigureAwait(false);
+
+        async Task<Deployment?> ReadAsync(IProgramStore store) =>
+            await store.FindDeploymentAsync(tenant, name, version: null).ConfigureAwait(false) is { } record
+                ? await node.Catalog.DescribeAsync(record).ConfigureAwait(false)
+                : null;
     }
 
     public IDeploymentHandle GetDeploymentHandle(string name)

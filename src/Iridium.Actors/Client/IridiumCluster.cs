@@ -58,7 +58,7 @@ internal sealed class IridiumCluster : IIridiumCluster
             return "The node is shutting down.";
         if (view.AliasHolder is { } holder)
             return $"The alias {node.Alias} is taken by {holder}.";
-        if (!session.IsStandalone && (!view.IsUp || node.Routes.Entities is null))
+        if (!session.IsStandalone && !view.IsUp && !(view.IsMember && session.HasLease))
         {
             string? reason = node.Membership.JoinProblem ?? (session.IsConfigured ? session.Problem : null);
             return $"The node has not joined its cluster yet. {reason}".TrimEnd();
@@ -110,9 +110,7 @@ internal sealed class IridiumCluster : IIridiumCluster
     {
         NodeAlias.Validate(node, nameof(node));
         ClusterView view = (await _context.Node.GetAsync(cancellationToken).ConfigureAwait(false)).Membership.View;
-        bool hasSuccessor = view.Nodes.Any(peer =>
-            peer.Profile.Alias != node && peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true }
-        );
+        bool hasSuccessor = view.Hosts.Any(peer => peer.Profile.Alias != node);
         if (view.Find(node) is not null && !hasSuccessor)
             throw new NodeUnavailableException($"No other node can take the programs of {node}.");
         await _context

@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using System.Text;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Client;
 
@@ -63,7 +62,7 @@ internal sealed class IridiumTokens(IProgramStore? store, TimeProvider time, Nod
         ArgumentNullException.ThrowIfNull(secret);
         if (secret.Length != IssuedToken.SecretPrefix.Length + IdLength + 1 + KeyLength)
             return null;
-        TokenFound? record = await FindAsync(
+        TokenRecord? record = await FindAsync(
                 secret.Substring(IssuedToken.SecretPrefix.Length, IdLength),
                 cancellationToken
             )
@@ -82,35 +81,38 @@ internal sealed class IridiumTokens(IProgramStore? store, TimeProvider time, Nod
     {
         for (string? after = null; store is not null; )
         {
-            var page = (TokensListed)
-                await ReadAsync(new ListTokens(after, PageSize), cancellationToken).ConfigureAwait(false);
-            foreach (AccessToken token in page.Tokens)
-                yield return token;
-            if (page.Tokens.Length < PageSize)
+            IReadOnlyList<TokenRecord> page = await ReadAsync(
+                    one => one.ListTokensAsync(after, PageSize),
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
+            foreach (TokenRecord record in page)
+                yield return record.Token;
+            if (page.Count < PageSize)
                 yield break;
-            after = page.Tokens[^1].Id;
+            after = page[^1].Token.Id;
         }
     }
 
     public async Task<bool> RevokeAsync(string id, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(id);
-        if (await FindAsync(id, cancellationToken).ConfigureAwait(false) is not { Token: not null })
+        if (await FindAsync(id, cancellationToken).ConfigureAwait(false) is null)
             return false;
         await store!.RevokeTokenAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false);
         return true;
     }
 
-    private async Task<TokenFound?> FindAsync(string id, CancellationToken cancellationToken) =>
+    private async Task<TokenRecord?> FindAsync(string id, CancellationToken cancellationToken) =>
         store is not null && id.All(char.IsAsciiHexDigitLower)
-            ? (TokenFound)await ReadAsync(new FindToken(id), cancellationToken).ConfigureAwait(false)
+            ? await ReadAsync(one => one.FindTokenAsync(id), cancellationToken).ConfigureAwait(false)
             : null;
 
     /// <summary>Tokens are also checked before the node has started and opened its store.</summary>
-    private Task<IResponse> ReadAsync(IStoreRead read, CancellationToken cancellationToken) =>
+    private Task<T> ReadAsync<T>(Func<IProgramStore, Task<T>> read, CancellationToken cancellationToken) =>
         node?.Current is { Session.Store: not null } running
-            ? running.Reader.ReadAsync(ProgramId.DefaultTenant, read, cancellationToken)
-            : StoreReader.ReadTokensAsync(store!, read).WaitAsync(cancellationToken);
+            ? running.Session.ReadAsync(read, cancellationToken)
+            : read(store!).WaitAsync(cancellationToken);
 
     private static byte[] Hash(string secret) => SHA256.HashData(Encoding.UTF8.GetBytes(secret));
 }

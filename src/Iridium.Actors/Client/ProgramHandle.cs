@@ -194,7 +194,9 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         Template template = await self
             .Catalog.GetTemplateAsync(id.Tenant, record.Origin.Template.Hex)
             .ConfigureAwait(false);
-        if (!self.Session.IsStandalone && !PlacementPolicy.CanHost(target, template.HostFunctions))
+        if (
+            !self.Session.IsStandalone && !PlacementPolicy.CanHost(target, template.HostFunctions, self.Membership.View)
+        )
             throw new NodeUnavailableException(
                 $"Node {node} cannot host '{id}': it is drained, has another store, or lacks a host function."
             );

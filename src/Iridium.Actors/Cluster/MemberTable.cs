@@ -12,8 +12,13 @@ namespace Iridium.Actors.Cluster;
 internal sealed class MemberTable(UniqueAddress self, string alias, string role)
 {
     private readonly Dictionary<UniqueAddress, Member> _members = [];
-    private readonly HashSet<UniqueAddress> _unreachable = [];
     private readonly Dictionary<UniqueAddress, (NodeProfile Profile, IActorRef Guardian)> _profiles = [];
+
+    /// <summary>The members that any member cannot reach, as gossip reports. People see this.</summary>
+    private readonly HashSet<UniqueAddress> _unreachable = [];
+
+    /// <summary>The members that this node's own failure detector cannot reach. Decisions go by this.</summary>
+    private HashSet<UniqueAddress> _silent = [];
 
     /// <summary>The revision of this node's profile that each member has acknowledged.</summary>
     private readonly Dictionary<UniqueAddress, int> _acknowledged = [];
@@ -22,10 +27,20 @@ internal sealed class MemberTable(UniqueAddress self, string alias, string role)
 
     public bool IsMember => _members.ContainsKey(self);
 
-    /// <summary>Whether every reachable Iridium member that is Up has said Hello.</summary>
+    /// <summary>Whether every Iridium member that is Up has said Hello.</summary>
     public bool IsComplete => OtherNodes.All(member => member.Status != MemberStatus.Up || HasProfile(member));
 
-    public ImmutableHashSet<string> Addresses => [.. _members.Keys.Select(member => $"{member.Address}")];
+    /// <inheritdoc cref="ClusterView.Members"/>
+    public ImmutableArray<GossipMember> Members =>
+        [
+            .. from member in ByAddress
+            where member.Status is not (MemberStatus.Down or MemberStatus.Exiting)
+            select new GossipMember(
+                MemberId.Of(member.UniqueAddress),
+                IsHeard(member),
+                IsLeaving: member.Status == MemberStatus.Leaving
+            ),
+        ];
 
     private IEnumerable<Member> ByAddress =>
         _members
@@ -47,20 +62,26 @@ internal sealed class MemberTable(UniqueAddress self, string alias, string role)
 
     private IEnumerable<Member> OtherNodes =>
         ByAddress.Where(member =>
-            !member.Address.Equals(self.Address)
-            && IsReachable(member)
-            && (role.Length == 0 || member.HasRole(role) || HasProfile(member))
+            !member.Address.Equals(self.Address) && (role.Length == 0 || member.HasRole(role) || HasProfile(member))
         );
 
     public void Set(Member member) => _members[member.UniqueAddress] = member;
 
-    /// <returns>The member's node id, if it had said Hello.</returns>
-    public long? Remove(UniqueAddress address)
+    public void Remove(UniqueAddress address)
     {
         _members.Remove(address);
         _unreachable.Remove(address);
         _acknowledged.Remove(address);
-        return _profiles.Remove(address, out var known) ? known.Profile.Id : null;
+        _profiles.Remove(address);
+    }
+
+    /// <summary>Takes over the verdicts of this node's own failure detector.</summary>
+    /// <returns>Whether any has changed.</returns>
+    public bool Detect(Func<Address, bool> isAvailable)
+    {
+        HashSet<UniqueAddress> before = _silent;
+        _silent = [.. _members.Keys.Where(member => !member.Equals(self) && !isAvailable(member.Address))];
+        return !_silent.SetEquals(before);
     }
 
     public MemberStatus? StatusOf(UniqueAddress address) => _members.GetValueOrDefault(address)?.Status;
@@ -87,14 +108,16 @@ internal sealed class MemberTable(UniqueAddress self, string alias, string role)
         _acknowledged[member.UniqueAddress] = Math.Max(revision, _acknowledged.GetValueOrDefault(member.UniqueAddress));
 
     /// <summary>
-    /// The members that have not acknowledged this revision. Hello is exchanged only after both sides have joined.
+    /// The members that have not acknowledged this revision. Hello is exchanged once both sides have joined.
     /// </summary>
     public IEnumerable<Address> AwaitingHello(int revision) =>
         !HasJoined(StatusOf(self))
             ? []
             : OtherNodes
                 .Where(member =>
-                    HasJoined(member.Status) && _acknowledged.GetValueOrDefault(member.UniqueAddress, -1) < revision
+                    IsHeard(member)
+                    && HasJoined(member.Status)
+                    && _acknowledged.GetValueOrDefault(member.UniqueAddress, -1) < revision
                 )
                 .Select(member => member.Address);
 
@@ -129,8 +152,11 @@ internal sealed class MemberTable(UniqueAddress self, string alias, string role)
                 return own;
             (NodeProfile profile, IActorRef guardian) = _profiles[member.UniqueAddress];
             // A downed member is dead or about to stop, even if the failure detector has not noticed.
-            bool isReachable = IsReachable(member) && member.Status != MemberStatus.Down;
-            return new Peer(profile, member.Address, guardian, isReachable, KnownMember.IsLeaving(member.Status));
+            bool isReachable = IsHeard(member) && member.Status != MemberStatus.Down;
+            return new Peer(profile, member.Address, guardian, isReachable, KnownMember.IsLeaving(member.Status))
+            {
+                Uid = member.UniqueAddress.Uid,
+            };
         }
     }
 
@@ -147,8 +173,10 @@ internal sealed class MemberTable(UniqueAddress self, string alias, string role)
             )),
         ];
 
-    private static bool HasJoined(MemberStatus? status) =>
-        status is MemberStatus.WeaklyUp or MemberStatus.Up or MemberStatus.Leaving;
+    /// <remarks>No member becomes Up while another is unreachable, and programs must not wait for that.</remarks>
+    private bool HasJoined(MemberStatus? status) =>
+        status is MemberStatus.WeaklyUp or MemberStatus.Up or MemberStatus.Leaving
+        || (status is MemberStatus.Joining && _unreachable.Count > 0);
 
     private string? AliasOf(Member member) =>
         IsSelf(member) ? alias
@@ -158,4 +186,6 @@ internal sealed class MemberTable(UniqueAddress self, string alias, string role)
     private bool IsSelf(Member member) => member.UniqueAddress.Equals(self);
 
     private bool IsReachable(Member member) => !_unreachable.Contains(member.UniqueAddress);
+
+    private bool IsHeard(Member member) => !_silent.Contains(member.UniqueAddress);
 }

@@ -12,11 +12,8 @@ internal sealed class Membership
     /// <summary>Every node has its guardian at <c>/user/iridium</c>, which is how nodes find each other.</summary>
     public const string GuardianName = "iridium";
 
-    private const int MaxRemovedNodes = 1000;
-
     private readonly ActorSystem _system;
     private readonly Lock _lock = new();
-    private readonly Queue<long> _removed = [];
     private readonly TaskCompletionSource<IActorRef> _actor = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile ClusterView _view;
     private ImmutableArray<ClusterMember> _members = [];
@@ -35,6 +32,9 @@ internal sealed class Membership
         long id = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) & long.MaxValue | 1;
         _view = new ClusterView(
             new Peer(new NodeProfile(id, Alias, hostFunctions), provider.DefaultAddress, ActorRefs.Nobody)
+            {
+                Uid = HasClustering ? Akka.Cluster.Cluster.Get(system).SelfUniqueAddress.Uid : 0,
+            }
         );
         Props = HasClustering
             ? Props.Create(() => new MembershipActor(this, options))
@@ -91,6 +91,16 @@ internal sealed class Membership
             _actor.Task.Result.Tell(new MembershipActor.SendHello(), ActorRefs.NoSender);
     }
 
+    /// <summary>Sets the <see cref="ClusterView.Leases"/>.</summary>
+    public void SetLeases(ImmutableHashSet<long> leases)
+    {
+        lock (_lock)
+        {
+            if (!leases.SetEquals(_view.Leases))
+                Publish(_view with { Leases = leases });
+        }
+    }
+
     /// <inheritdoc cref="IIridiumCluster.GetMembersAsync"/>
     public Task<ImmutableArray<ClusterMember>> GetMembersAsync(CancellationToken cancellationToken = default)
     {
@@ -114,10 +124,10 @@ internal sealed class Membership
 
     /// <summary>Joins the cluster of a node whose own address is known.</summary>
     /// <exception cref="JoinFailedException">The node did not join.</exception>
-    public Task<JoinResult> JoinAsync(Address peer, TimeSpan timeout, CancellationToken cancellationToken) =>
+    public Task<JoinResult> JoinAsync(Address peer, TimeSpan timeout) =>
         RequestAsync(
             new MembershipActor.JoinCluster(peer.Host!.Trim('[', ']'), peer.Port!.Value, IsExact: true, timeout),
-            cancellationToken
+            CancellationToken.None
         );
 
     /// <inheritdoc cref="IIridiumCluster.SubscribeAsync"/>
@@ -138,19 +148,12 @@ internal sealed class Membership
 
     /// <summary>Called by the actor after each change of the cluster.</summary>
     /// <param name="change">Makes the new view from the current one, which has the latest profile.</param>
-    /// <param name="removedId">The node that was just removed, if any.</param>
-    internal void Update(Func<ClusterView, ClusterView> change, ImmutableArray<ClusterMember> members, long? removedId)
+    internal void Update(Func<ClusterView, ClusterView> change, ImmutableArray<ClusterMember> members)
     {
         lock (_lock)
         {
-            ImmutableHashSet<long> removed = _view.Removed;
-            if (removedId is { } id)
-            {
-                _removed.Enqueue(id);
-                removed = (_removed.Count > MaxRemovedNodes ? removed.Remove(_removed.Dequeue()) : removed).Add(id);
-            }
             _members = members;
-            Publish(change(_view) with { Removed = removed });
+            Publish(change(_view));
         }
     }
 

@@ -18,6 +18,7 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
     private readonly NodeOptions _options;
     private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);
     private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly StallClock _stalls = StallAwareFailureDetector.ClockOf(Context.System.EventStream);
     private readonly MemberTable _members;
     private PendingJoin? _join;
     private bool _isLeaving;
@@ -34,6 +35,7 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
         Receive<Hello>(OnHello);
         Receive<HelloAck>(OnHelloAck);
         Receive<SendHello>(_ => OnSendHello());
+        Receive<Tick>(_ => OnTick());
         Receive<ClusterEvent.IMemberEvent>(OnMemberEvent);
         Receive<ClusterEvent.UnreachableMember>(unreachable => OnReachability(unreachable.Member, isReachable: false));
         Receive<ClusterEvent.ReachableMember>(reachable => OnReachability(reachable.Member, isReachable: true));
@@ -51,6 +53,8 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
 
     /// <summary>Sends Hello to the members that have not acknowledged the current profile.</summary>
     public sealed record SendHello : IDeadLetterSuppression;
+
+    private sealed record Tick : IDeadLetterSuppression;
 
     private sealed record StillUnreachable(Member Member);
 
@@ -84,6 +88,13 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
     {
         _cluster.Unsubscribe(Self);
         _join?.ReplyTo.Tell(new JoinActor.Failed(JoinFailure.Leaving, Alias));
+    }
+
+    private void OnTick()
+    {
+        _stalls.Tick(Environment.TickCount64);
+        if (!_cluster.IsTerminated && _members.Detect(_cluster.FailureDetector.IsAvailable))
+            UpdateView();
     }
 
     private void OnStartCluster()
@@ -186,16 +197,17 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
             _members.StatusOf(member.UniqueAddress) != member.Status && ChangeOf(memberEvent) is { } change
                 ? Describe(change, member)
                 : null;
-        long? removedId = null;
         if (memberEvent is ClusterEvent.MemberRemoved)
         {
-            removedId = _members.Remove(member.UniqueAddress);
+            _members.Remove(member.UniqueAddress);
             Timers.Cancel(member.UniqueAddress);
         }
         else
             _members.Set(member);
         _isLeaving |= isSelf && KnownMember.IsLeaving(member.Status);
-        UpdateView(removedId);
+        if (_members.IsMember && !Timers.IsTimerActive(nameof(Tick)))
+            Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TimeSpan.FromMilliseconds(StallClock.TickInterval));
+        UpdateView();
         if (_join is not null && _members.IsMember)
             CompleteJoin(new JoinResult($"{_join.Through ?? member.Address}", WasMember: false));
         if (changed is not null)
@@ -214,6 +226,7 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
             Timers.Cancel(member.UniqueAddress);
         else
             Publish(MemberChange.Reachable, member);
+        OnSendHello();
     }
 
     private void OnLeaderChanged(ClusterEvent.LeaderChanged changed)
@@ -222,7 +235,7 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
         UpdateView();
     }
 
-    private void UpdateView(long? removedId = null)
+    private void UpdateView()
     {
         string? holder = IsLeaving ? null : AliasConflict.LosesTo(Alias, _members.Known())?.Address.ToString();
         if (holder is not null && _membership.View.AliasHolder is null)
@@ -231,19 +244,20 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
                 Alias,
                 holder
             );
-        _membership.Update(Change, _members.Describe(), removedId);
+        _membership.Update(Change, _members.Describe());
         _membership.Events.SetCondition(holder is null ? null : new AliasTaken(Alias, holder));
 
         ClusterView Change(ClusterView view)
         {
             Peer self = view.Self with { IsLeaving = IsLeaving };
-            return new ClusterView(self)
+            return view with
             {
+                Self = self,
                 IsMember = view.IsMember || _members.IsMember,
                 IsUp = view.IsUp || _members.StatusOf(_cluster.SelfUniqueAddress) == MemberStatus.Up,
                 Nodes = _members.Peers(self),
                 IsComplete = _members.IsComplete,
-                MemberAddresses = _members.Addresses,
+                Members = _members.Members,
                 AliasHolder = holder,
             };
         }

@@ -26,6 +26,8 @@ internal static class PortProbe
     /// <summary>A reply takes one round trip, and a probe that times out is repeated.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(250);
 
+    public static bool IsRefusal(this PortStatus status) => status is PortStatus.Refused or PortStatus.RefusedLocally;
+
     public static async Task<PortStatus> ProbeAsync(Address node, TimeSpan? patience = null)
     {
         using var socket = new TcpClient();

@@ -14,9 +14,6 @@ internal sealed class StallClock
     /// <summary>A longer time without a tick or a reading is a stall.</summary>
     private const long MaxGap = 300;
 
-    /// <summary>A stall of this length can make the node miss that a member is reachable again.</summary>
-    private const long LongStall = 1000;
-
     /// <summary>
     /// A stall slows the clock for this many times its own length, so it stays slow while the node is stalled for a
     /// fifth of the time.
@@ -34,7 +31,6 @@ internal sealed class StallClock
     private readonly Lock _lock = new();
     private long? _readAt;
     private long _slowTime;
-    private long _longStalls;
     private double _omitted;
 
     /// <summary>Shows that the node runs. Before the first tick, the clock is the monotonic clock.</summary>
@@ -56,16 +52,6 @@ internal sealed class StallClock
         }
     }
 
-    /// <summary>Returns the number of long stalls so far, including one that ends now.</summary>
-    public long CountLongStalls(long now)
-    {
-        lock (_lock)
-        {
-            Advance(now);
-            return _longStalls;
-        }
-    }
-
     private void Advance(long now)
     {
         if (_readAt is not { } before || now <= before)
@@ -81,7 +67,5 @@ internal sealed class StallClock
         }
         _omitted += gap - TickInterval * SlowRate;
         _slowTime = Math.Min(_slowTime + SlowTimePerStall * gap, MaxSlowTime);
-        if (gap >= LongStall)
-            _longStalls++;
     }
 }

@@ -14,14 +14,8 @@ internal interface IOutboxHost
 
     ClusterView View { get; }
 
-    /// <summary>Whether <see cref="SendToEntity"/> can be used. It cannot while the node is joining.</summary>
-    bool HasEntities { get; }
-
     /// <param name="activation">The sender of an earlier reply.</param>
     void SendToActivation(object activation, Request request);
-
-    /// <param name="bypassesSharding">Whether to use an entity on this node.</param>
-    void SendToEntity(Request request, bool bypassesSharding);
 
     void SendToNode(Peer node, Request request);
 

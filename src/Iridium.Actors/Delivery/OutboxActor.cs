@@ -31,7 +31,6 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers, IOutboxHost
         Receive<Withdraw>(withdraw => _machine.OnWithdraw(withdraw.Request));
         Receive<Tick>(_ => _machine.OnTick());
         Receive<ClusterView>(_machine.OnClusterChanged);
-        Receive<Routes.Changed>(_ => _machine.OnRoutesChanged());
     }
 
     public sealed record Detach(PendingRequest Request);
@@ -46,20 +45,11 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers, IOutboxHost
 
     ClusterView IOutboxHost.View => _membership.View;
 
-    bool IOutboxHost.HasEntities => _routes.Entities is not null;
-
-    protected override void PreStart()
-    {
-        Context.System.EventStream.Subscribe<ClusterView>(Self);
-        Context.System.EventStream.Subscribe<Routes.Changed>(Self);
-    }
+    protected override void PreStart() => Context.System.EventStream.Subscribe<ClusterView>(Self);
 
     protected override void PostStop() => _machine.Stop();
 
     void IOutboxHost.SendToActivation(object activation, Request request) => ((IActorRef)activation).Tell(request);
-
-    void IOutboxHost.SendToEntity(Request request, bool bypassesSharding) =>
-        (bypassesSharding ? _routes.LocalEntities : _routes.Entities)?.Tell(request);
 
     void IOutboxHost.SendToNode(Peer node, Request request) => _routes.NodeOf(node).Tell(request, Self);
 

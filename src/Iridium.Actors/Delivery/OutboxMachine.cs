@@ -17,7 +17,8 @@ namespace Iridium.Actors.Delivery;
 /// and once the call has been accepted, the instance that has it.
 /// </para>
 /// <para>
-/// A request goes to the program's entity until the program's VmActor has replied, and directly to that from then on.
+/// A request goes to the NodeActor of the program's home until the program's VmActor has replied, and directly to that
+/// from then on, until any node loses its lease.
 /// </para>
 /// </remarks>
 /// <param name="firstCorrelation">A random number, so that a reply to an earlier process matches no request.</param>
@@ -36,17 +37,12 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
     /// </summary>
     private const int MaxDoublings = 2;
 
-    /// <summary>After this time without a response, a request bypasses the shard region.</summary>
-    /// <remarks>
-    /// Sharding only spreads programs, so no call may depend on it. A region that learns a shard's home while that node
-    /// is being removed can miss its termination, and then sends the shard's requests there for ever.
-    /// </remarks>
-    private const int BypassMilliseconds = 3000;
-
     /// <summary>How often a request is repeated at once after <see cref="Resend"/>, before it backs off.</summary>
     private const int ImmediateResends = 3;
 
-    /// <summary>The wait shortly after a node was removed, when shards are moving and losses are likely.</summary>
+    /// <summary>
+    /// The wait shortly after a node has lost its lease, when programs are moving and losses are likely.
+    /// </summary>
     private const int FailoverRetryMilliseconds = 150;
 
     private const int FailoverMilliseconds = 3000;
@@ -117,7 +113,6 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
         if (reply.Instance != 0)
             request.Recipient!.Activation = sender;
         request.HasReply = true;
-        request.UnansweredSince = null;
         request.Timeouts = 0;
         switch (reply.Body)
         {
@@ -362,18 +357,22 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
 
     public void OnClusterChanged(ClusterView view)
     {
-        bool hasLostNode = _view.Nodes.Any(node => view.Find(node.Profile.Id) is null);
+        bool hasLostNode =
+            !_view.Leases.IsSubsetOf(view.Leases) || _view.Nodes.Any(node => view.Find(node.Profile.Id) is null);
+        bool hasFirstHost = !_view.Hosts.Any() && view.Hosts.Any();
         _view = view;
-        if (!hasLostNode)
-            return;
-        _failoverUntil = Now + FailoverMilliseconds;
-        foreach (Recipient recipient in _recipients.Values)
-            recipient.Activation = null;
-        Retransmit([.. _pending.Values]);
+        if (hasLostNode)
+        {
+            _failoverUntil = Now + FailoverMilliseconds;
+            foreach (Recipient recipient in _recipients.Values)
+                recipient.Activation = null;
+            Retransmit([.. _pending.Values]);
+        }
+        else if (hasFirstHost)
+        {
+            Retransmit([.. _pending.Values.Where(request => request.BusyReason is not null)]);
+        }
     }
-
-    /// <summary>The node has joined its cluster, or has left it.</summary>
-    public void OnRoutesChanged() => Retransmit([.. _pending.Values]);
 
     public void OnWithdraw(PendingRequest request) => Finish(request, new Busy("the request was withdrawn"));
 
@@ -419,7 +418,6 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
             : RetryMilliseconds << Math.Min(request.Timeouts, MaxDoublings);
         request.IsInFlight = true;
         request.HasReply = false;
-        request.UnansweredSince ??= Now;
         request.Attempt++;
         long previous = Channel.PreviousOf(request);
         bool mayOvertakeCall = SubjectOf(request.Body) is { } call
@@ -446,7 +444,7 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
         else if (request.Program.Node is { } alias)
             SendToNode(alias, request, envelope);
         else
-            SendToEntity(request, envelope);
+            host.SendToNode(Rendezvous.HomeOf(request.Program, host.View.Hosts) ?? host.View.Self, envelope);
     }
 
     private void SendToNode(string alias, PendingRequest request, Request envelope)
@@ -455,31 +453,17 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
         Peer? node = alias == view.Self.Profile.Alias ? view.Self : view.Find(alias);
         if (node is { IsReachable: true })
         {
-            host.SendToNode(node, envelope);
+            host.SendToNode(node, envelope with { NodeId = node.Profile.Id });
             return;
         }
         request.BusyReason = $"node {alias} is unreachable";
         bool mayHaveArrived = request.Body is not INodeRequest || request.Attempt > 1;
-        if (node is not null && mayHaveArrived)
+        // Only the scripts of a node without a lease still matter, so nothing else waits for its removal.
+        bool isAboutScript = request.Body is Spawn or not INodeRequest;
+        if (node is not null && mayHaveArrived && (isAboutScript || view.HasLease(node)))
             return;
         string problem = node is null ? $"There is no node {alias} in the cluster." : $"Node {alias} is unreachable.";
         host.Answer(envelope.ReplyWith(new Failed(FailureKind.NodeUnavailable, problem)));
-    }
-
-    private void SendToEntity(PendingRequest request, Request envelope)
-    {
-        if (!host.HasEntities)
-        {
-            request.BusyReason = "this node has not joined its cluster yet";
-            request.UnansweredSince = null;
-            if (request.Attempt == request.RefusedAttempts + 1)
-                request.RefusedAttempts++;
-            return;
-        }
-        bool bypassesSharding = Now - request.UnansweredSince >= BypassMilliseconds;
-        if (bypassesSharding)
-            Coverage.Reach(RareBranch.ShardRegionBypassed);
-        host.SendToEntity(envelope, bypassesSharding);
     }
 
     private void Finish(PendingRequest request, IResponse response)

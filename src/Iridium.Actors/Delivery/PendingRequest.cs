@@ -109,11 +109,6 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
     /// <summary>Whether the latest transmission has had a reply.</summary>
     public bool HasReply { get; set; }
 
-    /// <summary>
-    /// When it was first transmitted after its latest reply, in milliseconds of the node's monotonic clock.
-    /// </summary>
-    public long? UnansweredSince { get; set; }
-
     /// <summary>How many transmissions in a row have had no reply in time.</summary>
     public int Timeouts { get; set; }
 

@@ -111,12 +111,11 @@ internal static partial class Log
     [LoggerMessage(21, LogLevel.Warning, "This node has not joined its cluster, and keeps trying. {Reason}")]
     public static partial void NotJoined(this ILogger logger, string reason);
 
-    [LoggerMessage(
-        22,
-        LogLevel.Error,
-        "The store's cluster continues without this node, which therefore stops. Restart it to rejoin"
-    )]
-    public static partial void Evicted(this ILogger logger);
+    [LoggerMessage(22, LogLevel.Error, "This node stops, because {Reason}. Restart it to rejoin its cluster")]
+    public static partial void Removed(this ILogger logger, string reason);
+
+    [LoggerMessage(25, LogLevel.Warning, "Node {Node} is removed from the cluster, because {Reason}")]
+    public static partial void NodeRemoved(this ILogger logger, string node, string reason);
 
     [LoggerMessage(
         40,
@@ -134,8 +133,8 @@ internal static partial class Log
     [LoggerMessage(
         50,
         LogLevel.Warning,
-        "Node {Node} has not renewed its lease although the store is available, so the other nodes take its durable "
-            + "programs. Check its connection to the store"
+        "The lease of node {Node} is revoked, so the other nodes take its programs. "
+            + "Its process has ended, or it has not renewed the lease although the store is available"
     )]
     public static partial void LeaseRevoked(this ILogger logger, string node);
 
@@ -143,9 +142,9 @@ internal static partial class Log
         51,
         LogLevel.Warning,
         "This node has lost its lease, and leaves its programs to the other nodes. "
-            + "It forwards calls until it has a new lease"
+            + "It is not ready until it has a new lease"
     )]
-    public static partial void LeaseForfeited(this ILogger logger);
+    public static partial void LeaseLost(this ILogger logger);
 
     [LoggerMessage(
         60,

@@ -1,12 +1,10 @@
 using Akka.Actor;
-using Akka.Event;
 using Iridium.Actors.Client;
 using Iridium.Actors.Cluster;
 using Iridium.Actors.Delivery;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Node;
 using Iridium.Actors.Protocol;
-using Iridium.Actors.Sharding;
 
 namespace Iridium.Actors.Hosting;
 
@@ -16,25 +14,17 @@ namespace Iridium.Actors.Hosting;
 internal sealed class GuardianActor : ReceiveActor
 {
     private readonly NodeServices _node;
-    private readonly ClusterBinding _cluster;
+    private readonly IClusterNetwork _network;
     private readonly ClientContext _clients;
-    private readonly Props _entities;
     private IActorRef _membership = ActorRefs.Nobody;
-    private bool _hasShards;
 
-    public GuardianActor(NodeServices node, ClusterBinding cluster, ClientContext clients)
+    public GuardianActor(NodeServices node, IClusterNetwork network, ClientContext clients)
     {
         _node = node;
-        _cluster = cluster;
+        _network = network;
         _clients = clients;
-        _entities = ProgramEntity.Props(node.Routes, node.Environment);
         Receive<IMembershipMessage>(message => _membership.Forward(message));
-        Receive<ClusterView>(view => OnClusterChanged(view.IsMember));
-        Receive<ShardsStarted>(started => _node.Routes.Entities = started.Region);
-        Receive<Status.Failure>(failure => OnShardsFailed(failure.Cause));
     }
-
-    private sealed record ShardsStarted(IActorRef Region);
 
     /// <remarks>
     /// Restarting a child would drop the programs or requests of every tenant because of one message, so it resumes.
@@ -56,19 +46,14 @@ internal sealed class GuardianActor : ReceiveActor
         _membership = Context.ActorOf(node.Membership.Props, "membership");
         node.Outbox.Start(Context, routes, node.Membership);
         routes.LocalNode = Context.ActorOf(NodeProps(node), Routes.NodeActorName);
-        node.Session.Start(Context, routes.LocalNode, node.Clock);
+        node.Session.Start(Context, _network, routes.LocalNode, node.Clock);
         if (node.Membership.HasClustering)
             Context.ActorOf(Props.Create(() => new LargeBodyActor()), LargeBodies.ActorName);
-        routes.LocalEntities = Context.ActorOf(Props.Create(() => new LocalRegion(_entities)), "programs");
-        if (node.Session.IsStandalone)
-            routes.Entities = routes.LocalEntities;
         if (node.Session.IsConfigured)
         {
             Context.ActorOf(SchedulerProps(node), "scheduler");
             routes.LocalJobs = Context.ActorOf(JobProps(node, _clients), "jobs");
         }
-        Context.System.EventStream.Subscribe<ClusterView>(Self);
-        OnClusterChanged(!node.Session.IsStandalone);
         _clients.Node.Set(node);
     }
 
@@ -101,7 +86,6 @@ internal sealed class GuardianActor : ReceiveActor
                 node.Options.Node.DataFolder
             ),
             new StoreReconciler(node.Session, node.Catalog, node.Tenants, node.Upgrades, node.Outbox, node.Logger),
-            node.Reader,
             new NodeResources(node.Membership, node.Tenants, node.Memory, node.Workers, node.Clock),
             node.Environment,
             VmPropsOf(node)
@@ -126,16 +110,7 @@ internal sealed class GuardianActor : ReceiveActor
         var modules = new ModuleTemplates(node.Catalog, node.Session, node.Environment);
         VmActor.PartsFactory createParts = (activation, actor) =>
             new VmActor.Parts(
-                new ProgramStorage(
-                    activation,
-                    node.Session,
-                    node.Catalog,
-                    node.Watches,
-                    turns,
-                    node.Clock,
-                    node.Id,
-                    node.Logger
-                ),
+                new ProgramStorage(activation, node.Session, node.Catalog, turns, node.Clock, node.Id, node.Logger),
                 new WorkerSeat(activation, node.Workers, actor),
                 new ProgramEffects(activation, settings, node.Tenants, outlets, () => HostCallsOf(activation, actor)),
                 new ProgramMemory(activation, node.Memory, node.Catalog, actor),
@@ -178,24 +153,4 @@ internal sealed class GuardianActor : ReceiveActor
         );
         return Props.Create(() => new JobActor(steps, node.Session, node.Membership, node.Environment));
     }
-
-    private void OnClusterChanged(bool isClustered)
-    {
-        if (!isClustered || _hasShards)
-            return;
-        _hasShards = true;
-        _node.Routes.Entities = null;
-        StartShards();
-    }
-
-    /// <summary>The start times out on a machine that is busy, and the node cannot serve calls without it.</summary>
-    private void OnShardsFailed(Exception cause)
-    {
-        _node.Logger.OperationFailed(cause, "Starting Akka.Cluster.Sharding");
-        if (cause.GetBaseException() is AskTimeoutException)
-            StartShards();
-    }
-
-    private void StartShards() =>
-        _cluster.StartShards(_entities).PipeTo(Self, success: region => new ShardsStarted(region));
 }

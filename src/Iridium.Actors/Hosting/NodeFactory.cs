@@ -7,7 +7,6 @@ using Iridium.Actors.HostModules;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
-using Iridium.Actors.Sharding;
 using Iridium.Actors.Workers;
 using Iridium.Palladium;
 using Microsoft.Extensions.DependencyInjection;
@@ -18,17 +17,15 @@ namespace Iridium.Actors.Hosting;
 /// <param name="Store">Null if the options name none. The node disposes it when it shuts down.</param>
 internal sealed record ConfiguredStore(IProgramStore? Store);
 
-/// <summary>How a node reaches the other members: through Akka.Cluster, or through the simulator's network.</summary>
-/// <param name="AwaitsCluster">Whether the node joins a cluster by itself.</param>
+/// <summary>A node's place among the others: in Akka.Cluster, or in the simulator.</summary>
+/// <param name="IsDowningProvider">Whether the store decides removals.</param>
 /// <param name="Outboxes">The number of its <see cref="OutboxActor"/>s.</param>
-/// <param name="NodeOf">Returns the NodeActor of another member.</param>
-/// <param name="StartShards">Returns the region that passes requests to the given entities, on any node.</param>
 internal sealed record ClusterBinding(
     Membership Membership,
-    bool AwaitsCluster,
-    int Outboxes,
-    Func<Peer, ICanTell> NodeOf,
-    Func<Props, Task<IActorRef>> StartShards
+    IClusterNetwork Network,
+    Formation Formation,
+    bool IsDowningProvider,
+    int Outboxes
 );
 
 /// <summary>Assembles a node in an actor system, and arranges its graceful shutdown.</summary>
@@ -56,23 +53,24 @@ internal sealed class NodeFactory(
     public void Start(ActorSystem system)
     {
         var membership = new Membership(system, options.Node, host.Names);
-        IProgramStore? store = services.GetRequiredService<ConfiguredStore>().Store;
-        StoreMembership? registration = StoreMembershipExtensions.IsEnabled(system)
-            ? Register(system, membership, store)
-            : null;
         var cluster = new ClusterBinding(
             membership,
-            AwaitsCluster: membership.HasClustering && (registration is not null || JoinsByItself(system)),
-            Outboxes: Math.Clamp(Environment.ProcessorCount / 2, 1, 8),
-            peer => system.ActorSelection(Membership.GuardianAt(peer.Address) / Routes.NodeActorName),
-            entities => Task.Run(() => ProgramShards.StartAsync(system, entities, options.Node.Role))
+            new AkkaClusterNetwork(system, membership, Routes.NodeActorName),
+            FormationOf(system, membership),
+            IsDowningProvider: membership.HasClustering && StoreDowningProvider.IsSelected(system),
+            Outboxes: Math.Clamp(Environment.ProcessorCount / 2, 1, 8)
         );
+        if (cluster.IsDowningProvider && services.GetRequiredService<ConfiguredStore>().Store is null)
+        {
+            throw new InvalidOperationException(
+                "WithStoreDowning() and WithStoreMembership() need a store. Call UsePostgreSql() or UseSqlite()."
+            );
+        }
         NodeServices node = Start(system, cluster);
         system.RegisterOnTermination(node.Workers.Dispose);
-        AddShutdownTasks(system, node, registration);
+        AddShutdownTasks(system, node, cluster.IsDowningProvider);
         if (options.Isolation.Confinement == Confinement.Required)
             RequireConfinement(node);
-        registration?.Start();
     }
 
     /// <summary>Builds the node's services, each from those that it needs, and starts its actors.</summary>
@@ -83,11 +81,12 @@ internal sealed class NodeFactory(
         long id = membership.View.Self.Profile.Id;
         long budget = options.Node.EffectiveMemoryBudgetBytes;
         IProgramStore? store = services.GetRequiredService<ConfiguredStore>().Store;
+        membership.UpdateProfile(profile => profile with { HasStore = store is not null });
         var lease = new LeaseOptions(
-            id,
             store?.Description ?? "",
-            cluster.AwaitsCluster,
-            !membership.HasClustering,
+            cluster.Formation,
+            cluster.IsDowningProvider,
+            options.Membership,
             logger
         );
         var session = new StoreSession(store, lease, membership, environment);
@@ -97,8 +96,7 @@ internal sealed class NodeFactory(
             LatestDeletion = new LatestDeletion(() => session.Store),
         };
         var catalog = new ProgramCatalog(session);
-        var reader = new StoreReader(session, membership, catalog, outbox, options, environment.Time);
-        var tenants = new TenantRegistry(system, session, reader, options, environment);
+        var tenants = new TenantRegistry(system, session, options, environment);
         catalog.Tenants = tenants;
         var hosts = new TenantHosts(
             host,
@@ -123,9 +121,8 @@ internal sealed class NodeFactory(
             Host = host,
             Hosts = hosts,
             Catalog = catalog,
-            Reader = reader,
             Tenants = tenants,
-            Routes = new Routes(system, membership, cluster.NodeOf),
+            Routes = new Routes(membership, cluster.Network),
             Outbox = outbox,
             Watches = new WatchDelivery(session, outbox, options.Limits.CallTimeout, environment.Time),
             Upgrades = new UpgradeSource(session, catalog, tenants, hosts, host),
@@ -136,7 +133,7 @@ internal sealed class NodeFactory(
             Ledger = new LedgerServices(session, clock, options.Store, notifier, id),
         };
         ClientContext clients = services.GetRequiredService<ClientContext>();
-        system.ActorOf(Props.Create(() => new GuardianActor(node, cluster, clients)), Membership.GuardianName);
+        system.ActorOf(Props.Create(() => new GuardianActor(node, cluster.Network, clients)), Membership.GuardianName);
         return node;
     }
 
@@ -146,9 +143,6 @@ internal sealed class NodeFactory(
         await node
             .Routes.LocalNode.Ask(new NodeActor.Vacate(IsStopping: true), Timeout.InfiniteTimeSpan)
             .ConfigureAwait(false);
-        // The last node's shard region would wait in vain for another one to take its requests.
-        if (node.Membership.View.Nodes.Length == 1)
-            node.Routes.Entities = null;
         await node.Session.SuspendAsync().ConfigureAwait(false);
     }
 
@@ -176,41 +170,53 @@ internal sealed class NodeFactory(
             .Any(name => name.Contains("ClusterBootstrap", StringComparison.Ordinal))
         || system.Settings.Config.HasPath("akka.management.cluster.bootstrap");
 
-    private StoreMembership Register(ActorSystem system, Membership membership, IProgramStore? store)
+    private Formation FormationOf(ActorSystem system, Membership membership)
     {
-        if (store is null || !membership.HasClustering || HasSeedNodes(system))
+        if (!StoreMembershipExtensions.JoinsThroughStore(system))
         {
-            throw new InvalidOperationException(
-                "WithStoreMembership() needs a store and WithClustering(), and replaces seed nodes. "
-                    + "Call UsePostgreSql(), and remove akka.cluster.seed-nodes."
-            );
+            return !membership.HasClustering ? Formation.Never
+                : JoinsByItself(system) ? Formation.Automatic
+                : Formation.OnRequest;
         }
-        system.RegisterExtension(
-            new StoreLease.OwnerProvider(new StoreLease.Owner(store.Members, membership.View.Self.Profile.Id))
-        );
-        var registration = new StoreMembership(system, membership, store.Members, logger);
-        system.RegisterOnTermination(registration.Dispose);
-        return registration;
+        return membership.HasClustering && !HasSeedNodes(system)
+            ? Formation.ThroughStore
+            : throw new InvalidOperationException(
+                "WithStoreMembership() needs WithClustering(), and replaces seed nodes. Remove akka.cluster.seed-nodes."
+            );
     }
 
-    private void AddShutdownTasks(ActorSystem system, NodeServices node, StoreMembership? registration)
+    /// <summary>
+    /// A graceful exit needs every member to see it, so it cannot finish while one is unreachable. The node has handed
+    /// its programs over by now, and has no reason to wait for that member's removal.
+    /// </summary>
+    private static void DownSelfIfBlocked(ActorSystem system)
+    {
+        var cluster = Akka.Cluster.Cluster.Get(system);
+        bool isBlocked = cluster.State.Unreachable.Any(member =>
+            member.Status is not (Akka.Cluster.MemberStatus.Down or Akka.Cluster.MemberStatus.Exiting)
+        );
+        if (isBlocked && !cluster.IsTerminated)
+            cluster.Down(cluster.SelfAddress);
+    }
+
+    private void AddShutdownTasks(ActorSystem system, NodeServices node, bool isDowningProvider)
     {
         var vacated = new Lazy<Task<Akka.Done>>(async () =>
         {
             await accessor.Started.ConfigureAwait(false);
             await VacateAsync(node).ConfigureAwait(false);
+            if (isDowningProvider)
+                DownSelfIfBlocked(system);
             return Akka.Done.Instance;
         });
         var closed = new Lazy<Task<Akka.Done>>(async () =>
         {
             node.HasStopped = true;
-            if (registration is not null)
-                await registration.StopAsync().ConfigureAwait(false);
             await node.Session.CloseAsync().ConfigureAwait(false);
             return Akka.Done.Instance;
         });
         CoordinatedShutdown shutdown = CoordinatedShutdown.Get(system);
-        // Each phase has a timeout of a few seconds, and passivating a full node may need both.
+        // Each of these standard phases has a timeout of a few seconds, and passivating a full node may need both.
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeClusterShutdown, "iridium-passivate", () => vacated.Value);
         shutdown.AddTask(CoordinatedShutdown.PhaseClusterShardingShutdownRegion, "iridium-passivate", () =>
             vacated.Value

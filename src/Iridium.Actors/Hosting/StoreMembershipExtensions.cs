@@ -1,47 +1,51 @@
 using Akka.Actor;
 using Akka.Hosting;
 using Iridium.Actors.Cluster;
-using Iridium.Actors.Persistence;
 
 namespace Iridium.Actors;
 
-/// <summary>Forms the cluster through the store instead of seed nodes.</summary>
+/// <summary>Lets the store decide who is a member of the cluster.</summary>
 public static class StoreMembershipExtensions
 {
-    private const string LeasePath = "iridium-store-lease";
+    private const string JoinsThroughStoreKey = "iridium-joins-through-store";
 
     /// <summary>
-    /// Has the node register in its store, and join the nodes that are registered there or found the cluster. Nodes can
-    /// start in any order and at any address, and exactly one cluster forms. In a partition the side that reaches the
-    /// store continues, the majority if both do.
+    /// Has the store decide which members are removed, in place of the split-brain resolver. A broken link then costs
+    /// at most one node, and a slow store or a starved machine none. <see cref="MembershipOptions"/> has the timeouts.
     /// </summary>
     /// <remarks>
-    /// Use it on every node of the cluster, with <c>WithIridium</c> and <c>WithClustering</c> and without seed nodes.
-    /// It selects the split-brain resolver, with the strategy <c>lease-majority</c>, and turns
-    /// <c>down-all-when-unstable</c> off. Nodes on several machines need a PostgreSQL store.
+    /// Use it on every node of the cluster, with <c>WithIridium</c>, <c>WithClustering</c> and a store. It sets
+    /// <c>akka.cluster.downing-provider-class</c>. A node that is removed stops its actor system, and with it the host.
     /// </remarks>
     /// <param name="builder">The actor system's builder.</param>
     /// <returns>The same builder.</returns>
-    public static AkkaConfigurationBuilder WithStoreMembership(this AkkaConfigurationBuilder builder)
+    public static AkkaConfigurationBuilder WithStoreDowning(this AkkaConfigurationBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
+        Type provider = typeof(StoreDowningProvider);
         return builder.AddHocon(
             $$"""
-            {{LeasePath}}.lease-class = "{{NameOf<StoreLease>()}}"
-            {{StallAwareResolver.MailboxPath}}.mailbox-type = "{{NameOf<StallAwareResolver.Mailbox>()}}"
-            akka.cluster.downing-provider-class = "{{NameOf<StallAwareResolver.Provider>()}}"
-            akka.cluster.split-brain-resolver {
-              active-strategy = lease-majority
-              # Otherwise the other members would down everyone while their leader waits for the store.
-              down-all-when-unstable = off
-              lease-majority.lease-implementation = {{LeasePath}}
-            }
+            akka.cluster.downing-provider-class = "{{provider.FullName}}, {{provider.Assembly.GetName().Name}}"
+            # A link that no failure detector watches could stay broken for ever. Akka.NET's default is 9.
+            akka.cluster.failure-detector.monitored-by-nr-of-members = 64
             """,
             HoconAddMode.Prepend
         );
     }
 
-    internal static bool IsEnabled(ActorSystem system) => system.Settings.Config.HasPath(LeasePath);
+    /// <summary>
+    /// Has the node join the nodes that hold leases on its store, or found the cluster if there are none. Nodes can
+    /// start in any order and at any address, and exactly one cluster forms. It includes
+    /// <see cref="WithStoreDowning"/>.
+    /// </summary>
+    /// <remarks>
+    /// Use it on every node of the cluster, with <c>WithIridium</c> and <c>WithClustering</c> and without seed nodes.
+    /// Nodes on several machines need a PostgreSQL store.
+    /// </remarks>
+    /// <param name="builder">The actor system's builder.</param>
+    /// <returns>The same builder.</returns>
+    public static AkkaConfigurationBuilder WithStoreMembership(this AkkaConfigurationBuilder builder) =>
+        builder.WithStoreDowning().AddHocon($"{JoinsThroughStoreKey} = on", HoconAddMode.Prepend);
 
-    private static string NameOf<T>() => $"{typeof(T).FullName}, {typeof(T).Assembly.GetName().Name}";
+    internal static bool JoinsThroughStore(ActorSystem system) => system.Settings.Config.HasPath(JoinsThroughStoreKey);
 }

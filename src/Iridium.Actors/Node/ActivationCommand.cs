@@ -3,9 +3,6 @@ namespace Iridium.Actors.Node;
 /// <summary>What the parts of a node tell one of its <see cref="VmActor"/>s.</summary>
 internal abstract record ActivationCommand
 {
-    /// <summary>The sender is the program's entity, which gets the reply <c>Activated</c>.</summary>
-    public sealed record Attach : ActivationCommand;
-
     public sealed record Passivate(Passivation Reason) : ActivationCommand;
 
     /// <inheritdoc cref="ActivationMachine.OnDiscard"/>

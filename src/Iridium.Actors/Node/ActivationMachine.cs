@@ -238,15 +238,6 @@ internal sealed class ActivationMachine
         Open(stored);
     }
 
-    /// <summary>The program's entity asks for this activation.</summary>
-    public void OnAttach(object entity)
-    {
-        bool isOpen = _phase <= Phase.Running;
-        if (isOpen)
-            _callers.Add(entity);
-        _host.Tell(entity, isOpen ? new Activated() : new NotActivated(new Resend()));
-    }
-
     public void OnRequest(Requester requester)
     {
         Request request = requester.Request;
@@ -468,7 +459,7 @@ internal sealed class ActivationMachine
             Deactivate();
     }
 
-    /// <summary>The node has forfeited its named programs. The activation ends without a commit.</summary>
+    /// <summary>The node has lost its lease. The activation ends without a commit.</summary>
     public void OnDrop()
     {
         if (_phase >= Phase.Retired)
@@ -564,6 +555,12 @@ internal sealed class ActivationMachine
         {
             Coverage.Reach(RareBranch.RequestFromLostHistory);
             return new Busy("the store has gone back in time");
+        }
+        // No commit fences these, and another node may have taken the program and changed it.
+        if (request.Body is Query or Inspect or ReadVariables && IsNamed && !_host.HasLease)
+        {
+            Coverage.Reach(RareBranch.QueryWithoutLease);
+            return new Busy($"its node {_node.Alias} has no lease");
         }
         ProgramRecord record = _activation.Record;
         if (request.Instance != 0 && request.Instance != record.Instance && request.Instance != record.Sender)

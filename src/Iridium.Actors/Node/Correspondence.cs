@@ -22,7 +22,7 @@ internal sealed class Correspondence(Activation activation, IActivationHost host
     /// <summary>The size of the stored results that those requests have with them.</summary>
     public long DeliveredResultBytes { get; private set; }
 
-    /// <summary>Notes an entity or an outbox that may send further requests directly.</summary>
+    /// <summary>Notes an outbox that may send further requests directly.</summary>
     public void Add(object address) => _addresses.Add(address);
 
     /// <summary>Returns a request as the worker gets it: with a number in place of its sender's address.</summary>

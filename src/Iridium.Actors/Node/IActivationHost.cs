@@ -22,6 +22,9 @@ internal interface IActivationHost
     /// <summary>The number of the latest deletion that the node knows of; null if it has yet to learn one.</summary>
     long? LatestDeletion { get; }
 
+    /// <inheritdoc cref="StoreSession.HasLease"/>
+    bool HasLease { get; }
+
     /// <summary>Whether a host call, or a call or send to another program, has no outcome yet.</summary>
     bool HasCallsInFlight { get; }
 
@@ -161,7 +164,7 @@ internal enum Passivation
     /// <summary>It is idle, moves, or its tenant is suspended.</summary>
     Ordinary,
 
-    /// <summary>The node needs its memory. A program in a host function declines.</summary>
+    /// <summary>The node needs its memory, or another should run it. A program in a host function declines.</summary>
     Pressure,
 
     /// <summary>The node is drained or stops.</summary>

@@ -1,6 +1,5 @@
 using Iridium.Actors.Cluster;
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Node;
 
@@ -15,7 +14,7 @@ internal interface IPlacementHost
     StoreStatus Store { get; }
 
     /// <summary>Reads the program's row and code, and calls <see cref="PlacementMachine.OnPlaced"/>.</summary>
-    void Place(Activate request);
+    void Place(Request request);
 
     /// <summary>Starts a VmActor, which calls <see cref="PlacementMachine.OnEnded"/> in the end.</summary>
     /// <returns>Its address.</returns>
@@ -27,8 +26,8 @@ internal interface IPlacementHost
     /// <param name="sender">Null if the message needs no reply.</param>
     void Tell(object address, object message, object? sender = null);
 
-    /// <summary>Passes an entity's request to another node.</summary>
-    void Redirect(Peer node, Activate request, object entity);
+    /// <summary>Passes a request to another node's NodeActor.</summary>
+    void Redirect(Peer node, Request request, object sender);
 
     /// <summary>
     /// Offers programs the latest versions of their deployments. If that fails, it calls

@@ -30,9 +30,10 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
         _parts = parts;
         _programs = new ActivationTable(maxEndedScripts);
         _machine = new PlacementMachine(_programs, this);
-        Receive<Activate>(request => _machine.OnActivate(request, Sender));
+        Receive<Request>(request => request.Program.Node is null, request => _machine.OnRequest(new(request, Sender)));
         Receive<Placed>(placed => _machine.OnPlaced(placed.Program, placed.Placement));
         Receive<ActivationEnded>(_machine.OnEnded);
+        Receive<Request>(IsForPredecessor, TurnAway);
         Receive<Request>(request => request.Program.Name.Length > 0, ForwardToScript);
         Receive<Request>(OnNodeRequest);
         Receive<ScriptSpawner.Verified>(OnVerified);
@@ -60,7 +61,6 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
         ProgramPlacer Placer,
         ScriptSpawner Scripts,
         StoreReconciler Reconciler,
-        StoreReader Reader,
         NodeResources Resources,
         NodeEnvironment Environment,
         Func<Activation, Props> VmProps
@@ -138,6 +138,12 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
         Context.ActorOf(Props.Create(() => new WorkerActor(start, pool)), $"worker-{_workers}");
     }
 
+    private bool IsForPredecessor(Request request) =>
+        request.NodeId != 0 && request.NodeId != _parts.Membership.View.Self.Profile.Id;
+
+    private void TurnAway(Request request) =>
+        Respond(request, new Failed(FailureKind.NodeUnavailable, $"Node {request.Program.Node} has ended."));
+
     private void ForwardToScript(Request request)
     {
         if (_programs.Find(request.Program) is { } script)
@@ -196,9 +202,6 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
                 _machine.OnDeploymentsChanged(tenant);
                 OfferUpgrades([.. _programs.InstancesOf(tenant, refresh.Name)], request, sender);
                 break;
-            case IStoreRead read:
-                _parts.Reader.AnswerAsync(tenant, read).PipeTo(sender, success: found => request.ReplyWith(found));
-                break;
             case Release release:
                 _machine.Passivate(Named(release.Name), Passivation.Ordinary, done);
                 break;
@@ -240,7 +243,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
     private void OnVacate(Vacate vacate)
     {
         var done = new Acknowledgement(Sender, new Done());
-        _parts.Session.DrainAsync().PipeTo(Self, success: () => new Drained(vacate, done));
+        _parts.Session.DrainAsync(vacate.IsStopping).PipeTo(Self, success: () => new Drained(vacate, done));
     }
 
     private void OnDrained(Drained drained)
@@ -269,7 +272,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
     private void Respond(Request request, IResponse response) =>
         Sender.Tell(request.ReplyWith(response), ActorRefs.NoSender);
 
-    void IPlacementHost.Place(Activate request) =>
+    void IPlacementHost.Place(Request request) =>
         _parts.Placer.PlaceAsync(request).PipeTo(Self, success: placement => new Placed(request.Program, placement));
 
     object IPlacementHost.Start(Activation activation)
@@ -287,8 +290,8 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
     void IPlacementHost.Tell(object address, object message, object? sender) =>
         ((IActorRef)address).Tell(message, (IActorRef?)sender);
 
-    void IPlacementHost.Redirect(Peer node, Activate request, object entity) =>
-        _parts.Routes.NodeOf(node).Tell(request, (IActorRef)entity);
+    void IPlacementHost.Redirect(Peer node, Request request, object sender) =>
+        _parts.Routes.NodeOf(node).Tell(request, (IActorRef)sender);
 
     void IPlacementHost.OfferUpgrades(ActiveProgram[] programs) =>
         OfferUpgrades(programs, announcement: null, sender: null);

@@ -27,8 +27,6 @@ internal sealed class NodeServices
 
     public required ProgramCatalog Catalog { get; init; }
 
-    public required StoreReader Reader { get; init; }
-
     public required TenantRegistry Tenants { get; init; }
 
     public required MemoryBudget Memory { get; init; }

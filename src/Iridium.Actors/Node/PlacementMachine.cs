@@ -16,6 +16,7 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
 {
     private readonly Dictionary<ProgramId, Attempt> _attempts = [];
     private readonly AuditSchedule _audits = new();
+    private readonly Rebalancer _rebalancer = new();
 
     /// <summary>
     /// The store's revision when the activations were last offered their versions; null to do it again.
@@ -28,32 +29,36 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
     /// <summary>Whether the node is shutting down, and starts no further activation.</summary>
     public bool IsStopping { get; private set; }
 
-    /// <summary>An entity asks for a program's activation.</summary>
-    public void OnActivate(Activate request, object entity)
+    /// <summary>A request for a named program has come from someone who does not know its activation.</summary>
+    public void OnRequest(Requester requester)
     {
-        if (request.Program.Node is not null)
-            return;
+        Request request = requester.Request;
         ActiveProgram? program = programs.Find(request.Program);
         if (program is { Activation.IsEnding: false })
         {
-            host.Tell(program.Address, new ActivationCommand.Attach(), entity);
+            host.Tell(program.Address, request, requester.Address);
         }
         // An earlier placement may still be waiting for the store, and must not hold up the forwarding.
         else if (host.Store is { IsCutOff: true, IsStandalone: false } store)
         {
-            Pass(PlacementPolicy.WithoutStore(request, host.View, store), request, entity);
+            Placement placement = PlacementPolicy.WithoutStore(request, host.View, store);
+            if (placement is Placement.Redirect redirect)
+                Redirect(requester, redirect);
+            else
+                Respond(requester, ((Placement.Refuse)placement).Response);
         }
         else if (program?.Activation.Published is { Status: ProgramStatus.Stalled, Detail: { } reason })
         {
-            host.Tell(entity, new NotActivated(new Busy(reason)));
+            Respond(requester, new Busy(reason));
         }
         else if (_attempts.TryGetValue(request.Program, out Attempt? attempt))
         {
-            attempt.Entities.TryAdd(entity, request);
+            attempt.Requests.Add(requester, host.Milliseconds);
         }
         else
         {
-            attempt = new Attempt { Entities = { [entity] = request } };
+            attempt = new Attempt();
+            attempt.Requests.Add(requester, host.Milliseconds);
             _attempts.Add(request.Program, attempt);
             if (program is null)
                 Place(attempt);
@@ -64,22 +69,29 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
     {
         Attempt attempt = _attempts[id];
         attempt.IsInFlight = false;
-        if (placement is Placement.Here && attempt.IsObsolete)
+        if (placement is Placement.Here && (IsStopping || !host.View.Self.Profile.AcceptsNamedPrograms))
+            placement = new Placement.Refuse(new Resend());
+        switch (placement)
         {
-            Coverage.Reach(RareBranch.PlacementObsolete);
-            Place(attempt);
-            return;
+            case Placement.Here when attempt.IsObsolete:
+                Coverage.Reach(RareBranch.PlacementObsolete);
+                break;
+            case Placement.Here here:
+                StartPlaced(here.Activation, attempt);
+                break;
+            case Placement.Redirect redirect:
+                foreach (Requester requester in attempt.Requests.TakeAll(host.Milliseconds))
+                    Redirect(requester, redirect);
+                break;
+            case Placement.Refuse refuse:
+                foreach (var (requester, response) in attempt.Requests.TakeRefused(refuse.Response, host.Milliseconds))
+                    Respond(requester, response);
+                break;
         }
-        _attempts.Remove(id);
-        (object entity, Activate decided) = attempt.Entities.GetAt(0);
-        if (placement is not Placement.Here here)
-            Pass(placement, decided, entity);
-        else if (IsStopping || !host.View.Self.Profile.AcceptsNamedPrograms)
-            host.Tell(entity, new NotActivated(new Resend()));
+        if (attempt.Requests.IsEmpty)
+            _attempts.Remove(id);
         else
-            StartPlaced(here.Activation, attempt.Revision, entity);
-        foreach ((object other, Activate request) in attempt.Entities.Skip(1))
-            OnActivate(request, other);
+            Place(attempt);
     }
 
     /// <summary>Starts an activation. That of an unnamed script needs no placement.</summary>
@@ -124,6 +136,12 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
             EvictDeleted(done: null);
         if (store is { HasLease: true, IsUsable: true } && _audits.TryStart(host.Milliseconds))
             host.ListOwned();
+        // A program that is in a host call declines, because its next activation would have to repeat that call.
+        foreach (ActiveProgram program in _rebalancer.TakeDue(host.View, programs, host.Milliseconds))
+        {
+            Coverage.Reach(RareBranch.ProgramRebalanced);
+            host.Tell(program.Address, new ActivationCommand.Passivate(Passivation.Pressure));
+        }
     }
 
     /// <summary>A tenant's deployments have changed, and its placements in flight may have read the old ones.</summary>
@@ -197,7 +215,9 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
         );
     }
 
-    /// <summary>Ends the activations of programs that the node has forfeited, without a commit.</summary>
+    /// <summary>
+    /// Ends the activations of all named programs without a commit, because the node has lost its lease.
+    /// </summary>
     public void Drop(Acknowledgement done)
     {
         // The placements in flight have read rows that are no longer valid, and the store may still name this node in
@@ -228,7 +248,7 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
 
     private void Place(Attempt attempt)
     {
-        Activate request = attempt.Entities.GetAt(0).Value;
+        Request request = attempt.Requests.BeginPlacement();
         Invariant.Require(
             !attempt.IsInFlight && programs.Find(request.Program) is null,
             "A program is placed once at a time, and only while it is not active on this node."
@@ -239,25 +259,34 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
         host.Place(request);
     }
 
-    private void StartPlaced(Activation activation, long revision, object entity)
+    private void StartPlaced(Activation activation, Attempt attempt)
     {
         // The checks for announcements that this node has missed did not include the program.
-        if (revision != host.Store.Revision)
+        if (attempt.Revision != host.Store.Revision)
         {
             _offeredRevision = null;
             _evictedRevision = null;
         }
-        host.Tell(Start(activation).Address, new ActivationCommand.Attach(), entity);
+        Requester[] waiting = attempt.Requests.TakeAll(host.Milliseconds);
+        if (waiting.Length == 0)
+            return;
+        object address = Start(activation).Address;
+        foreach (Requester requester in waiting)
+            host.Tell(address, requester.Request, requester.Address);
     }
 
-    /// <summary>Carries out a decision that the program is not activated on this node.</summary>
-    private void Pass(Placement placement, Activate request, object entity)
+    private void Redirect(Requester requester, Placement.Redirect redirect)
     {
-        if (placement is Placement.Redirect redirect)
-            host.Redirect(redirect.Node, redirect.Request, entity);
-        else
-            host.Tell(entity, new NotActivated(((Placement.Refuse)placement).Response, request.Creation));
+        Request request = requester.Request with
+        {
+            Hops = requester.Request.Hops + 1,
+            ReleasedBy = redirect.ReleasedBy,
+        };
+        host.Redirect(redirect.Node, request, requester.Address!);
     }
+
+    private void Respond(Requester requester, IResponse response) =>
+        host.Tell(requester.Address!, requester.Request.ReplyWith(response));
 
     private void End(IEnumerable<ActiveProgram> ending, Func<ActiveProgram, object> command, Acknowledgement? done)
     {
@@ -277,8 +306,7 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
     /// <summary>The placement of one program, which may still wait for its previous activation to end.</summary>
     private sealed class Attempt
     {
-        /// <summary>The entities that wait, each with its request. The first one's is being decided.</summary>
-        public OrderedDictionary<object, Activate> Entities { get; } = [];
+        public HeldRequests Requests { get; } = new();
 
         public bool IsInFlight { get; set; }
 

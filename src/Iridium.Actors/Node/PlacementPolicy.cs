@@ -1,6 +1,5 @@
-using System.IO.Hashing;
-using System.Text;
 using Iridium.Actors.Cluster;
+using Iridium.Actors.Delivery;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
@@ -14,13 +13,11 @@ internal abstract record Placement
     public sealed record Here(Activation Activation) : Placement;
 
     /// <summary>Another node decides.</summary>
-    public sealed record Redirect(Peer Node, Activate Request) : Placement;
+    /// <param name="ReleasedBy">The <see cref="Request.ReleasedBy"/> of the requests that it gets.</param>
+    public sealed record Redirect(Peer Node, long ReleasedBy) : Placement;
 
     /// <summary>The program is not activated now.</summary>
     public sealed record Refuse(IResponse Response) : Placement;
-
-    /// <summary>The row names a node that is not a member. Find out whether that has ended, and decide again.</summary>
-    public sealed record CheckOwner(long Node) : Placement;
 
     /// <summary>Give the row this state unless it has changed, and decide again.</summary>
     public sealed record Overwrite(CatalogState State) : Placement;
@@ -60,12 +57,14 @@ internal static class PlacementPolicy
     }
 
     /// <summary>Decides for a program that has a row.</summary>
-    /// <param name="deadNode">A node that is known to have ended; 0 for none.</param>
+    /// <param name="ownerStatus">
+    /// What the store has said about the row's owner after the row was read, if <see cref="FindDoubtfulOwner"/> asked.
+    /// </param>
     public static Placement Examine(
-        Activate request,
+        Request request,
         ProgramRecord record,
         ClusterView view,
-        long deadNode,
+        OwnerStatus ownerStatus,
         DateTimeOffset now
     )
     {
@@ -79,7 +78,7 @@ internal static class PlacementPolicy
             Coverage.Reach(RareBranch.ProgramReserved);
             return Wait("it is being restored");
         }
-        if (state.Owner is { } owner && owner != request.ReleasedBy && owner != deadNode)
+        if (state.Owner is { } owner && owner != request.ReleasedBy && ownerStatus == OwnerStatus.HasLease)
             return ToOwner(request, owner, view);
         if (GivesUpName(record, request.Creation))
         {
@@ -91,7 +90,8 @@ internal static class PlacementPolicy
         // A program that was terminated while it could not run has a detail, and its journal does not know of its end.
         if (state is { Status: >= ProgramStatus.Completed, Detail: not null })
             return new Placement.Refuse(Failed.Ended(record.Id, state.Status));
-        return CheckCrashes(request, state, now);
+        bool wasLeftAlive = state.Owner == request.ReleasedBy || ownerStatus == OwnerStatus.Revoked;
+        return CheckCrashes(state, hasNodeDied: state.Status == ProgramStatus.Running && !wasLeftAlive, now);
     }
 
     /// <summary>
@@ -99,7 +99,7 @@ internal static class PlacementPolicy
     /// <c>start()</c> takes over a name is later than that very request, and does not count against it.
     /// </summary>
     /// <returns>Null if the request may create the program.</returns>
-    public static Placement? CheckDeletions(Activate request, NameDeletions deletions)
+    public static Placement? CheckDeletions(Request request, NameDeletions deletions)
     {
         long deletion = request.Creation?.Template is null ? deletions.Latest : deletions.LatestExceptReplacement;
         if (request.LatestDeletion >= deletion)
@@ -108,8 +108,34 @@ internal static class PlacementPolicy
         return new Placement.Refuse(new Outdated(deletion));
     }
 
+    /// <summary>
+    /// Returns a row's owner if the request cannot simply be passed to it; otherwise null. The view is not enough to
+    /// take a program from that node, which may have got a new lease and activated it since.
+    /// </summary>
+    public static long? FindDoubtfulOwner(Request request, ProgramRecord record, ClusterView view) =>
+        record.State.Owner is { } owner
+        && owner != request.ReleasedBy
+        && !(view.Leases.Contains(owner) && view.Find(owner) is { IsReachable: true })
+            ? owner
+            : null;
+
+    /// <summary>Returns whether a program that is active on this node would now be placed on another one.</summary>
+    public static bool BelongsOn(Peer host, ActiveProgram program, ClusterView view)
+    {
+        (ProgramRecord record, _, _, _, Tenant tenant) = program.Activation;
+        bool isGathered =
+            CountDedicated(tenant) < SpreadPrograms && Rendezvous.HomeOf(tenant.Name, view.Hosts) == view.Self;
+        return record.PreferredNode is null && !isGathered && Rendezvous.HomeOf(program.Id, view.Hosts) == host;
+    }
+
+    /// <inheritdoc cref="Needs.DedicatedPrograms"/>
+    public static int? CountDedicated(Tenant tenant) =>
+        tenant.Name != ProgramId.DefaultTenant && tenant.ProgramsWorker.Kind == IsolationKind.Dedicated
+            ? tenant.Memory.Programs
+            : null;
+
     /// <summary>Notes in a request that this node does not run a program whose row names it.</summary>
-    public static Activate Disown(Activate request, ProgramRecord record, ClusterView view)
+    public static Request Disown(Request request, ProgramRecord record, ClusterView view)
     {
         if (record.State.Owner != view.Self.Profile.Id)
             return request;
@@ -118,37 +144,42 @@ internal static class PlacementPolicy
     }
 
     /// <summary>Decides for a node that has no lease.</summary>
-    public static Placement WithoutStore(Activate request, ClusterView view, StoreStatus store)
+    public static Placement WithoutStore(Request request, ClusterView view, StoreStatus store)
     {
         NodeProfile self = view.Self.Profile;
         // The sender has found this node in the catalog, and would send the request back until the program is released.
         if (request.Hops > 0 && store.IsCutOff)
             return Wait($"its node {self.Alias} cannot reach the store");
-        Peer[] others = [.. view.Nodes.Where(peer => peer.Profile.Id != self.Id && peer.Profile.StoreId is not null)];
-        if (Pick(others.Where(peer => CanHost(peer, [])), request.Program) is { } host)
+        if (Rendezvous.HomeOf(request.Program, view.Hosts.Where(peer => peer.Profile.Id != self.Id)) is { } host)
         {
             Coverage.Reach(RareBranch.ForwardedWithoutStore);
             return Redirect(host, request);
         }
-        bool isHopeless = store.IsProblemLasting && view.IsComplete && (others.Length == 0 || store.IsUsable);
-        return isHopeless
-            ? Fail(FailureKind.StoreUnavailable, store.Problem!)
-            : Wait(store.Problem?.TrimEnd('.') ?? "no node is ready to host named programs yet");
+        if (store.IsProblemLasting)
+            return Fail(FailureKind.StoreUnavailable, store.Problem!);
+        return Wait(
+            store.Problem?.TrimEnd('.')
+                ?? (
+                    view.IsMember || store.IsStandalone
+                        ? "no node is ready to host named programs yet"
+                        : "this node has not joined its cluster yet"
+                )
+        );
     }
 
     /// <summary>Chooses the node of a program that can run.</summary>
     /// <returns>Null if it belongs on this node.</returns>
-    public static Placement? FindOtherNode(Activate request, Needs needs, ClusterView view)
+    public static Placement? FindOtherNode(Request request, Needs needs, ClusterView view)
     {
         IReadOnlyList<string> both = [.. needs.Functions, .. needs.NextFunctions];
-        IReadOnlyList<string> functions = view.Nodes.Any(peer => CanHost(peer, both)) ? both : needs.Functions;
-        Peer[] hosts = [.. view.Nodes.Where(peer => CanHost(peer, functions))];
+        IReadOnlyList<string> functions = view.Nodes.Any(peer => CanHost(peer, both, view)) ? both : needs.Functions;
+        Peer[] hosts = [.. view.Nodes.Where(peer => CanHost(peer, functions, view))];
         Peer? preferred = needs.PreferredNode is { } alias ? view.Find(alias) : null;
         Peer? target =
-            preferred is not null && CanHost(preferred, functions) ? preferred
+            preferred is not null && CanHost(preferred, functions, view) ? preferred
             : Gather(request, needs.DedicatedPrograms, hosts, view.Self) is { } home ? home
-            : CanHost(view.Self, functions) ? view.Self
-            : Pick(hosts, request.Program);
+            : CanHost(view.Self, functions, view) ? view.Self
+            : Rendezvous.HomeOf(request.Program, hosts);
         if (target is not null)
             return target.Profile.Id == view.Self.Profile.Id ? null : Redirect(target, request);
         return Wait(DescribeMissing(functions, view) ?? "no node accepts named programs at the moment");
@@ -164,9 +195,8 @@ internal static class PlacementPolicy
         return state with { Status = ProgramStatus.Stalled, Detail = reason, Owner = null, WakeAt = wakeAt };
     }
 
-    public static bool CanHost(Peer peer, IEnumerable<string> functions) =>
-        peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true }
-        && functions.All(peer.Profile.HostFunctions.Contains);
+    public static bool CanHost(Peer peer, IEnumerable<string> functions, ClusterView view) =>
+        view.IsHost(peer) && functions.All(peer.Profile.HostFunctions.Contains);
 
     public static Placement Wait(string reason) => new Placement.Refuse(new Busy(reason));
 
@@ -198,14 +228,13 @@ internal static class PlacementPolicy
                 + $"{record.State.LastFailure?.Message}"
         );
 
-    private static Placement ToOwner(Activate request, long owner, ClusterView view)
+    private static Placement ToOwner(Request request, long owner, ClusterView view)
     {
-        if (view.Find(owner) is not { } peer)
-            return new Placement.CheckOwner(owner);
-        if (peer.IsReachable)
+        Peer? peer = view.Find(owner);
+        if (peer is { IsReachable: true })
             return Redirect(peer, request);
         Coverage.Reach(RareBranch.OwnerUnreachable);
-        return Wait($"its node {peer.Profile.Alias} is unreachable");
+        return Wait(peer is null ? "its node is unreachable" : $"its node {peer.Profile.Alias} is unreachable");
     }
 
     /// <summary>
@@ -220,9 +249,8 @@ internal static class PlacementPolicy
             || (record.State.Status >= ProgramStatus.Completed && creation.Template is not null)
         );
 
-    private static Placement CheckCrashes(Activate request, CatalogState state, DateTimeOffset now)
+    private static Placement CheckCrashes(CatalogState state, bool hasNodeDied, DateTimeOffset now)
     {
-        bool hasNodeDied = state.Status == ProgramStatus.Running && state.Owner != request.ReleasedBy;
         CrashRecord? crashes = Quarantine.OnActivation(state.Crashes, hasNodeDied, now);
         if (crashes is not { Strikes: >= Quarantine.MaxStrikes })
             return new Placement.Recover(crashes);
@@ -234,18 +262,13 @@ internal static class PlacementPolicy
         return new Placement.Overwrite(Quarantine.Fault(state, reason, now));
     }
 
-    private static Placement Redirect(Peer peer, Activate request)
+    private static Placement Redirect(Peer peer, Request request)
     {
         if (request.Hops < MaxHops)
-            return new Placement.Redirect(peer, request with { Hops = request.Hops + 1 });
+            return new Placement.Redirect(peer, request.ReleasedBy);
         Coverage.Reach(RareBranch.PlacementDisagreed);
         return Wait("the nodes do not agree on its placement yet");
     }
-
-    private static Peer? Pick(IEnumerable<Peer> candidates, ProgramId program) =>
-        candidates.ToArray() is { Length: > 0 } all ? all[HashOf(program.Name) % all.Length] : null;
-
-    private static uint HashOf(string text) => XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(text));
 
     /// <summary>
     /// Keeps a small tenant with a dedicated worker on one node, so that it does not cost a process on each. All nodes
@@ -254,21 +277,21 @@ internal static class PlacementPolicy
     /// <returns>
     /// Null if the tenant has no preference, or the request has come from a node that has decided already.
     /// </returns>
-    private static Peer? Gather(Activate request, int? programsHere, Peer[] hosts, Peer self)
+    private static Peer? Gather(Request request, int? programsHere, Peer[] hosts, Peer self)
     {
         if (programsHere is null)
             return null;
-        Peer? home = hosts.MaxBy(peer => HashOf($"{request.Program.Tenant}/{peer.Profile.Alias}"));
+        Peer? home = Rendezvous.HomeOf(request.Program.Tenant, hosts);
         if (home?.Profile.Id != self.Profile.Id)
             return request.Hops == 0 && programsHere == 0 ? home : null;
-        return programsHere >= SpreadPrograms && request.Hops <= 1 ? Pick(hosts, request.Program) : null;
+        return programsHere >= SpreadPrograms && request.Hops <= 1 ? Rendezvous.HomeOf(request.Program, hosts) : null;
     }
 
     /// <summary>Says which host functions the best-equipped member lacks; null if it lacks none.</summary>
     private static string? DescribeMissing(IReadOnlyList<string> functions, ClusterView view)
     {
         string[]? missing = view
-            .Nodes.Where(peer => peer.Profile.AcceptsNamedPrograms)
+            .Nodes.Where(peer => peer.Profile.AcceptsNamedPrograms && view.HasLease(peer))
             .Select(peer => functions.Except(peer.Profile.HostFunctions).ToArray())
             .MinBy(names => names.Length);
         return missing is null or []

@@ -1,7 +1,6 @@
 using Iridium.Actors.Cluster;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Protocol;
 using Microsoft.Extensions.Logging;
 using static Iridium.Actors.Node.PlacementPolicy;
 
@@ -29,7 +28,7 @@ internal sealed class ProgramPlacer(
     /// <returns>
     /// A <see cref="Placement.Here"/>, a <see cref="Placement.Redirect"/> or a <see cref="Placement.Refuse"/>.
     /// </returns>
-    public async Task<Placement> PlaceAsync(Activate request)
+    public async Task<Placement> PlaceAsync(Request request)
     {
         if (!IsValid(request.Program))
             return Fail(FailureKind.NotFound, "There is no such program: its name is invalid.");
@@ -79,9 +78,8 @@ internal sealed class ProgramPlacer(
     /// <summary>
     /// Every write is followed by a new reading of the row, so no decision rests on an assumed outcome.
     /// </summary>
-    private async Task<Placement> PlaceAsync(Activate request, Tenant tenant, IProgramStore store)
+    private async Task<Placement> PlaceAsync(Request request, Tenant tenant, IProgramStore store)
     {
-        long deadNode = 0;
         for (int decisions = 0; decisions < MaxDecisions; decisions++)
         {
             (ProgramRecord? record, NameDeletions deletions) = await store
@@ -90,17 +88,16 @@ internal sealed class ProgramPlacer(
             if (record is null)
                 return await CreateAsync(request, tenant, deletions).ConfigureAwait(false);
             request = Disown(request, record, membership.View);
-            Placement placement = Examine(request, record, membership.View, deadNode, clock.Now);
+            OwnerStatus owner = FindDoubtfulOwner(request, record, membership.View) is { } doubtful
+                ? await store.Leases.FindOwnerAsync(doubtful).ConfigureAwait(false)
+                : OwnerStatus.HasLease;
+            if (owner != OwnerStatus.HasLease)
+                Coverage.Reach(RareBranch.OwnerWithoutLease);
+            Placement placement = Examine(request, record, membership.View, owner, clock.Now);
             if (placement is Placement.Recover recover)
                 placement = await RecoverAsync(request, record, recover.Crashes, tenant).ConfigureAwait(false);
             switch (placement)
             {
-                case Placement.CheckOwner owner:
-                    if (!await session.IsDeadAsync(owner.Node).ConfigureAwait(false))
-                        return Wait("its node has not been removed from the cluster yet");
-                    Coverage.Reach(RareBranch.OwnerFoundDead);
-                    deadNode = owner.Node;
-                    break;
                 case Placement.Overwrite overwrite:
                     await OverwriteAsync(store, record, overwrite.State).ConfigureAwait(false);
                     break;
@@ -123,7 +120,7 @@ internal sealed class ProgramPlacer(
             logger.ProgramStalled(record.Id.Tenant, record.Id.Name, state.Detail!);
     }
 
-    private async Task<Placement> CreateAsync(Activate request, Tenant tenant, NameDeletions deletions)
+    private async Task<Placement> CreateAsync(Request request, Tenant tenant, NameDeletions deletions)
     {
         ProgramId id = request.Program;
         if (request.Creation is not { } creation)
@@ -169,7 +166,7 @@ internal sealed class ProgramPlacer(
     }
 
     private async Task<Placement> RecoverAsync(
-        Activate request,
+        Request request,
         ProgramRecord record,
         CrashRecord? crashes,
         Tenant tenant
@@ -242,15 +239,13 @@ internal sealed class ProgramPlacer(
     )
     {
         IEnumerable<string> next = offer?.Target.Template.HostFunctions ?? [];
-        bool isDedicated =
-            tenant.Name != ProgramId.DefaultTenant && tenant.ProgramsWorker.Kind == IsolationKind.Dedicated;
         return new Needs(
             [.. await hosts.ListRequiredAsync(tenant, template.HostFunctions).ConfigureAwait(false)],
             preferredNode
         )
         {
             NextFunctions = [.. await hosts.ListRequiredAsync(tenant, next).ConfigureAwait(false)],
-            DedicatedPrograms = isDedicated ? tenant.Memory.Programs : null,
+            DedicatedPrograms = CountDedicated(tenant),
         };
     }
 }

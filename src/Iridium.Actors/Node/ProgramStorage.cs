@@ -10,7 +10,6 @@ internal sealed class ProgramStorage(
     Activation activation,
     StoreSession session,
     ProgramCatalog catalog,
-    WatchDelivery watches,
     ProbationTurns turns,
     ClusterClock clock,
     long nodeId,
@@ -23,6 +22,8 @@ internal sealed class ProgramStorage(
     private CancellationTokenSource? _probation;
 
     /// <inheritdoc cref="StoreSession.Generation"/>
+    public bool HasLease => session.HasLease;
+
     public long Generation => session.Generation;
 
     private bool IsNamed => activation.Id.Node is null;
@@ -149,8 +150,6 @@ internal sealed class ProgramStorage(
         // This activation's own claim may have been in flight. A row that kept it would have no wake-up time.
         if (!await store.OverwriteAsync(current, state).ConfigureAwait(false))
             return await ReleaseAsync(change).ConfigureAwait(false);
-        if (state.Status == ProgramStatus.Lost)
-            watches.Nudge(activation.Id.Tenant);
         return state;
     }
 

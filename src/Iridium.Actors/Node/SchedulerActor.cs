@@ -52,7 +52,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
         Receive<Surveyed>(surveyed => _machine.OnSurveyed(surveyed.Earliest, surveyed.Tenants));
         Receive<PageRead>(page => _machine.OnPage(page.Read, page.Programs));
         Receive<Woken>(woken => _machine.OnWoken(woken.Program, woken.IsActive));
-        Receive<Released>(released => _machine.OnReleased(released.Programs, released.IsDead));
+        Receive<Released>(released => _machine.OnReleased(released.Programs));
         Receive<WorkFound>(found => _machine.OnWorkFound(found.Nodes, found.HasDueWork));
         Receive<Maintained>(_ => _machine.OnMaintained());
         Receive<Swept>(swept => _machine.OnSwept(swept.HasMore));
@@ -66,7 +66,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
 
     private sealed record Woken(DueProgram Program, bool IsActive);
 
-    private sealed record Released(int Programs, bool IsDead);
+    private sealed record Released(int Programs);
 
     private sealed record WorkFound(IReadOnlyList<NodeRecord> Nodes, bool HasDueWork);
 
@@ -110,18 +110,13 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
     void ISchedulerHost.Wake(DueProgram program) =>
         _outbox.WakeAsync(program.Id).PipeTo(Self, success: response => new Woken(program, response is Done));
 
-    void ISchedulerHost.Release(NodeRecord node, bool isDead) => Run(new Maintained(), async store =>
+    void ISchedulerHost.Release(NodeRecord node) => Run(new Maintained(), async store =>
         {
-            Task<int> release = isDead
-                ? store.ReleaseNodeAsync(node.Id, _clock.Now, ReleasePage)
-                : store.ReleaseRevokedAsync(node.Id, _clock.Now, ReleasePage);
-            int programs = await release.ConfigureAwait(false);
-            if (isDead && programs > 0)
+            int programs = await store.Leases.ReleaseAsync(node.Id, _clock.Now, ReleasePage).ConfigureAwait(false);
+            if (node.HasCrashed && programs > 0)
                 _logger.Recovering(programs, node.Alias is "" ? $"{node.Id:x}" : node.Alias);
-            return new Released(programs, isDead);
+            return new Released(programs);
         });
-
-    void ISchedulerHost.RefreshLeases() => _session.RefreshAsync().PipeTo(Self, success: () => new Maintained());
 
     void ISchedulerHost.DeliverWatches() => Run(new Maintained(), async _ =>
         {

@@ -29,11 +29,7 @@ internal interface ISchedulerHost
     void Wake(DueProgram program);
 
     /// <summary>Releases a page of a node's programs, and calls <see cref="SchedulerMachine.OnReleased"/>.</summary>
-    /// <param name="isDead">If not, its lease is revoked, and it keeps its in-memory programs.</param>
-    void Release(NodeRecord node, bool isDead);
-
-    /// <summary>Reads the leases again, and calls <see cref="SchedulerMachine.OnMaintained"/>.</summary>
-    void RefreshLeases();
+    void Release(NodeRecord node);
 
     /// <summary>Starts to deliver due watches, and calls <see cref="SchedulerMachine.OnMaintained"/>.</summary>
     void DeliverWatches();
@@ -50,7 +46,7 @@ internal interface ISchedulerHost
 
 /// <summary>
 /// Decides the cluster's background work: it activates passivated programs for their timers, recovers the programs of
-/// nodes that have failed or lost their leases, delivers watches, and applies retention. It has no I/O, clock or
+/// nodes that have lost their leases, delivers watches, and applies retention. It has no I/O, clock or
 /// threads.
 /// </summary>
 /// <remarks>
@@ -120,19 +116,14 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
     }
 
     /// <param name="programs">How many were released.</param>
-    public void OnReleased(int programs, bool isDead)
+    public void OnReleased(int programs)
     {
         if (programs > 0)
         {
-            Coverage.Reach(isDead ? RareBranch.DeadNodeReleased : RareBranch.RevokedNodeReleased);
+            Coverage.Reach(RareBranch.NodeReleased);
             _hasMoreToRelease = true;
-            _areWatchesDue = true;
         }
-        // The row of a dead node is deleted with its last program, and the leases that were read still have it.
-        if (programs == 0 && isDead)
-            host.RefreshLeases();
-        else
-            OnMaintained();
+        OnMaintained();
     }
 
     /// <summary>
@@ -143,8 +134,8 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
     /// <param name="hasDueWork">Whether a program or a watch is due, or a job needs programs.</param>
     public void OnWorkFound(IReadOnlyList<NodeRecord> nodes, bool hasDueWork)
     {
-        bool isAbandoned = nodes.All(node => LeasePolicy.IsDead(node, host.View));
-        if (isAbandoned && (nodes.Count > 0 || hasDueWork))
+        bool isAbandoned = !nodes.Any(node => node.HasLease);
+        if (isAbandoned && (hasDueWork || nodes.Any(node => node.OwnsPrograms)))
             host.DemandLease();
         else
             OnMaintained();
@@ -184,20 +175,14 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
     private void ReleaseNodes(IReadOnlyList<NodeRecord> nodes)
     {
         _hasMoreToRelease = false;
-        ClusterView view = host.View;
-        foreach (NodeRecord node in nodes)
+        foreach (NodeRecord node in nodes.Where(node => node is { HasLease: false, OwnsPrograms: true }))
         {
-            // A member that has not said Hello yet could be mistaken for a node that has ended.
-            bool isDead = view.IsComplete && LeasePolicy.IsDead(node, view);
-            if (!isDead && !node.IsRevoked)
-                continue;
             _maintenanceInFlight++;
-            host.Release(node, isDead);
+            host.Release(node);
         }
         ContinueMaintenance();
     }
 
-    /// <summary>Watches follow the releases, which make those of lost programs due.</summary>
     private void ContinueMaintenance()
     {
         if (_maintenanceInFlight > 0)

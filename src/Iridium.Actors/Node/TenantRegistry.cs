@@ -1,27 +1,19 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 using Iridium.Actors.Persistence;
-using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Node;
 
 /// <summary>The tenants that this node has met, kept current with the store. It is thread-safe.</summary>
-/// <remarks>
-/// A node that lacks the cluster's store still admits calls, so it reads tenants through a node that has it.
-/// </remarks>
 internal sealed class TenantRegistry(
     ActorSystem system,
     StoreSession session,
-    StoreReader reader,
     IridiumOptions options,
     NodeEnvironment environment
 )
 {
-    /// <summary>How old a tenant may be if it has a limit on stored bytes, or was read through another node.</summary>
+    /// <summary>How old a tenant may be if it has a limit on stored bytes.</summary>
     private const int MaxAgeMilliseconds = 1000;
-
-    /// <summary>The revision of a tenant that was read through another node.</summary>
-    private const long RemoteRevision = -1;
 
     /// <summary>
     /// Callers can name tenants that do not exist. Such a tenant is dropped after this many newer names.
@@ -70,12 +62,13 @@ internal sealed class TenantRegistry(
         {
             if (onlyIfStale && !IsStale(tenant))
                 return;
-            if (session.ReachableStore is null && !reader.HasPeer)
+            if (session.ReachableStore is null)
                 return;
-            long revision = session.ReachableStore is null ? RemoteRevision : session.Revision;
-            var found = (TenantFound)
-                await reader.ReadAsync(tenant.Name, new FindTenant(), CancellationToken.None).ConfigureAwait(false);
-            bool hasChanged = tenant.Update(found.Tenant);
+            long revision = session.Revision;
+            TenantDescription? found = await session
+                .ReadAsync(store => store.FindTenantAsync(tenant.Name), CancellationToken.None)
+                .ConfigureAwait(false);
+            bool hasChanged = tenant.Update(found);
             tenant.Revision = revision;
             tenant.LoadedAt = environment.Milliseconds;
             if (hasChanged)
@@ -118,7 +111,7 @@ internal sealed class TenantRegistry(
     private bool IsStale(Tenant tenant)
     {
         if (session.ReachableStore is null)
-            return reader.HasPeer && (tenant.Revision != RemoteRevision || IsOld(tenant));
+            return false;
         bool needsUsage = tenant.Limits.MaxStoredBytes is not null && IsOld(tenant);
         return tenant.Revision != session.Revision || needsUsage;
     }

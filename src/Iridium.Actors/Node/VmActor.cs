@@ -77,6 +77,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     long? IActivationHost.LatestDeletion => _parts.Effects.LatestDeletion;
 
+    bool IActivationHost.HasLease => _parts.Storage.HasLease;
+
     bool IActivationHost.HasCallsInFlight => _parts.Effects.Bytes > 0;
 
     public static Props Props(Activation activation, ActivationSettings settings, PartsFactory createParts) =>
@@ -144,9 +146,6 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
                 break;
 
             // What its node wants of it.
-            case ActivationCommand.Attach:
-                _machine.OnAttach(Sender);
-                break;
             case ActivationCommand.Offer offer:
                 _activation.Offer(offer.Version);
                 OnContinue();
@@ -242,11 +241,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
                 failure: _ => new StepInput.ForgetCallers([])
             );
 
-    /// <remarks>
-    /// A correspondent addresses the sender of a reply directly, which it must not do after the activation has ended.
-    /// </remarks>
-    void IActivationHost.Tell(object address, object message) =>
-        ((IActorRef)address).Tell(message, message is NotActivated ? ActorRefs.NoSender : _self);
+    void IActivationHost.Tell(object address, object message) => ((IActorRef)address).Tell(message, _self);
 
     void IActivationHost.Perform(StepEffect effect) => _parts.Effects.Perform(effect);
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Iridium.Actors.Cluster;
 using Iridium.Actors.Protocol;
 
@@ -14,6 +15,9 @@ internal interface ILeaseHost
 
     ClusterView View { get; }
 
+    /// <inheritdoc cref="Membership.JoinProblem"/>
+    string? JoinProblem { get; }
+
     /// <inheritdoc cref="IProgramStore.HasGoneBack"/>
     bool HasGoneBack { get; }
 
@@ -23,30 +27,27 @@ internal interface ILeaseHost
     /// <summary>Continues from a store that has gone back, and calls <see cref="LeaseMachine.OnRewound"/>.</summary>
     void AcceptRewind();
 
-    /// <summary>Calls <see cref="LeaseMachine.OnDeploymentsFound"/>.</summary>
-    void FindDeployments();
+    /// <summary>Calls <see cref="LeaseMachine.OnTableRead"/>.</summary>
+    void ReadTable();
 
-    /// <summary>Calls <see cref="LeaseMachine.OnLeases"/>.</summary>
-    void ReadLeases();
+    /// <summary>Writes the node's heartbeat, and calls <see cref="LeaseMachine.OnTableRead"/>.</summary>
+    /// <param name="registers">Whether a node that has no row gets one, without a lease.</param>
+    void Renew(NodeRecord self, bool registers);
 
-    /// <summary>Renews a lease that is not older than a bound, and calls <see cref="LeaseMachine.OnLeases"/>.</summary>
-    void Extend(TimeSpan maxAge);
+    /// <summary>Takes a lease, and calls <see cref="LeaseMachine.OnTableRead"/>.</summary>
+    /// <param name="isAllowed">It runs inside the transaction, on another thread.</param>
+    void Acquire(NodeRecord self, Func<IReadOnlyList<NodeRecord>, bool> isAllowed);
 
-    /// <summary>Takes a new lease, and calls <see cref="LeaseMachine.OnLeases"/>.</summary>
-    /// <param name="check">Null if the node need not look for another cluster first.</param>
-    void Register(RivalCheck? check);
-
-    /// <summary>Ends another node's lease, and calls <see cref="LeaseMachine.OnRevoked"/> even if that fails.</summary>
-    void Revoke(NodeRecord node);
-
-    /// <summary>Releases a page of this node's rows, and calls <see cref="LeaseMachine.OnReleased"/>.</summary>
-    void ReleasePrograms();
+    /// <summary>Ends the lease, releases the node's rows, and calls <see cref="LeaseMachine.OnReturned"/>.</summary>
+    void Return();
 
     /// <summary>Tries a large write, and calls <see cref="LeaseMachine.OnProbed"/> even if that fails.</summary>
     void Probe();
 
-    /// <summary>Ends activations without a commit, and calls <see cref="LeaseMachine.OnDropped"/>.</summary>
-    void Drop(Forfeiture programs);
+    /// <summary>
+    /// Ends all named programs' activations without a commit, and calls <see cref="LeaseMachine.OnDropped"/>.
+    /// </summary>
+    void Drop();
 
     /// <summary>
     /// Calls <see cref="LeaseMachine.Request"/> for a refresh after a delay. It replaces the last one.
@@ -56,10 +57,15 @@ internal interface ILeaseHost
     /// <inheritdoc cref="ClusterClock.Synchronize"/>
     void SynchronizeClock(DateTimeOffset databaseTime, TimeSpan roundTrip);
 
+    /// <summary>Passes a reading on to the <see cref="MembershipMachine"/>.</summary>
+    /// <param name="elapsed">The time since the previous reading; zero if the store was out meanwhile.</param>
+    void Observe(IReadOnlyList<NodeRecord> table, TimeSpan elapsed);
+
     /// <inheritdoc cref="Membership.UpdateProfile"/>
     void Advertise(Func<NodeProfile, NodeProfile> change);
 
-    void Publish(StoreStatus status);
+    /// <param name="leases">The <see cref="ClusterView.Leases"/>.</param>
+    void Publish(StoreStatus status, ImmutableHashSet<long> leases);
 
     /// <summary>Tells operators about a new problem, or with null that it is over.</summary>
     void Report(string? problem);
@@ -79,14 +85,4 @@ internal enum LeaseRound
 
     /// <summary>Gives up the lease, and the rows that still name this node.</summary>
     Return,
-}
-
-/// <summary>
-/// Looks for another cluster among the leases. It is immutable, because it runs inside the store's transaction.
-/// </summary>
-internal sealed record RivalCheck(OutageDiscount Discount, ClusterView View)
-{
-    /// <param name="now">The node's monotonic clock.</param>
-    public NodeRecord? FindRival(IReadOnlyList<NodeRecord> nodes, TimeSpan now) =>
-        LeasePolicy.FindRival(Discount.Apply(nodes, now), View);
 }

@@ -13,7 +13,7 @@ internal interface IProgramStore : IAsyncDisposable
     /// <summary>The location without credentials, for messages.</summary>
     string Description { get; }
 
-    MembershipTable Members { get; }
+    LeaseTable Leases { get; }
 
     JobTable Jobs { get; }
 
@@ -172,9 +172,6 @@ internal interface IProgramStore : IAsyncDisposable
     /// <summary>Reads one page of latest versions, ordered by name.</summary>
     Task<IReadOnlyList<DeploymentRecord>> ListDeploymentsAsync(string tenant, string? after, int limit);
 
-    /// <summary>Returns whether any tenant has a deployment.</summary>
-    Task<bool> HasDeploymentsAsync();
-
     Task<TenantDescription?> FindTenantAsync(string tenant);
 
     Task<IReadOnlyList<TenantDescription>> ListTenantsAsync(string? after, int limit);
@@ -228,45 +225,11 @@ internal interface IProgramStore : IAsyncDisposable
     /// <summary>Returns the tenants that have such programs, without reading more than one program of each.</summary>
     Task<IReadOnlyList<string>> ListTenantsWithDueProgramsAsync(DateTimeOffset until);
 
-    /// <summary>Reads the leases, and grants none.</summary>
-    Task<LeaseRenewal> ReadLeasesAsync();
-
-    /// <summary>
-    /// Renews a node's lease unless it is revoked or older than <paramref name="maxAge"/>. It takes one round trip, and
-    /// locks only that node's row.
-    /// </summary>
-    Task<LeaseRenewal> ExtendLeaseAsync(long node, TimeSpan maxAge);
-
-    /// <summary>Registers a node, or renews its lease even if that is revoked.</summary>
-    /// <param name="isAllowed">
-    /// Decides from all registered nodes, under a lock that excludes every other such decision. Null grants the lease
-    /// in one round trip, without that lock.
-    /// </param>
-    Task<LeaseRenewal> RenewLeaseAsync(NodeRecord node, Func<IReadOnlyList<NodeRecord>, bool>? isAllowed);
-
-    /// <summary>Revokes a node's lease, unless it has been renewed since it was read.</summary>
-    /// <returns>Whether this call revoked it.</returns>
-    Task<bool> RevokeLeaseAsync(NodeRecord node);
-
     /// <summary>Writes to the journal as a commit does, and removes what it wrote in the same transaction.</summary>
     Task ProbeAsync(long node);
 
     /// <summary>Reads all programs whose rows name a node as their owner.</summary>
     Task<IReadOnlyList<(long Instance, ProgramId Id)>> ListOwnedAsync(long node);
-
-    /// <summary>
-    /// Releases one page of a node's programs, and fences their activations, if its lease is revoked. They
-    /// become due at <paramref name="now"/>.
-    /// </summary>
-    /// <returns>The number of programs released.</returns>
-    Task<int> ReleaseRevokedAsync(long node, DateTimeOffset now, int limit);
-
-    /// <summary>
-    /// Releases one page of the programs that a node owns, and fences their activations. They keep their status and
-    /// become due at <paramref name="now"/>. If none is left, the node's lease is removed.
-    /// </summary>
-    /// <returns>The number of programs released.</returns>
-    Task<int> ReleaseNodeAsync(long node, DateTimeOffset now, int limit);
 
     /// <summary>
     /// Does a bounded amount of housekeeping: purges deleted programs' data and expired results; deletes programs that

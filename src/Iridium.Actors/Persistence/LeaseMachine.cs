@@ -1,57 +1,83 @@
-using System.Collections.Immutable;
 using Iridium.Actors.Cluster;
 using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Persistence;
 
+/// <summary>How a node comes to be in a cluster.</summary>
+internal enum Formation
+{
+    /// <summary>It has no clustering, and so wants the lease from the start.</summary>
+    Never,
+
+    /// <summary>It runs named programs on its own until it is told to form or join a cluster.</summary>
+    OnRequest,
+
+    /// <summary>It joins by itself, for example through seed nodes, and does not use the store until then.</summary>
+    Automatic,
+
+    /// <summary>It joins the holders of the store's leases, or founds the cluster if there are none.</summary>
+    ThroughStore,
+}
+
 /// <summary>What a <see cref="LeaseMachine"/> needs to know about its node.</summary>
 /// <param name="Store">The description of its store.</param>
-/// <param name="AwaitsCluster">Whether it joins a cluster by itself, and so must not use the store on its own.</param>
-/// <param name="IsAlwaysAlone">Whether it can never join a cluster, and so wants the lease from the start.</param>
-internal sealed record LeaseOptions(long NodeId, string Store, bool AwaitsCluster, bool IsAlwaysAlone, ILogger Logger);
+/// <param name="IsDowningProvider">Whether the store decides removals for its cluster.</param>
+internal sealed record LeaseOptions(
+    string Store,
+    Formation Formation,
+    bool IsDowningProvider,
+    MembershipOptions Timing,
+    ILogger Logger
+);
 
 /// <summary>
-/// Opens a node's store, keeps its lease, and revokes the leases that other members have let lapse. It has no I/O,
+/// Opens a node's store, and keeps its lease. The renewal is the node's only heartbeat in the store. It has no I/O,
 /// clock or threads: its methods are its inputs, and its <see cref="ILeaseHost"/> performs its effects.
 /// </summary>
 /// <remarks>
 /// It works in rounds, and has at most one operation of a round in flight. A refresh skips the steps that it does not
 /// need:
 /// <code>
-/// open -> accept a rewind -> look for deployments -> renew -> acquire -> revoke the lapsed
+/// open -> accept a rewind -> renew -> acquire
 /// </code>
-/// The node accepts a rewind, or acquires a new lease, only after all activations that it has forfeited have ended.
-/// Nothing that remembers the earlier state can therefore commit under the new one.
+/// The node accepts a rewind, or acquires a new lease, only after all activations of the lost lease have ended. Nothing
+/// that remembers the earlier state can therefore commit, or answer a query, under the new one.
 /// </remarks>
 internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
 {
     private const string NotRenewed = "The node has not been able to renew its lease on the store.";
 
-    private readonly LeaseState _lease = new(settings.NodeId);
-    private readonly StoreMismatch _mismatch = new(settings.Store, settings.Logger);
-
     /// <summary>The rounds that have been requested and not begun, each with those who wait for it.</summary>
     private readonly OrderedDictionary<LeaseRound, List<object>> _requested = [];
 
-    private readonly Queue<NodeRecord> _lapsed = [];
+    /// <summary>The members that have been logged for having another store.</summary>
+    private readonly HashSet<long> _mismatched = [];
+
     private List<object> _waiters = [];
     private Step _step;
-    private StoreStatus _published = InitialStatus(settings);
-    private IReadOnlyList<NodeRecord> _nodes = [];
-    private RivalCheck? _rivalCheck;
-    private TimeSpan _renewalBegan;
-    private TimeSpan? _deniedSince;
+    private LeaseStatus _lease;
+    private NodeReading _table = new([], default, 0);
+    private TimeSpan _roundBegan;
+    private TimeSpan _writeBegan;
+    private TimeSpan _expiresAt;
+
+    /// <summary>When the table was last read; null if an attempt has failed since.</summary>
+    private TimeSpan? _readAt;
+
+    /// <summary>The node of another cluster that holds the store, as it was when this node was first denied.</summary>
+    private (NodeRecord Node, TimeSpan Since)? _rival;
+
     private string? _problem;
     private string? _writeProblem;
     private string? _reported;
-    private long _revision;
     private int _dropsInFlight;
     private bool _hasReportedOutage;
-    private bool _isOpen;
-    private bool _isDemanded = settings.IsAlwaysAlone;
+    private bool _isDemanded = settings.Formation == Formation.Never;
     private bool _isSuspended;
     private bool _isDraining;
+    private bool _isStopping;
     private bool _isProbeDue;
     private bool _isProbing;
 
@@ -62,40 +88,53 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
         Opening,
         DroppingBeforeRewind,
         Rewinding,
-        FindingDeployments,
         Renewing,
         DroppingBeforeAcquisition,
         Acquiring,
-        Revoking,
         Peeking,
         Returning,
     }
 
-    private bool IsRegistered => _lease.Status is LeaseStatus.Held or LeaseStatus.Expired;
+    private NodeProfile Self => host.View.Self.Profile;
 
-    private bool IsUsable => _isOpen && _mismatch.Problem is null;
+    private NodeRecord? OwnRow => _table.Nodes.FirstOrDefault(node => node.Id == Self.Id);
 
-    private bool IsStandalone => !settings.AwaitsCluster && !_isSuspended && !host.View.IsMember;
+    private bool IsUsable => Self.StoreId is not null && Mismatch is null;
 
-    /// <summary>
-    /// The lease of a cluster that was killed takes a few seconds to expire, which needs no operator.
-    /// </summary>
-    private bool IsProblemLasting =>
-        _mismatch.Problem is not null || host.Now - _deniedSince > LeasePolicy.Duration + LeasePolicy.RenewInterval;
+    private bool IsStandalone => settings.Formation <= Formation.OnRequest && !_isSuspended && !host.View.IsMember;
+
+    /// <summary>Why the node must not use its store; null if it may be the cluster's.</summary>
+    private string? Mismatch =>
+        Self is { StoreId: not null, ClusterStoreId: not null, HasClusterStore: false }
+            ? $"This node's store ({settings.Store}) is not the one with which its cluster was founded, so it has no "
+                + "named programs. Set the same iridium.store.location on all nodes, and restart those that had "
+                + "another."
+            : null;
+
+    /// <summary>The lease of a cluster that was killed takes a few seconds to lapse, which needs no operator.</summary>
+    private bool IsRivalAlive =>
+        _rival is var (rival, since)
+        && host.Now - since > settings.Timing.LeaseDuration
+        && _table.Nodes.Any(node => node.Id == rival.Id && node.RenewedAt != rival.RenewedAt);
 
     private bool WantsLease
     {
         get
         {
-            bool isReady = IsStandalone
-                ? _isDemanded
-                : host.View is { IsUp: true, IsComplete: true, AliasHolder: null };
-            return !_isSuspended && (isReady || _lease.Status != LeaseStatus.None);
+            bool isReady =
+                host.View.IsMember ? host.View is { AliasHolder: null, Self.Profile.HasClusterStore: true }
+                : IsStandalone ? _isDemanded
+                : settings.Formation == Formation.ThroughStore;
+            return !_isSuspended && (isReady || _lease != LeaseStatus.None);
         }
     }
 
     public static StoreStatus InitialStatus(LeaseOptions settings) =>
-        new() { IsDemanded = settings.IsAlwaysAlone, IsStandalone = !settings.AwaitsCluster };
+        new()
+        {
+            IsDemanded = settings.Formation == Formation.Never,
+            IsStandalone = settings.Formation <= Formation.OnRequest,
+        };
 
     /// <summary>Asks for a round. One that is in flight does not count, because it may have read older data.</summary>
     /// <param name="waiter">Null if nobody waits for the round.</param>
@@ -126,9 +165,11 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
     }
 
     /// <summary>Stops advertising that the node accepts named programs.</summary>
-    public void Drain()
+    /// <param name="isStopping">Whether the node shuts down, which its row then says.</param>
+    public void Drain(bool isStopping)
     {
         _isDraining = true;
+        _isStopping |= isStopping;
         Advance();
     }
 
@@ -161,13 +202,10 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
         Advance();
     }
 
-    public void OnOpened(string storeId, bool hasDeployments)
+    public void OnOpened(string storeId)
     {
         Expect(Step.Opening);
-        host.Advertise(profile => profile with { StoreId = storeId, StoreHasDeployments = hasDeployments });
-        _isOpen = true;
-        // The store must not be used before the election has shown that it is the cluster's.
-        _mismatch.Update(host.View);
+        host.Advertise(profile => profile with { StoreId = storeId });
         Advance();
         CheckHistory();
     }
@@ -183,59 +221,37 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
     {
         Expect(Step.Rewinding);
         Coverage.Reach(RareBranch.RewindAccepted);
-        CheckDeployments();
-    }
-
-    public void OnDeploymentsFound(bool hasDeployments)
-    {
-        Expect(Step.FindingDeployments);
-        if (hasDeployments)
-            host.Advertise(profile => profile with { StoreHasDeployments = true });
         Renew();
     }
 
-    public void OnLeases(LeaseRenewal renewal)
+    public void OnTableRead(NodeReading table)
     {
-        Invariant.Require(_step is Step.Renewing or Step.Acquiring or Step.Peeking, "Leases are read on request.");
+        Invariant.Require(_step is Step.Renewing or Step.Acquiring or Step.Peeking, "The table is read on request.");
         if (_step == Step.Renewing)
-            host.SynchronizeClock(renewal.Now, host.Now - _renewalBegan);
-        NodeRecord? rival = renewal.IsGranted ? null : _rivalCheck?.FindRival(renewal.Nodes, host.Now);
-        _revision = renewal.Revision;
-        _lease.Observe(renewal.Nodes, host.Now);
-        _nodes = _lease.Discount.Apply(renewal.Nodes, host.Now);
+            host.SynchronizeClock(table.Now, host.Now - _writeBegan);
+        _table = table;
+        // A longer time between two replies counts as an outage, even if nothing has failed.
+        bool wasReachable = host.Now - _readAt <= settings.Timing.LeaseDuration / 2;
+        host.Observe(table.Nodes, wasReachable ? host.Now - _readAt!.Value : TimeSpan.Zero);
+        _readAt = host.Now;
+        bool holdsLease = OwnRow is { HasLease: true };
+        if (!holdsLease)
+            LoseLease();
         Advance();
         if (_step == Step.Peeking)
             EndRound();
-        else if (renewal.IsGranted)
+        else if (holdsLease && (_step == Step.Acquiring || _lease is LeaseStatus.Held or LeaseStatus.Expired))
             OnGranted();
-        else if (_step == Step.Renewing)
+        else if (_step == Step.Renewing && MayAcquire(table.Nodes, host.View))
             AwaitDrops(Step.DroppingBeforeAcquisition);
         else
-            OnDenied(rival);
+            OnDenied();
     }
 
-    /// <param name="isRevoked">False if the node has renewed its lease meanwhile, or the store has failed.</param>
-    public void OnRevoked(bool isRevoked)
-    {
-        Expect(Step.Revoking);
-        NodeRecord node = _lapsed.Dequeue();
-        if (isRevoked)
-        {
-            Coverage.Reach(RareBranch.LeaseRevoked);
-            settings.Logger.LeaseRevoked(node.Alias);
-            _nodes = [.. _nodes.Select(one => one.Id == node.Id ? one with { IsRevoked = true } : one)];
-            Advance();
-        }
-        RevokeNext();
-    }
-
-    public void OnReleased(int programs)
+    public void OnReturned()
     {
         Expect(Step.Returning);
-        if (programs > 0)
-            host.ReleasePrograms();
-        else
-            EndRound();
+        EndRound();
     }
 
     /// <param name="isOutage">
@@ -243,9 +259,8 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
     /// </param>
     public void OnFailed(string problem, bool isOutage)
     {
-        // A lease that could not be returned expires by itself.
-        if (_step != Step.Returning)
-            _lease.NoteFailure();
+        _readAt = null;
+        // A lease that could not be returned lapses by itself.
         if (_step is Step.Peeking or Step.Returning)
             EndRound(hasSucceeded: false);
         else
@@ -261,6 +276,7 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
         LeaseRound round = _requested.GetAt(0).Key;
         _waiters = _requested[round];
         _requested.Remove(round);
+        _roundBegan = host.Now;
         if (round == LeaseRound.Return)
         {
             Return();
@@ -268,9 +284,9 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
         else if (round == LeaseRound.Peek)
         {
             _step = Step.Peeking;
-            host.ReadLeases();
+            host.ReadTable();
         }
-        else if (!_isOpen)
+        else if (Self.StoreId is null)
         {
             _step = Step.Opening;
             host.Open();
@@ -286,7 +302,7 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
         if (host.HasGoneBack)
             AwaitDrops(Step.DroppingBeforeRewind);
         else
-            CheckDeployments();
+            Renew();
     }
 
     private void AwaitDrops(Step step)
@@ -311,124 +327,141 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
         }
     }
 
-    private void CheckDeployments()
-    {
-        if (host.View is not { IsMember: true, Self.Profile.StoreHasDeployments: false })
-        {
-            Renew();
-            return;
-        }
-        _step = Step.FindingDeployments;
-        host.FindDeployments();
-    }
-
+    /// <remarks>
+    /// A member without a lease keeps writing its row. Its port may be refusing others only because of a firewall, and
+    /// it would otherwise be taken for a process that has ended.
+    /// </remarks>
     private void Renew()
     {
-        _mismatch.Update(host.View);
-        host.Advertise(profile => profile with { IsStoreRejected = _mismatch.Problem is not null });
-        if (_mismatch.Problem is not null)
-            GiveUpLease();
-        if (_mismatch.Problem is not null || !WantsLease)
+        if (Mismatch is not null)
+            _lease = LeaseStatus.None;
+        if (Mismatch is not null || !WantsLease)
         {
-            EndRefresh(_mismatch.Problem);
+            EndRefresh(Mismatch);
             return;
         }
         _step = Step.Renewing;
-        _renewalBegan = host.Now;
-        if (IsRegistered)
-            host.Extend(LeasePolicy.MaxExtensionAge);
+        _writeBegan = host.Now;
+        bool registers = settings.Formation == Formation.ThroughStore && OwnRow is null;
+        if (registers || OwnRow is { HasLease: true } or { IsStopping: false })
+            host.Renew(DescribeSelf(), registers);
         else
-            host.ReadLeases();
+            host.ReadTable();
     }
 
-    /// <summary>
-    /// Takes a lease that is new, forfeited, or too old to be extended without a look at the other nodes.
-    /// </summary>
+    /// <remarks>
+    /// An attempt that has timed out can still commit. It requires the row as it was read, so that it cannot undo a
+    /// later revocation, which this node would then never notice.
+    /// </remarks>
     private void Acquire()
     {
         _step = Step.Acquiring;
-        _renewalBegan = host.Now;
-        if (!LeasePolicy.IsHeldByOwnCluster(_nodes, host.View))
-            _rivalCheck = new RivalCheck(_lease.Discount, host.View);
-        if (_rivalCheck is null && IsRegistered)
-            host.Extend(TimeSpan.MaxValue);
-        else
-            host.Register(_rivalCheck);
-    }
-
-    private void OnGranted()
-    {
-        _deniedSince = null;
-        _lease.Grant(_renewalBegan);
-        Advance();
-        foreach (NodeRecord node in _lease.FindLapsed(_nodes, host.View))
-            _lapsed.Enqueue(node);
-        RevokeNext();
-    }
-
-    private void OnDenied(NodeRecord? rival)
-    {
-        if (rival is null)
-        {
-            _deniedSince = null;
-            EndRefresh(NotRenewed);
-            return;
-        }
-        Coverage.Reach(RareBranch.LeaseDenied);
-        _deniedSince ??= host.Now;
-        _lease.Release();
-        EndRefresh(
-            $"The store ({settings.Store}) is in use by another cluster, that of node {rival.Alias} at "
-                + $"{rival.Address}. Join it, or set another iridium.store.location."
+        _writeBegan = host.Now;
+        ClusterView view = host.View;
+        DateTimeOffset? renewedAt = OwnRow?.RenewedAt;
+        host.Acquire(DescribeSelf(), table =>
+            table.FirstOrDefault(node => node.Id == view.Self.Profile.Id)?.RenewedAt == renewedAt
+            && MayAcquire(table, view)
         );
     }
 
-    private void RevokeNext()
+    private bool MayAcquire(IReadOnlyList<NodeRecord> table, ClusterView view) =>
+        MembershipPolicy.FindBlocker(table, view) is null
+        && !(settings.IsDowningProvider && MembershipPolicy.IsRemoved(table, view));
+
+    private NodeRecord DescribeSelf()
     {
-        _step = Step.Revoking;
-        if (_lapsed.TryPeek(out NodeRecord? node))
-            host.Revoke(node);
-        else
-            EndRefresh(problem: null);
+        ClusterView view = host.View;
+        return new NodeRecord(Self.Id, Self.Alias, view.SelfMember)
+        {
+            IsStopping = _isStopping || view.Self.IsLeaving,
+            Unreachable = [.. _table.Nodes.Where(node => node.HasLease && !view.Reaches(node)).Select(node => node.Id)],
+            Problem = host.JoinProblem,
+            HostFunctions = Self.HostFunctions,
+        };
+    }
+
+    /// <remarks>The lease counts from the beginning of its write, because the reply may be late.</remarks>
+    private void OnGranted()
+    {
+        _rival = null;
+        _lease = LeaseStatus.Held;
+        _expiresAt = _writeBegan + settings.Timing.LeaseDuration;
+        EndRefresh(problem: null);
+    }
+
+    private void OnDenied()
+    {
+        ClusterView view = host.View;
+        NodeRecord? blocker = MembershipPolicy.FindBlocker(_table.Nodes, view);
+        bool isJoining = settings.Formation == Formation.ThroughStore && !view.IsMember;
+        bool isRival = blocker is not null && !isJoining && view.Find(blocker.Member) is null;
+        if (!isRival || _rival?.Node.Id != blocker!.Id)
+            _rival = isRival ? (blocker!, host.Now) : null;
+        if (isRival)
+        {
+            Coverage.Reach(RareBranch.LeaseDenied);
+            _lease = LeaseStatus.None;
+        }
+        EndRefresh(
+            isRival
+                    ? $"The store ({settings.Store}) is in use by another cluster, that of node {blocker!.Alias} at "
+                        + $"{blocker.Member.Address}. Join it, or set another iridium.store.location."
+                : _lease == LeaseStatus.None ? null
+                : blocker is null ? NotRenewed
+                : $"The node has lost its lease, and gets no new one while it cannot reach node {blocker.Alias}.",
+            isDenied: true
+        );
+    }
+
+    /// <summary>
+    /// Other nodes take the programs, so their activations must end before the node takes a new lease.
+    /// </summary>
+    private void LoseLease()
+    {
+        if (_lease is LeaseStatus.None or LeaseStatus.Lost)
+            return;
+        Coverage.Reach(RareBranch.LeaseLost);
+        settings.Logger.LeaseLost();
+        _lease = LeaseStatus.Lost;
+        // The node stops activating programs before it drops those that it has.
+        Publish();
+        _dropsInFlight++;
+        host.Drop();
     }
 
     private void Return()
     {
-        bool hadLease = _lease.Status != LeaseStatus.None;
-        GiveUpLease();
+        bool isRegistered = _lease != LeaseStatus.None || OwnRow is { IsStopping: false };
+        _lease = LeaseStatus.None;
         _step = Step.Returning;
-        if (hadLease)
-            host.ReleasePrograms();
+        Advance();
+        if (isRegistered)
+            host.Return();
         else
             EndRound();
     }
 
-    private void GiveUpLease()
-    {
-        _lease.Release();
-        _lease.StopObserving();
-        Advance();
-    }
-
-    private void EndRefresh(string? problem, bool isOutage = false)
+    private void EndRefresh(string? problem, bool isOutage = false, bool isDenied = false)
     {
         _problem = problem;
-        string? worthReporting = _deniedSince is not null && !IsProblemLasting ? null : problem;
+        string? worthReporting = _rival is not null && !IsRivalAlive ? null : problem;
         if (worthReporting != _reported && !(isOutage && _hasReportedOutage))
         {
             _reported = worthReporting;
             _hasReportedOutage = isOutage && worthReporting is not null;
             host.Report(worthReporting);
         }
-        Advance();
-        host.ScheduleRefresh(_published.Problem is null ? LeasePolicy.RenewInterval : StoreSession.RetryInterval);
+        // Renewals keep their rate when commits are slow. A node that waits for something asks twice as often.
+        TimeSpan interval = settings.Timing.RenewInterval;
+        TimeSpan remaining = TimeSpan.FromTicks(Math.Max((_roundBegan + interval - host.Now).Ticks, 1));
+        host.ScheduleRefresh(problem is null && !isDenied ? remaining : interval / 2);
         EndRound();
     }
 
     private void EndRound(bool hasSucceeded = true)
     {
         _step = Step.None;
-        _rivalCheck = null;
         Advance();
         foreach (object waiter in _waiters)
             host.Complete(waiter, hasSucceeded);
@@ -436,48 +469,46 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
         BeginRound();
     }
 
-    /// <summary>Gives the lease the current time, and performs what follows from its changes.</summary>
+    /// <summary>Applies what has changed without an input: the time, the view and the store's history.</summary>
     private void Advance()
     {
-        if (host.HasGoneBack && _lease.Status != LeaseStatus.None)
-            _lease.Forfeit(Forfeiture.All, host.Now);
-        _lease.Advance(host.View, host.Now);
-        if (_lease.Status == LeaseStatus.Expired && _published.HasLease)
+        if (host.HasGoneBack)
+            LoseLease();
+        if (_lease == LeaseStatus.Held && host.Now > _expiresAt)
+        {
             Coverage.Reach(RareBranch.LeaseExpired);
-        // The node stops activating programs before it drops those that it has.
+            _lease = LeaseStatus.Expired;
+        }
+        string? clusterStore = ClusterStoreRule.Find(host.View);
+        host.Advertise(profile => profile with { ClusterStoreId = clusterStore });
+        foreach (NodeProfile other in host.View.Nodes.Select(peer => peer.Profile))
+        {
+            bool hasOtherStore = other.StoreId is not null && Self.StoreId is not null && other.StoreId != Self.StoreId;
+            if (hasOtherStore && _mismatched.Add(other.Id))
+                settings.Logger.StoreMismatch(other.Alias);
+        }
         Publish();
-        Forfeiture forfeited = _lease.TakeForfeiture();
-        if (forfeited == Forfeiture.None)
-            return;
-        Coverage.Reach(RareBranch.LeaseForfeited);
-        settings.Logger.LeaseForfeited();
-        _dropsInFlight++;
-        host.Drop(forfeited);
     }
 
     private void Publish()
     {
-        bool isCutOff = _lease.Status is LeaseStatus.Expired or LeaseStatus.Forfeited;
-        _published = new StoreStatus
+        bool isHeld = _lease == LeaseStatus.Held;
+        bool isCutOff = _lease is LeaseStatus.Expired or LeaseStatus.Lost;
+        var status = new StoreStatus
         {
             IsUsable = IsUsable,
-            Lease = _lease.Status,
+            Lease = _lease,
+            ExpiresAt = _expiresAt,
             IsDemanded = _isDemanded,
             IsStandalone = IsStandalone,
-            Problem = _mismatch.Problem ?? _problem ?? (isCutOff ? NotRenewed : null),
-            IsProblemLasting = IsProblemLasting,
+            Problem = Mismatch ?? _problem ?? (isCutOff ? NotRenewed : null),
+            IsProblemLasting = Mismatch is not null || IsRivalAlive,
             WriteProblem = _writeProblem,
-            Nodes = _nodes,
-            Revision = _revision,
+            Nodes = _table.Nodes,
+            Revision = _table.Revision,
         };
-        host.Publish(_published);
-        ImmutableArray<long> revoked = [.. _nodes.Where(node => node.IsRevoked).Select(node => node.Id)];
-        host.Advertise(profile =>
-            profile with
-            {
-                AcceptsNamedPrograms = _published.HasLease && !_isDraining,
-                RevokedNodes = revoked.SequenceEqual(profile.RevokedNodes) ? profile.RevokedNodes : revoked,
-            }
-        );
+        IEnumerable<NodeRecord> holders = _table.Nodes.Where(node => node.HasLease && (isHeld || node.Id != Self.Id));
+        host.Publish(status, IsUsable ? [.. holders.Select(node => node.Id)] : []);
+        host.Advertise(profile => profile with { AcceptsNamedPrograms = isHeld && !_isDraining });
     }
 }

@@ -1,97 +1,124 @@
+using System.Globalization;
+using System.Reflection;
 using System.Security.Cryptography;
+using Iridium.Actors.Cluster;
 using Iridium.Actors.Persistence.Sql;
 
 namespace Iridium.Actors.Persistence;
 
+/// <summary>One reading of the table of nodes.</summary>
+/// <param name="Now">The database's clock.</param>
+/// <param name="Revision">Changes whenever a tenant's limits or suspension or any deployment changes.</param>
+internal sealed record NodeReading(IReadOnlyList<NodeRecord> Nodes, DateTimeOffset Now, long Revision);
+
 /// <summary>
-/// The nodes that use the store. An ordinary renewal locks only its node's row. The lock on the one row of
-/// <c>iridium_store</c> serializes the nodes that claim a store which no member of their cluster holds, and is always
-/// taken last.
+/// The table of nodes, which alone decides who holds a lease and who is a member. A renewal locks only its node's row,
+/// so it never waits for another node. An advisory lock serializes everything that grants or ends a lease.
 /// </summary>
-internal static class LeaseTable
+internal sealed class LeaseTable(SqlDatabase database)
 {
     private const string Operation = "lease";
 
     /// <summary>Large enough to need new pages, which a full disk cannot provide.</summary>
     private const int ProbeBytes = 64 << 10;
 
-    private static readonly string Release = typeof(LeaseTable).Assembly.GetName().Version!.ToString(3);
+    /// <summary>The version of the package, such as <c>1.0.0-rc.1</c>.</summary>
+    private static readonly string Release = typeof(LeaseTable)
+        .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!
+        .InformationalVersion;
 
     public static SqlStatement AdvanceRevision(SqlTransaction transaction) =>
         transaction.Add("UPDATE iridium_store SET revision = revision + 1");
 
-    public static async Task<LeaseRenewal> ReadAsync(SqlDatabase database)
-    {
-        Reading reading = await database
-            .ReadAsync(transaction => ValueTask.FromResult(new Reading(transaction, grant: null)))
-            .ConfigureAwait(false);
-        return reading.ToRenewal();
-    }
+    /// <summary>Lists the nodes that host programs, and those that are still joining.</summary>
+    public static ValueTask<List<RegisteredNode>> DescribeAsync(SqlTransaction transaction) =>
+        transaction.QueryAsync(
+            """
+            SELECT alias, address, ABS({now} - renewed_at),
+                CASE WHEN uid = 0 AND is_revoked = 1 AND has_crashed = 0 THEN 1 ELSE 0 END,
+                problem, iridium_version, host_functions
+            FROM iridium_node WHERE is_removed = 0 AND (is_stopping = 0 OR is_revoked = 0) ORDER BY alias
+            """,
+            row => new RegisteredNode(
+                row.Text(),
+                row.Text(),
+                TimeSpan.FromTicks(row.Long()),
+                row.Bool(),
+                row.TextOrNull(),
+                row.Text(),
+                [.. row.Text().Split(' ', StringSplitOptions.RemoveEmptyEntries)]
+            )
+        );
 
-    public static async Task<LeaseRenewal> ExtendAsync(SqlDatabase database, long node, TimeSpan maxAge)
-    {
-        Reading reading = await database
-            .WriteAsync(Operation, transaction =>
-            {
-                SqlStatement grant = transaction.Add(
-                    """
-                    UPDATE iridium_node SET renewed_at = {now}
-                    WHERE id = $1 AND is_revoked = 0 AND ABS({now} - renewed_at) <= $2
-                    """,
-                    node,
-                    maxAge.Ticks
-                );
-                DeletionLog.ReadLatest(transaction);
-                return ValueTask.FromResult(new Reading(transaction, grant));
-            })
-            .ConfigureAwait(false);
-        return reading.ToRenewal();
-    }
+    public async Task<NodeReading> ReadAsync() =>
+        (
+            await database
+                .ReadAsync(transaction => ValueTask.FromResult(new Reading(transaction)))
+                .ConfigureAwait(false)
+        ).Result;
 
-    public static async Task<LeaseRenewal> RenewAsync(
-        SqlDatabase database,
-        NodeRecord node,
-        Func<IReadOnlyList<NodeRecord>, bool>? isAllowed
-    )
+    /// <summary>Writes a node's heartbeat in one round trip. That extends a lease, and never grants one.</summary>
+    /// <param name="registers">Whether a node that has no row gets one, without a lease.</param>
+    public Task<NodeReading> RenewAsync(NodeRecord node, bool registers) =>
+        WriteAsync(transaction =>
+        {
+            if (registers)
+                Register(transaction, node);
+            Renew(transaction, node);
+            return ValueTask.FromResult(new Reading(transaction));
+        });
+
+    /// <summary>Grants a node a lease, if a decision from the whole table allows it.</summary>
+    public Task<NodeReading> AcquireAsync(NodeRecord node, Func<IReadOnlyList<NodeRecord>, bool> isAllowed) =>
+        WriteAsync(async transaction =>
+        {
+            Reading before = await LockAsync(transaction).ConfigureAwait(false);
+            if (!isAllowed(before.Result.Nodes))
+                return before;
+            Register(transaction, node);
+            transaction.Add(
+                "UPDATE iridium_node SET is_revoked = 0, has_crashed = 0, is_removed = 0 WHERE id = $1",
+                node.Id
+            );
+            Renew(transaction, node);
+            return new Reading(transaction);
+        });
+
+    /// <summary>Ends a node's own lease. The programs that it still owns were interrupted, as by a crash.</summary>
+    public Task ReturnAsync(long node) =>
+        database.ExecuteAsync(
+            Operation,
+            "UPDATE iridium_node SET has_crashed = 1, is_revoked = 1, is_stopping = 1 WHERE id = $1",
+            node
+        );
+
+    /// <summary>Makes a decision from the whole table, and writes it in the same transaction.</summary>
+    /// <returns>The verdicts that took effect.</returns>
+    public async Task<IReadOnlyList<Verdict>> ApplyAsync(Func<IReadOnlyList<NodeRecord>, IReadOnlyList<Verdict>> decide)
     {
-        Reading reading = await database
+        (Verdict Verdict, SqlStatement Statement)[] written = await database
             .WriteAsync(Operation, async transaction =>
             {
-                if (isAllowed is not null)
-                {
-                    transaction.Add("SELECT revision FROM iridium_store {lock}", _ => true);
-                    var before = new Reading(transaction, grant: null);
-                    await transaction.FlushAsync().ConfigureAwait(false);
-                    if (!isAllowed(before.ToRenewal().Nodes))
-                        return before;
-                }
-                DeletionLog.ReadLatest(transaction);
-                return new Reading(transaction, Register(transaction, node));
+                Reading table = await LockAsync(transaction).ConfigureAwait(false);
+                return decide(table.Result.Nodes).Select(verdict => (verdict, Write(transaction, verdict))).ToArray();
             })
             .ConfigureAwait(false);
-        return reading.ToRenewal();
+        return [.. written.Where(one => one.Statement.Changes == 1).Select(one => one.Verdict)];
     }
 
-    public static async Task<bool> RevokeAsync(SqlDatabase database, NodeRecord node)
-    {
-        SqlStatement revocation = await database
-            .WriteAsync(Operation, transaction =>
-                ValueTask.FromResult(
-                    transaction.Add(
-                        "UPDATE iridium_node SET is_revoked = 1 WHERE id = $1 AND renewed_at = $2 AND is_revoked = 0",
-                        node.Id,
-                        node.RenewedAt
-                    )
-                )
-            )
-            .ConfigureAwait(false);
-        return revocation.Changes == 1;
-    }
+    /// <summary>Returns whether a node that owns programs holds a lease, and if not, whether it has crashed.</summary>
+    public async Task<OwnerStatus> FindOwnerAsync(long node) =>
+        await database
+            .QueryAsync("SELECT is_revoked, has_crashed FROM iridium_node WHERE id = $1", ToOwnerStatus, node)
+            .ConfigureAwait(false)
+            is [var status]
+            ? status
+            : OwnerStatus.Crashed;
 
     /// <remarks>
     /// No program has a negative instance id, and each node uses its own, so that a probe waits for nobody.
     /// </remarks>
-    public static Task ProbeAsync(SqlDatabase database, long node)
+    public Task ProbeAsync(long node)
     {
         var entry = new StoredEntry(1, DateTimeOffset.UnixEpoch, RandomNumberGenerator.GetBytes(ProbeBytes));
         return database.WriteAsync("probe", transaction =>
@@ -101,7 +128,7 @@ internal static class LeaseTable
         });
     }
 
-    public static Task<IReadOnlyList<(long Instance, ProgramId Id)>> ListOwnedAsync(SqlDatabase database, long node) =>
+    public Task<IReadOnlyList<(long Instance, ProgramId Id)>> ListOwnedAsync(long node) =>
         database.QueryAsync(
             $$"""
             SELECT p.instance, t.name, p.name FROM iridium_program p {index iridium_program_owner}
@@ -112,150 +139,133 @@ internal static class LeaseTable
             node
         );
 
-    /// <summary>Lists the nodes that host programs, and those that are still joining.</summary>
-    public static async ValueTask<List<RegisteredNode>> DescribeAsync(SqlTransaction transaction)
-    {
-        List<(long Id, RegisteredNode Node)> hosts = await transaction
-            .QueryAsync(
-                "SELECT id, alias, address, ABS({now} - renewed_at), iridium_version, host_functions FROM iridium_node",
-                row =>
-                    (
-                        row.Long(),
-                        new RegisteredNode(
-                            row.Text(),
-                            row.Text(),
-                            TimeSpan.FromTicks(row.Long()),
-                            false,
-                            null,
-                            row.Text(),
-                            [.. row.Text().Split(' ', StringSplitOptions.RemoveEmptyEntries)]
-                        )
-                    )
-            )
-            .ConfigureAwait(false);
-        IEnumerable<RegisteredNode> others = (await MembershipTable.ReadAsync(transaction).ConfigureAwait(false))
-            .Where(row => !hosts.Exists(host => host.Id == row.Node.Id))
-            .Select(row => new RegisteredNode(
-                row.Node.Alias,
-                row.Node.Address,
-                row.Node.Age,
-                !row.IsAdmitted,
-                row.Problem,
-                null,
-                []
-            ));
-        return [.. hosts.Select(host => host.Node).Concat(others).OrderBy(node => node.Alias, StringComparer.Ordinal)];
-    }
-
-    public static async ValueTask<int> ReleaseAsync(
-        SqlTransaction transaction,
-        long node,
-        DateTimeOffset now,
-        int limit
-    )
-    {
-        List<long> page = await transaction
-            .QueryAsync(
-                "SELECT instance FROM iridium_program WHERE owner = $1 LIMIT $2",
-                row => row.Long(),
-                node,
-                limit
-            )
-            .ConfigureAwait(false);
-        int released = await ReleaseAsync(transaction, node, page, hasCrashed: true, now).ConfigureAwait(false);
-        transaction.Add(
-            "DELETE FROM iridium_node WHERE id = $1 AND NOT EXISTS (SELECT 1 FROM iridium_program WHERE owner = $1)",
-            node
-        );
-        return released;
-    }
-
-    public static async ValueTask<int> ReleaseRevokedAsync(
-        SqlTransaction transaction,
-        long node,
-        DateTimeOffset now,
-        int limit
-    )
-    {
-        List<long> page = await transaction
-            .QueryAsync(
-                """
-                SELECT p.instance FROM iridium_program p {index iridium_program_owner}
-                WHERE p.owner = $1 AND (SELECT o.is_durable FROM iridium_origin o WHERE o.id = p.origin) = 1 LIMIT $2
-                """,
-                row => row.Long(),
-                node,
-                limit
-            )
-            .ConfigureAwait(false);
-        if (page.Count == 0)
-            return 0;
-        // The lock keeps the node from taking a new lease meanwhile, under which it would activate programs again.
-        List<bool> revoked = await transaction
-            .QueryAsync("SELECT is_revoked FROM iridium_node WHERE id = $1 {lock}", row => row.Bool(), node)
-            .ConfigureAwait(false);
-        return revoked is [true] or []
-            ? await ReleaseAsync(transaction, node, page, hasCrashed: false, now).ConfigureAwait(false)
-            : 0;
-    }
-
-    /// <param name="hasCrashed">If not, the programs are passivated, so that none is suspected of a crash.</param>
-    private static async ValueTask<int> ReleaseAsync(
-        SqlTransaction transaction,
-        long node,
-        List<long> page,
-        bool hasCrashed,
-        DateTimeOffset now
-    )
-    {
-        List<LockedProgram> owned = await CatalogTable.LockAsync(transaction, page).ConfigureAwait(false);
-        owned.RemoveAll(program => program.Record.State.Owner != node);
-        foreach (LockedProgram program in owned)
+    /// <summary>
+    /// Releases one page of the programs of a node that has no lease, and fences their activations. They become due at
+    /// <paramref name="now"/>. Unless the node has crashed they are passivated, so that none is suspected of a crash.
+    /// </summary>
+    /// <returns>The number of programs released.</returns>
+    public Task<int> ReleaseAsync(long node, DateTimeOffset now, int limit) =>
+        database.WriteAsync("release", async transaction =>
         {
-            ProgramOrigin origin = program.Record.Origin;
-            CatalogState state = program.Record.State;
-            bool isLost = !origin.IsDurable && state.Status < ProgramStatus.Completed;
-            bool isPassivated = !hasCrashed && state.Status == ProgramStatus.Running;
-            ProgramStatus status =
-                isLost ? ProgramStatus.Lost
-                : isPassivated ? StoredStatus.Passivated
-                : state.Status;
-            transaction.Add(
-                "UPDATE iridium_program SET epoch = epoch + 1, owner = NULL, status = $2, wake_at = $3, "
-                    + "ended_at = $4 WHERE instance = $1",
-                program.Instance,
-                StoredStatus.CodeOf(state with { Status = status }, program.Record.DismissedFailures),
-                origin.IsDurable ? now : (DateTimeOffset?)null,
-                isLost ? now : state.EndedAt
-            );
-            if (isLost)
-                WatchTable.MakeDue(transaction, program.Tenant, program.Record.Id.Name);
-        }
-        return owned.Count;
+            List<long> page = await transaction
+                .QueryAsync(
+                    "SELECT instance FROM iridium_program WHERE owner = $1 LIMIT $2",
+                    row => row.Long(),
+                    node,
+                    limit
+                )
+                .ConfigureAwait(false);
+            if (page.Count == 0)
+                return 0;
+            // The lock keeps the node from taking a new lease meanwhile, under which it would activate programs again.
+            List<OwnerStatus> owner = await transaction
+                .QueryAsync(
+                    "SELECT is_revoked, has_crashed FROM iridium_node WHERE id = $1 {lock}",
+                    ToOwnerStatus,
+                    node
+                )
+                .ConfigureAwait(false);
+            if (owner is [OwnerStatus.HasLease])
+                return 0;
+            List<LockedProgram> owned = await CatalogTable.LockAsync(transaction, page).ConfigureAwait(false);
+            owned.RemoveAll(program => program.Record.State.Owner != node);
+            foreach (LockedProgram program in owned)
+            {
+                CatalogState state = program.Record.State;
+                if (owner is [OwnerStatus.Revoked] && state.Status == ProgramStatus.Running)
+                    state = state with { Status = StoredStatus.Passivated };
+                transaction.Add(
+                    "UPDATE iridium_program SET epoch = epoch + 1, owner = NULL, status = $2, wake_at = $3 "
+                        + "WHERE instance = $1",
+                    program.Instance,
+                    StoredStatus.CodeOf(state, program.Record.DismissedFailures),
+                    now
+                );
+            }
+            return owned.Count;
+        });
+
+    private static OwnerStatus ToOwnerStatus(SqlRow row) =>
+        (IsRevoked: row.Bool(), HasCrashed: row.Bool()) switch
+        {
+            { IsRevoked: false } => OwnerStatus.HasLease,
+            { HasCrashed: false } => OwnerStatus.Revoked,
+            _ => OwnerStatus.Crashed,
+        };
+
+    private static async ValueTask<Reading> LockAsync(SqlTransaction transaction)
+    {
+        transaction.Lock(AdvisoryLock.Members);
+        var table = new Reading(transaction);
+        await transaction.FlushAsync().ConfigureAwait(false);
+        return table;
     }
 
-    private static SqlStatement Register(SqlTransaction transaction, NodeRecord node) =>
+    private static void Register(SqlTransaction transaction, NodeRecord node) =>
         transaction.Add(
             """
-            INSERT INTO iridium_node (id, alias, address, process, renewed_at, iridium_version, host_functions)
-                VALUES ($1, $2, $3, $4, {now}, $5, $6)
-            ON CONFLICT (id) DO UPDATE SET alias = $2, address = $3, process = $4, renewed_at = {now}, is_revoked = 0
+            INSERT INTO iridium_node
+                (id, alias, address, uid, iridium_version, host_functions, registered_at, renewed_at, is_revoked)
+            VALUES ($1, $2, $3, $4, $5, $6, {now}, {now}, 1) ON CONFLICT (id) DO NOTHING
             """,
             node.Id,
             node.Alias,
-            node.Address,
-            node.Process,
+            node.Member.Address,
+            node.Member.Uid,
             Release,
             string.Join(' ', node.HostFunctions)
         );
 
-    /// <summary>Adds the queries of a <see cref="LeaseRenewal"/> to a transaction.</summary>
-    /// <param name="grant">The statement that changes one row if the lease is granted.</param>
-    private sealed class Reading(SqlTransaction transaction, SqlStatement? grant)
+    private static void Renew(SqlTransaction transaction, NodeRecord node)
+    {
+        DeletionLog.ReadLatest(transaction);
+        transaction.Add(
+            """
+            UPDATE iridium_node SET renewed_at = {now}, uid = $2, is_stopping = $3, unreachable = $4, problem = $5
+            WHERE id = $1 AND is_removed = 0
+            """,
+            node.Id,
+            node.Member.Uid,
+            node.IsStopping,
+            string.Join(' ', node.Unreachable),
+            node.Problem
+        );
+    }
+
+    private static SqlStatement Write(SqlTransaction transaction, Verdict verdict)
+    {
+        NodeRecord node = verdict.Node;
+        if (verdict is Verdict.Revoke revocation)
+        {
+            return transaction.Add(
+                "UPDATE iridium_node SET is_revoked = 1, has_crashed = $3 WHERE id = $1 AND renewed_at = $2",
+                node.Id,
+                node.RenewedAt,
+                revocation.HasCrashed
+            );
+        }
+        if (verdict is Verdict.Forget)
+            return transaction.Add(
+                "DELETE FROM iridium_node WHERE id = $1 AND renewed_at = $2",
+                node.Id,
+                node.RenewedAt
+            );
+        Register(transaction, node);
+        return transaction.Add(
+            "UPDATE iridium_node SET is_revoked = 1, is_removed = 1, renewed_at = {now} WHERE id = $1",
+            node.Id
+        );
+    }
+
+    private async Task<NodeReading> WriteAsync(Func<SqlTransaction, ValueTask<Reading>> body) =>
+        (await database.WriteAsync(Operation, body).ConfigureAwait(false)).Result;
+
+    /// <summary>Adds the queries of a <see cref="NodeReading"/> to a transaction.</summary>
+    private sealed class Reading(SqlTransaction transaction)
     {
         /// <summary>
         /// The claim of a dying node can commit after its row has been deleted. An owner without a row therefore counts
-        /// as a node whose lease was revoked long ago. The recursion reads one entry of the index for each owner.
+        /// as a node that has crashed. The recursion reads one entry of the index for each owner.
         /// </summary>
         private const string NodesQuery = """
             WITH RECURSIVE owners (id) AS (
@@ -264,41 +274,65 @@ internal static class LeaseTable
                 SELECT (SELECT MIN(owner) FROM iridium_program {index iridium_program_owner} WHERE owner > owners.id)
                 FROM owners WHERE id IS NOT NULL
             )
-            SELECT id, alias, address, process, renewed_at, is_revoked FROM iridium_node
+            SELECT n.id, alias, address, uid, is_revoked, has_crashed, is_stopping, is_removed,
+                CASE WHEN o.id IS NULL THEN 0 ELSE 1 END, registered_at, renewed_at, unreachable
+            FROM iridium_node n LEFT JOIN owners o ON o.id = n.id
             UNION ALL
-            SELECT id, '', '', '', 0, 1 FROM owners WHERE id IS NOT NULL AND id NOT IN (SELECT id FROM iridium_node)
+            SELECT id, '', '', 0, 1, 1, 0, 0, 1, 0, 0, ''
+            FROM owners WHERE id IS NOT NULL AND id NOT IN (SELECT id FROM iridium_node)
             ORDER BY 1
             """;
 
-        private readonly SqlQuery<NodeRecord> _nodes = transaction.Add(NodesQuery, row => new NodeRecord(
-            row.Long(),
-            row.Text(),
-            row.Text(),
-            row.Text()
-        )
-        {
-            RenewedAt = row.Time(),
-            IsRevoked = row.Bool(),
-        });
+        private readonly SqlQuery<NodeRecord> _nodes = transaction.Add(NodesQuery, ToNode);
 
         private readonly SqlQuery<(long Revision, DateTimeOffset Now)> _store = transaction.Add(
             "SELECT revision, {now} FROM iridium_store",
             row => (row.Long(), row.Time())
         );
 
-        public LeaseRenewal ToRenewal()
+        public NodeReading Result
         {
-            (long revision, DateTimeOffset now) = _store.Rows[0];
-            // A lease from the future was written before the clock was set back, and must expire like one from the
-            // past.
-            List<NodeRecord> nodes = _nodes.Rows.ConvertAll(node =>
-                node with
-                {
-                    Age = (now - node.RenewedAt).Duration(),
-                    HasExited = LocalProcesses.HasExited(node.Process),
-                }
-            );
-            return new LeaseRenewal(grant?.Changes == 1, nodes, now, revision);
+            get
+            {
+                (long revision, DateTimeOffset now) = _store.Rows[0];
+                // A row from the future was written before the clock was set back, and is as old as one from the past.
+                List<NodeRecord> nodes = _nodes.Rows.ConvertAll(node =>
+                    node with
+                    {
+                        Age = (now - node.RenewedAt).Duration(),
+                    }
+                );
+                return new NodeReading(nodes, now, revision);
+            }
         }
+
+        private static NodeRecord ToNode(SqlRow row) =>
+            new(row.Long(), row.Text(), new MemberId(row.Text(), row.Long()))
+            {
+                HasLease = !row.Bool(),
+                HasCrashed = row.Bool(),
+                IsStopping = row.Bool(),
+                IsRemoved = row.Bool(),
+                OwnsPrograms = row.Bool(),
+                RegisteredAt = row.Time(),
+                RenewedAt = row.Time(),
+                Unreachable =
+                [
+                    .. row.Text()
+                        .Split(' ', StringSplitOptions.RemoveEmptyEntries)
+                        .Select(id => long.Parse(id, CultureInfo.InvariantCulture)),
+                ],
+            };
     }
+}
+
+/// <summary>What has become of the node that a program's row names as its owner.</summary>
+internal enum OwnerStatus
+{
+    HasLease,
+
+    /// <summary>It has lost its lease while it was running, so its programs are not to blame.</summary>
+    Revoked,
+
+    Crashed,
 }

@@ -30,7 +30,7 @@ internal sealed class SqlProgramStore : IProgramStore
         _options = options;
         _logger = logger;
         _sweeper = new Sweeper(database, options);
-        Members = new MembershipTable(database);
+        Leases = new LeaseTable(database);
         Jobs = new JobTable(database);
         DeletionJobs = new DeletionJobs(database);
         Batches = new BatchTable(database);
@@ -40,7 +40,7 @@ internal sealed class SqlProgramStore : IProgramStore
 
     public string Description => _database.Location.ToString();
 
-    public MembershipTable Members { get; }
+    public LeaseTable Leases { get; }
 
     public JobTable Jobs { get; }
 
@@ -167,13 +167,6 @@ internal sealed class SqlProgramStore : IProgramStore
     public Task<IReadOnlyList<DeploymentRecord>> ListDeploymentsAsync(string tenant, string? after, int limit) =>
         DeploymentTable.ListAsync(_database, tenant, after, limit);
 
-    public async Task<bool> HasDeploymentsAsync() =>
-        (
-            await _database
-                .QueryAsync("SELECT tenant FROM iridium_deployment LIMIT 1", row => row.Long())
-                .ConfigureAwait(false)
-        ).Count > 0;
-
     public Task<TenantDescription?> FindTenantAsync(string tenant) => TenantTable.FindAsync(_database, tenant);
 
     public Task<IReadOnlyList<TenantDescription>> ListTenantsAsync(string? after, int limit) =>
@@ -219,26 +212,9 @@ internal sealed class SqlProgramStore : IProgramStore
     public Task<IReadOnlyList<string>> ListTenantsWithDueProgramsAsync(DateTimeOffset until) =>
         CatalogQueries.ListDueTenantsAsync(_database, until);
 
-    public Task<LeaseRenewal> ReadLeasesAsync() => LeaseTable.ReadAsync(_database);
+    public Task ProbeAsync(long node) => Leases.ProbeAsync(node);
 
-    public Task<LeaseRenewal> ExtendLeaseAsync(long node, TimeSpan maxAge) =>
-        LeaseTable.ExtendAsync(_database, node, maxAge);
-
-    public Task<LeaseRenewal> RenewLeaseAsync(NodeRecord node, Func<IReadOnlyList<NodeRecord>, bool>? isAllowed) =>
-        LeaseTable.RenewAsync(_database, node, isAllowed);
-
-    public Task<bool> RevokeLeaseAsync(NodeRecord node) => LeaseTable.RevokeAsync(_database, node);
-
-    public Task ProbeAsync(long node) => LeaseTable.ProbeAsync(_database, node);
-
-    public Task<IReadOnlyList<(long Instance, ProgramId Id)>> ListOwnedAsync(long node) =>
-        LeaseTable.ListOwnedAsync(_database, node);
-
-    public Task<int> ReleaseRevokedAsync(long node, DateTimeOffset now, int limit) =>
-        _database.WriteAsync("release", transaction => LeaseTable.ReleaseRevokedAsync(transaction, node, now, limit));
-
-    public Task<int> ReleaseNodeAsync(long node, DateTimeOffset now, int limit) =>
-        _database.WriteAsync("release", transaction => LeaseTable.ReleaseAsync(transaction, node, now, limit));
+    public Task<IReadOnlyList<(long Instance, ProgramId Id)>> ListOwnedAsync(long node) => Leases.ListOwnedAsync(node);
 
     public Task<bool> SweepAsync(DateTimeOffset now) => _sweeper.SweepAsync(now);
 

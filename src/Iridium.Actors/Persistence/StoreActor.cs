@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Data.Common;
 using System.Net.Sockets;
 using Akka.Actor;
@@ -6,7 +7,6 @@ using Iridium.Actors.Cluster;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Persistence.Sql;
 using Iridium.Actors.Protocol;
-using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Persistence;
 
@@ -20,51 +20,43 @@ internal sealed class StoreActor : ReceiveActor, IWithTimers, ILeaseHost
 
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(500);
 
-    private readonly StoreSession _session;
-    private readonly IProgramStore _store;
-    private readonly Membership _membership;
-    private readonly IActorRef _nodeActor;
-    private readonly ClusterClock _clock;
-    private readonly NodeEnvironment _environment;
-    private readonly ILogger _logger;
+    private readonly Parts _parts;
     private readonly LeaseMachine _machine;
+    private readonly IActorRef _nodeTable;
 
-    public StoreActor(
-        StoreSession session,
-        IProgramStore store,
-        LeaseOptions options,
-        Membership membership,
-        IActorRef nodeActor,
-        ClusterClock clock,
-        NodeEnvironment environment
-    )
+    public StoreActor(Parts parts)
     {
-        _session = session;
-        _store = store;
-        _membership = membership;
-        _nodeActor = nodeActor;
-        _clock = clock;
-        _environment = environment;
-        _logger = options.Logger;
-        _machine = new LeaseMachine(options, this);
+        _parts = parts;
+        _machine = new LeaseMachine(parts.Options, this);
+        _nodeTable = Context.ActorOf(Props.Create(() => new NodeTableActor(parts)), "nodes");
         Receive<RunRound>(run => _machine.Request(run.Round, run.Done));
         Receive<Demand>(demand => _machine.Demand(demand.Done));
         Receive<Resume>(resume => Apply(resume, _machine.Resume));
-        Receive<Drain>(drain => Apply(drain, _machine.Drain));
+        Receive<Drain>(drain => Apply(drain, () => _machine.Drain(drain.IsStopping)));
         Receive<CommitFailed>(_ => _machine.OnCommitFailed());
         Receive<Refresh>(_ => _machine.Request(LeaseRound.Refresh));
         Receive<ClusterView>(_ => _machine.Request(LeaseRound.Refresh));
         Receive<Tick>(_ => _machine.OnTick());
-        Receive<Opened>(opened => _machine.OnOpened(opened.StoreId, opened.HasDeployments));
+        Receive<Opened>(opened => _machine.OnOpened(opened.StoreId));
         Receive<ActivationsDropped>(_ => _machine.OnDropped());
         Receive<Rewound>(_ => OnRewound());
-        Receive<DeploymentsFound>(found => _machine.OnDeploymentsFound(found.HasDeployments));
-        Receive<LeaseRenewal>(_machine.OnLeases);
-        Receive<Revoked>(revoked => _machine.OnRevoked(revoked.IsRevoked));
-        Receive<Released>(released => _machine.OnReleased(released.Programs));
+        Receive<NodeReading>(_machine.OnTableRead);
+        Receive<Returned>(_ => _machine.OnReturned());
         Receive<Probed>(probed => _machine.OnProbed(probed.Failure));
         Receive<Status.Failure>(failure => OnFailed(Unwrap(failure.Cause)));
     }
+
+    /// <summary>What performs the effects of this actor and its child.</summary>
+    /// <param name="NodeActor">Receives <see cref="DropActivations"/>.</param>
+    public sealed record Parts(
+        StoreSession Session,
+        IProgramStore Store,
+        LeaseOptions Options,
+        Membership Membership,
+        IClusterNetwork Network,
+        IActorRef NodeActor,
+        ClusterClock Clock
+    );
 
     /// <summary>A message from the <see cref="StoreSession"/>, whose caller waits.</summary>
     public abstract record Command
@@ -78,7 +70,7 @@ internal sealed class StoreActor : ReceiveActor, IWithTimers, ILeaseHost
 
     public sealed record Resume : Command;
 
-    public sealed record Drain : Command;
+    public sealed record Drain(bool IsStopping) : Command;
 
     public sealed record CommitFailed;
 
@@ -86,27 +78,27 @@ internal sealed class StoreActor : ReceiveActor, IWithTimers, ILeaseHost
 
     private sealed record Tick;
 
-    private sealed record Opened(string StoreId, bool HasDeployments);
+    private sealed record Opened(string StoreId);
 
     private sealed record Rewound;
 
-    private sealed record DeploymentsFound(bool HasDeployments);
-
-    private sealed record Revoked(bool IsRevoked);
-
-    private sealed record Released(int Programs);
+    private sealed record Returned;
 
     private sealed record Probed(string? Failure);
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    TimeSpan ILeaseHost.Now => _environment.Elapsed;
+    TimeSpan ILeaseHost.Now => _parts.Clock.Environment.Elapsed;
 
-    ClusterView ILeaseHost.View => _membership.View;
+    ClusterView ILeaseHost.View => _parts.Membership.View;
 
-    bool ILeaseHost.HasGoneBack => _store.HasGoneBack;
+    string? ILeaseHost.JoinProblem => _parts.Membership.JoinProblem;
 
-    private long NodeId => _membership.View.Self.Profile.Id;
+    bool ILeaseHost.HasGoneBack => _parts.Store.HasGoneBack;
+
+    private LeaseTable Leases => _parts.Store.Leases;
+
+    private long NodeId => _parts.Membership.View.Self.Profile.Id;
 
     protected override void PreStart()
     {
@@ -115,7 +107,15 @@ internal sealed class StoreActor : ReceiveActor, IWithTimers, ILeaseHost
         Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TickInterval);
     }
 
-    protected override void PostStop() => _session.NoteActorStopped();
+    protected override void PostStop() => _parts.Session.NoteActorStopped();
+
+    /// <remarks>A restart would forget the child's observations, so it resumes as the guardian's children do.</remarks>
+    protected override SupervisorStrategy SupervisorStrategy() =>
+        new OneForOneStrategy(failure =>
+        {
+            _parts.Options.Logger.OperationFailed(failure, "Watching the other nodes");
+            return Directive.Resume;
+        });
 
     private static void Apply(Command command, Action input)
     {
@@ -127,7 +127,7 @@ internal sealed class StoreActor : ReceiveActor, IWithTimers, ILeaseHost
 
     private void OnRewound()
     {
-        _logger.StoreWentBack(_store.Description);
+        _parts.Options.Logger.StoreWentBack(_parts.Store.Description);
         StoreMetrics.Rewinds.Add(1);
         _machine.OnRewound();
     }
@@ -143,51 +143,35 @@ internal sealed class StoreActor : ReceiveActor, IWithTimers, ILeaseHost
         _machine.OnFailed(failure.Message, isOutage);
     }
 
-    void ILeaseHost.Open()
-    {
-        OpenAsync(_store).PipeTo(Self);
+    void ILeaseHost.Open() => _parts.Store.OpenAsync().PipeTo(Self, success: id => new Opened(id));
 
-        static async Task<Opened> OpenAsync(IProgramStore store)
+    void ILeaseHost.AcceptRewind() => _parts.Store.AcceptRewindAsync().PipeTo(Self, success: () => new Rewound());
+
+    void ILeaseHost.ReadTable() => Leases.ReadAsync().PipeTo(Self);
+
+    void ILeaseHost.Renew(NodeRecord self, bool registers) => Leases.RenewAsync(self, registers).PipeTo(Self);
+
+    void ILeaseHost.Acquire(NodeRecord self, Func<IReadOnlyList<NodeRecord>, bool> isAllowed) =>
+        Leases.AcquireAsync(self, isAllowed).PipeTo(Self);
+
+    void ILeaseHost.Return()
+    {
+        ReturnAsync(Leases, NodeId, _parts.Clock).PipeTo(Self, success: () => new Returned());
+
+        static async Task ReturnAsync(LeaseTable leases, long node, ClusterClock clock)
         {
-            string id = await store.OpenAsync().ConfigureAwait(false);
-            return new Opened(id, await store.HasDeploymentsAsync().ConfigureAwait(false));
+            await leases.ReturnAsync(node).ConfigureAwait(false);
+            while (await leases.ReleaseAsync(node, clock.Now, ReleasePage).ConfigureAwait(false) > 0)
+                continue;
         }
     }
 
-    void ILeaseHost.AcceptRewind() => _store.AcceptRewindAsync().PipeTo(Self, success: () => new Rewound());
-
-    void ILeaseHost.FindDeployments() =>
-        _store.HasDeploymentsAsync().PipeTo(Self, success: found => new DeploymentsFound(found));
-
-    void ILeaseHost.ReadLeases() => _store.ReadLeasesAsync().PipeTo(Self);
-
-    void ILeaseHost.Extend(TimeSpan maxAge) => _store.ExtendLeaseAsync(NodeId, maxAge).PipeTo(Self);
-
-    void ILeaseHost.Register(RivalCheck? check) =>
-        _store
-            .RenewLeaseAsync(
-                NodeRecord.Of(_membership.View.Self),
-                check is null ? null : nodes => check.FindRival(nodes, _environment.Elapsed) is null
-            )
-            .PipeTo(Self);
-
-    /// <remarks>
-    /// A renewal that is stuck in the store has locked its node's row, which is not an outage for this node.
-    /// </remarks>
-    void ILeaseHost.Revoke(NodeRecord node) =>
-        _store
-            .RevokeLeaseAsync(node)
-            .PipeTo(Self, success: isRevoked => new Revoked(isRevoked), failure: _ => new Revoked(false));
-
-    void ILeaseHost.ReleasePrograms() =>
-        _store.ReleaseNodeAsync(NodeId, _clock.Now, ReleasePage).PipeTo(Self, success: count => new Released(count));
-
     void ILeaseHost.Probe() =>
-        _store
-            .ProbeAsync(NodeId)
+        _parts
+            .Store.ProbeAsync(NodeId)
             .PipeTo(Self, success: () => new Probed(null), failure: cause => new Probed(Unwrap(cause).Message));
 
-    void ILeaseHost.Drop(Forfeiture programs) => _nodeActor.Tell(new DropActivations(programs));
+    void ILeaseHost.Drop() => _parts.NodeActor.Tell(new DropActivations());
 
     void ILeaseHost.ScheduleRefresh(TimeSpan delay)
     {
@@ -197,24 +181,28 @@ internal sealed class StoreActor : ReceiveActor, IWithTimers, ILeaseHost
     }
 
     void ILeaseHost.SynchronizeClock(DateTimeOffset databaseTime, TimeSpan roundTrip) =>
-        _clock.Synchronize(databaseTime, roundTrip);
+        _parts.Clock.Synchronize(databaseTime, roundTrip);
 
-    void ILeaseHost.Advertise(Func<NodeProfile, NodeProfile> change) => _membership.UpdateProfile(change);
+    void ILeaseHost.Observe(IReadOnlyList<NodeRecord> table, TimeSpan elapsed) =>
+        _nodeTable.Tell(new NodeTableActor.TableRead(table, elapsed));
 
-    void ILeaseHost.Publish(StoreStatus status)
+    void ILeaseHost.Advertise(Func<NodeProfile, NodeProfile> change) => _parts.Membership.UpdateProfile(change);
+
+    void ILeaseHost.Publish(StoreStatus status, ImmutableHashSet<long> leases)
     {
-        StoreStatus before = _session.Publish(status);
+        StoreStatus before = _parts.Session.Publish(status);
+        _parts.Membership.SetLeases(leases);
         if (before.Lease != status.Lease)
             Context.System.EventStream.Publish(new LeaseChanged(status.Lease));
     }
 
     void ILeaseHost.Report(string? problem)
     {
-        if (_session.IsClosed)
+        if (_parts.Session.IsClosed)
             return;
-        _membership.SetStoreProblem(problem);
+        _parts.Membership.SetStoreProblem(problem);
         if (problem is not null)
-            _logger.StoreProblem(problem);
+            _parts.Options.Logger.StoreProblem(problem);
     }
 
     void ILeaseHost.Complete(object waiter, bool hasSucceeded) =>

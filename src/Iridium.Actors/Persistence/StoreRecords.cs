@@ -68,11 +68,7 @@ internal sealed record ProgramOrigin(
     BlobHash Image,
     ProgramKind Kind,
     DateTimeOffset CreatedAt
-)
-{
-    /// <summary>Always true; see <see cref="ObsoletePrograms"/>. Only <see cref="LeaseTable"/> reads it.</summary>
-    public bool IsDurable { get; } = true;
-}
+);
 
 /// <summary>The part of a catalog row that activations write.</summary>
 internal sealed record CatalogState
@@ -83,7 +79,7 @@ internal sealed record CatalogState
     /// </summary>
     public ProgramStatus Status { get; init; }
 
-    /// <summary>The <see cref="NodeRecord.Id"/> of the node that has the program in memory.</summary>
+    /// <summary>The <see cref="Cluster.NodeRecord.Id"/> of the node that has the program in memory.</summary>
     public long? Owner { get; init; }
 
     /// <summary>When the scheduler must activate the program. Set only without an owner.</summary>
@@ -337,43 +333,6 @@ internal sealed record WatchRecord(string Key, ProgramId Watched, string Target,
 /// <summary>A watch whose program has ended.</summary>
 /// <param name="Small">The watch; null if its arguments are so large that it must be read alone.</param>
 internal sealed record DueWatch(string Key, WatchRecord? Small);
-
-/// <summary>A process that uses the store.</summary>
-/// <param name="Id">Random, and new for each process.</param>
-/// <param name="Address">Its Akka.NET address.</param>
-/// <param name="Process">Identifies its machine and operating system process.</param>
-internal sealed record NodeRecord(long Id, string Alias, string Address, string Process)
-{
-    /// <summary>How long ago it renewed its lease, by the database's clock.</summary>
-    public TimeSpan Age { get; init; }
-
-    /// <summary>When it renewed its lease, by the database's clock.</summary>
-    public DateTimeOffset RenewedAt { get; init; }
-
-    /// <summary>Whether its process was known to have ended when the row was read.</summary>
-    public bool HasExited { get; init; }
-
-    /// <summary>Whether another member has ended its lease, in order to take its durable programs.</summary>
-    public bool IsRevoked { get; init; }
-
-    /// <summary>
-    /// The qualified names of its host functions. They are written for operators, and not read back by a renewal.
-    /// </summary>
-    public IReadOnlyList<string> HostFunctions { get; init; } = [];
-
-    public static NodeRecord Of(Cluster.Peer self) =>
-        new(self.Profile.Id, self.Profile.Alias, self.Address.ToString(), LocalProcesses.Current)
-        {
-            HostFunctions = self.Profile.HostFunctions,
-        };
-}
-
-/// <summary>The result of renewing a node's lease.</summary>
-/// <param name="IsGranted">Whether the lease was taken or renewed.</param>
-/// <param name="Nodes">All registered nodes, including expired ones.</param>
-/// <param name="Now">The database's clock.</param>
-/// <param name="Revision">Changes whenever a tenant's limits or suspension or any deployment changes.</param>
-internal sealed record LeaseRenewal(bool IsGranted, IReadOnlyList<NodeRecord> Nodes, DateTimeOffset Now, long Revision);
 
 /// <summary>A passivated program whose time has come.</summary>
 internal readonly record struct DueProgram(ProgramId Id, long Instance, DateTimeOffset WakeAt);

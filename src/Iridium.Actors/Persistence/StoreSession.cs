@@ -42,12 +42,15 @@ internal sealed class StoreSession(
     public IProgramStore? Store => _status.IsUsable ? store : null;
 
     /// <summary>
-    /// The <see cref="Store"/>, unless another node should be asked because this one is cut off from it.
+    /// The <see cref="Store"/>, unless the node is cut off from it, so that a read could hang.
     /// </summary>
     public IProgramStore? ReachableStore => IsCutOff ? null : Store;
 
-    /// <inheritdoc cref="StoreStatus.HasLease"/>
-    public bool HasLease => _status.HasLease;
+    /// <summary>
+    /// Whether the node holds its lease at this moment. It reads the clock, because a process that wakes from a pause
+    /// can get a request before its actor has noticed the expiry.
+    /// </summary>
+    public bool HasLease => _status is { HasLease: true } status && environment.Elapsed <= status.ExpiresAt;
 
     /// <inheritdoc cref="StoreStatus.IsCutOff"/>
     public bool IsCutOff => _status.IsCutOff;
@@ -61,7 +64,7 @@ internal sealed class StoreSession(
     /// <inheritdoc cref="StoreStatus.IsProblemLasting"/>
     public bool IsProblemLasting => _status.IsProblemLasting;
 
-    /// <inheritdoc cref="LeaseRenewal.Revision"/>
+    /// <inheritdoc cref="NodeReading.Revision"/>
     public long Revision => _status.Revision;
 
     /// <inheritdoc cref="IProgramStore.Generation"/>
@@ -69,17 +72,12 @@ internal sealed class StoreSession(
 
     /// <summary>Starts the actor as a child of the guardian. Nothing may use the session before.</summary>
     /// <param name="nodeActor">Receives <see cref="DropActivations"/>.</param>
-    public void Start(IActorRefFactory guardian, IActorRef nodeActor, ClusterClock clock)
+    public void Start(IActorRefFactory guardian, IClusterNetwork network, IActorRef nodeActor, ClusterClock clock)
     {
-        if (store is not { } configured)
+        if (store is null)
             return;
-        LeaseOptions lease = options;
-        Membership members = membership;
-        NodeEnvironment outside = environment;
-        _actor = guardian.ActorOf(
-            Props.Create(() => new StoreActor(this, configured, lease, members, nodeActor, clock, outside)),
-            "store"
-        );
+        var parts = new StoreActor.Parts(this, store, options, membership, network, nodeActor, clock);
+        _actor = guardian.ActorOf(Props.Create(() => new StoreActor(parts)), "store");
     }
 
     /// <exception cref="StoreUnavailableException">
@@ -90,6 +88,30 @@ internal sealed class StoreSession(
         if (Store is null && !IsProblemLasting)
             await RefreshAsync().ConfigureAwait(false);
         return Store ?? throw new StoreUnavailableException(Problem ?? "The store is not open.");
+    }
+
+    /// <summary>
+    /// Reads something for a client. A node that is cut off gives up early, so that the client can try another node
+    /// instead of waiting for the store's timeout.
+    /// </summary>
+    /// <exception cref="StoreUnavailableException">The node cannot read the store.</exception>
+    public async Task<T> ReadAsync<T>(Func<IProgramStore, Task<T>> read, CancellationToken cancellationToken)
+    {
+        Task<T> reading = read(await GetAsync().ConfigureAwait(false));
+        while (true)
+        {
+            try
+            {
+                return await reading
+                    .WaitAsync(RetryInterval, environment.Time, cancellationToken)
+                    .ConfigureAwait(false);
+            }
+            catch (TimeoutException) when (reading.Exception?.InnerException is not TimeoutException)
+            {
+                if (_status is { Lease: LeaseStatus.Expired, Problem: { } problem })
+                    throw new StoreUnavailableException(problem);
+            }
+        }
     }
 
     /// <summary>Waits for <see cref="RetryInterval"/>.</summary>
@@ -107,8 +129,7 @@ internal sealed class StoreSession(
     public Task<bool> PeekAsync() => SendAsync(new StoreActor.RunRound(LeaseRound.Peek));
 
     /// <summary>
-    /// Gives up the lease until <see cref="ResumeAsync"/>. Programs that the node still owns are recovered elsewhere,
-    /// or lost.
+    /// Gives up the lease until <see cref="ResumeAsync"/>. Programs that the node still owns are recovered elsewhere.
     /// </summary>
     public Task SuspendAsync() => SendAsync(new StoreActor.RunRound(LeaseRound.Return));
 
@@ -116,19 +137,10 @@ internal sealed class StoreSession(
     public Task ResumeAsync() => SendAsync(new StoreActor.Resume());
 
     /// <inheritdoc cref="LeaseMachine.Drain"/>
-    public Task DrainAsync() => SendAsync(new StoreActor.Drain());
+    public Task DrainAsync(bool isStopping = false) => SendAsync(new StoreActor.Drain(isStopping));
 
     /// <inheritdoc cref="LeaseMachine.OnCommitFailed"/>
     public void NoteFailedCommit() => _actor?.Tell(new StoreActor.CommitFailed(), ActorRefs.NoSender);
-
-    /// <summary>Returns whether a node that the catalog names, and that is not a member, has ended.</summary>
-    public async ValueTask<bool> IsDeadAsync(long node)
-    {
-        if (membership.View.Removed.Contains(node) || IsDead(node) == true)
-            return true;
-        await RefreshAsync().ConfigureAwait(false);
-        return Problem is null && IsDead(node) != false;
-    }
 
     /// <summary>
     /// Closes the store when the node stops. Refreshes that are still in flight then fail, which is not reported.
@@ -145,12 +157,6 @@ internal sealed class StoreSession(
 
     /// <summary>Ends all waits, now and later. Only the actor calls this.</summary>
     public void NoteActorStopped() => _actorStopped.Cancel();
-
-    /// <returns>Null if the node is not registered.</returns>
-    private bool? IsDead(long node) =>
-        _status.Nodes.FirstOrDefault(known => known.Id == node) is { } record
-            ? LeasePolicy.IsDead(record, membership.View)
-            : null;
 
     private async Task<bool> SendAsync(StoreActor.Command command)
     {

@@ -1,18 +1,49 @@
+using Iridium.Actors.Cluster;
+
 namespace Iridium.Actors.Persistence;
+
+/// <remarks>
+/// <code>
+/// None --granted--> Held --not renewed in time--> Expired --revoked, or the store has gone back--> Lost
+///                     ^-----------------granted-------+----------------------------------------------+
+/// </code>
+/// </remarks>
+internal enum LeaseStatus
+{
+    /// <summary>The node has not taken the lease, has returned it, or was denied it by another cluster.</summary>
+    None,
+
+    /// <summary>The node may activate programs.</summary>
+    Held,
+
+    /// <summary>
+    /// The node has not renewed the lease in time. It activates nothing and answers no query, but keeps its
+    /// activations, because the store may be unavailable to all nodes.
+    /// </summary>
+    Expired,
+
+    /// <summary>
+    /// Other nodes take the programs. The node must drop its activations before it takes a new lease.
+    /// </summary>
+    Lost,
+}
 
 /// <summary>What a node knows about its store at one moment. The <see cref="LeaseMachine"/> publishes it.</summary>
 internal sealed record StoreStatus
 {
-    /// <summary>Whether the store is open, and is the cluster's.</summary>
+    /// <summary>Whether the store is open, and is not known to differ from the cluster's.</summary>
     public bool IsUsable { get; init; }
 
     public LeaseStatus Lease { get; init; }
+
+    /// <summary>When the lease expires unless it is renewed, on the node's monotonic clock.</summary>
+    public TimeSpan ExpiresAt { get; init; }
 
     /// <summary>Whether the node may activate programs.</summary>
     public bool HasLease => Lease == LeaseStatus.Held;
 
     /// <summary>Whether the node had a lease, and has failed to renew it.</summary>
-    public bool IsCutOff => Lease is LeaseStatus.Expired or LeaseStatus.Forfeited;
+    public bool IsCutOff => Lease is LeaseStatus.Expired or LeaseStatus.Lost;
 
     /// <summary>Whether a node without a cluster wants the lease.</summary>
     public bool IsDemanded { get; init; }
@@ -31,10 +62,10 @@ internal sealed record StoreStatus
     /// <summary>Why commits fail although the store answers; null if they are not known to.</summary>
     public string? WriteProblem { get; init; }
 
-    /// <summary>The registered nodes, as of the latest renewal. Their ages do not include an outage.</summary>
+    /// <summary>The table of nodes, as it was last read.</summary>
     public IReadOnlyList<NodeRecord> Nodes { get; init; } = [];
 
-    /// <inheritdoc cref="LeaseRenewal.Revision"/>
+    /// <inheritdoc cref="NodeReading.Revision"/>
     public long Revision { get; init; }
 }
 
@@ -42,9 +73,9 @@ internal sealed record StoreStatus
 internal sealed record LeaseChanged(LeaseStatus Status);
 
 /// <summary>
-/// Has the NodeActor end the activations of programs that the node has forfeited, without a commit. The reply is
-/// <see cref="ActivationsDropped"/>.
+/// Has the NodeActor end the activations of all named programs without a commit, because the node has lost its lease.
+/// The reply is <see cref="ActivationsDropped"/>.
 /// </summary>
-internal sealed record DropActivations(Forfeiture Programs);
+internal sealed record DropActivations;
 
 internal sealed record ActivationsDropped;

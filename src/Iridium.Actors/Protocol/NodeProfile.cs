@@ -10,20 +10,17 @@ internal sealed record NodeProfile(long Id, string Alias, ImmutableArray<string>
     /// <summary>Increases with each change, so that a delayed Hello cannot undo a later one.</summary>
     public int Revision { get; init; }
 
+    /// <summary>Whether it is configured with a store.</summary>
+    public bool HasStore { get; init; }
+
     /// <summary>The id of its store; null if it has none or has not opened it yet.</summary>
     public string? StoreId { get; init; }
 
-    /// <summary>Whether that store has, or has had, a deployment.</summary>
-    public bool StoreHasDeployments { get; init; }
-
-    /// <summary>Whether it has found that its store is not the cluster's.</summary>
-    public bool IsStoreRejected { get; init; }
+    /// <summary>The id of the store with which its cluster was founded; null until it knows.</summary>
+    public string? ClusterStoreId { get; init; }
 
     /// <summary>Whether it holds a lease on that store and is not draining.</summary>
     public bool AcceptsNamedPrograms { get; init; }
 
-    /// <summary>
-    /// The ids of the nodes whose leases are revoked. They cannot read that from the store themselves.
-    /// </summary>
-    public ImmutableArray<long> RevokedNodes { get; init; } = [];
+    public bool HasClusterStore => StoreId is not null && StoreId == ClusterStoreId;
 }

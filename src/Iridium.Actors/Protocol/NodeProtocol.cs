@@ -54,32 +54,5 @@ internal sealed record RecentActivity(NodeActivity Activity) : IResponse;
 /// <summary>Passivates the node's durable programs and stops it from activating named programs.</summary>
 internal sealed record Drain : INodeRequest;
 
-/// <summary>
-/// Asks a NodeActor for a program's VmActor. The reply, possibly from another node, is <see cref="Activated"/> or
-/// <see cref="NotActivated"/>.
-/// </summary>
-/// <param name="Creation">Null if the program must not be created.</param>
-/// <param name="Hops">How often the request was redirected.</param>
-/// <param name="ReleasedBy">
-/// The id of a node that has confirmed that it does not run the program, although the catalog may name it.
-/// </param>
-internal sealed record Activate(ProgramId Program, Creation? Creation, int Hops = 0, long ReleasedBy = 0)
-    : IIridiumMessage
-{
-    /// <summary>The <see cref="Request.LatestDeletion"/> of the request that may create the program.</summary>
-    public long LatestDeletion { get; init; }
-}
-
-/// <summary>The sender is the program's VmActor.</summary>
-internal sealed record Activated : IIridiumMessage;
-
-/// <param name="Response">
-/// A <see cref="Failed"/>, <see cref="Busy"/> or <see cref="Outdated"/>, for the requests that wait.
-/// </param>
-/// <param name="Creation">
-/// That of the request which has failed. It can be an earlier one than the request that the entity waits for.
-/// </param>
-internal sealed record NotActivated(IResponse Response, Creation? Creation = null) : IIridiumMessage;
-
 /// <summary>A VmActor tells those who address it directly that it no longer runs the program.</summary>
 internal sealed record Deactivated(ProgramId Program) : IIridiumMessage;

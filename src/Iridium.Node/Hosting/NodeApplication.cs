@@ -21,6 +21,9 @@ internal static class NodeApplication
 {
     private const string ClusterEndpoint = "the cluster's endpoint";
 
+    /// <summary>Nodes that start together compete for the default port, but not for long.</summary>
+    private const int MaxBindAttempts = 5;
+
     /// <summary>How long a graceful shutdown may take. It usually takes a second or two.</summary>
     public static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(10);
 
@@ -51,16 +54,17 @@ internal static class NodeApplication
 
     private static IHost Start(NodeSettings options, Config file, NodeResources resources)
     {
-        int port = PortCheck.FreePort(options.Server, ClusterEndpoint);
-        try
+        for (int attempt = 1; ; attempt++)
         {
-            return Start(options, file, resources, port);
-        }
-        catch (Exception taken)
-            when (port != 0 && IsTaken(taken) && PortCheck.FreePort(options.Server, ClusterEndpoint) == 0)
-        {
-            // Another process took the port after the check.
-            return Start(options, file, resources, port: 0);
+            int port = PortCheck.FreePort(options.Server, ClusterEndpoint);
+            try
+            {
+                return Start(options, file, resources, port);
+            }
+            catch (Exception taken) when (IsTaken(taken) && attempt < MaxBindAttempts)
+            {
+                // Another process took the port after the check, if only for its own check.
+            }
         }
     }
 
@@ -96,6 +100,7 @@ internal static class NodeApplication
                 .WithRemoting()
                 .WithClustering()
                 .WithIridium()
+                .WithStoreDowning()
                 .WithActors((system, _, resolver) => system.ActorOf(resolver.Props<MemberFileActor>(), "member-file"));
             if (config.GetBoolean("iridium.cluster.fast-failover"))
                 akka.WithFastFailover();

@@ -97,7 +97,7 @@ internal static class NodeLog
 
     /// <summary>
     /// Filters harmless entries: the endpoint writer's duplicate of a remoting error, a shutdown during startup, and,
-    /// on a busy machine, late heartbeats and retried shard allocations.
+    /// on a busy machine, late heartbeats.
     /// </summary>
     private static bool IsNoise(LogEvent entry) =>
         SourceOf(entry).Contains("reliableEndpointWriter", StringComparison.Ordinal)
@@ -108,7 +108,6 @@ internal static class NodeLog
         "Cluster node must not be terminated",
         "sending of heartbeat was delayed",
         "heartbeat interval is growing too large",
-        "unable to update a distributed state within 'updating-state-timeout'",
     ];
 
     /// <summary>

@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Reflection;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Actor;
@@ -32,7 +33,9 @@ internal sealed class DoctorCommand(
 
     private static readonly TimeSpan ExpiryWarning = TimeSpan.FromDays(30);
 
-    private static readonly string Release = typeof(DoctorCommand).Assembly.GetName().Version!.ToString(3);
+    private static readonly string Release = typeof(DoctorCommand)
+        .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!
+        .InformationalVersion;
 
     private NodeCertificate? _certificate;
     private int _problems;
@@ -313,8 +316,6 @@ internal sealed class DoctorCommand(
         {
             if (node.IsJoining)
                 Fail(node.Alias, $"has not joined. {node.Problem}");
-            if (node.Release is null)
-                continue;
             if (node.Release != Release)
                 Write("warning", node.Alias, $"runs version {node.Release}, and this tool is version {Release}");
             if (functions.Except(node.HostFunctions).ToArray() is { Length: > 0 } missing)

@@ -34,7 +34,7 @@ public enum ExitCode
     /// <summary>No Iridium node replied at the HTTP endpoint's address.</summary>
     NotReached = 7,
 
-    /// <summary>The cluster removed this node after an operator or the split-brain resolver downed it.</summary>
+    /// <summary>The cluster removed this node because an operator downed it, or it could not be reached.</summary>
     Removed = 8,
 
     /// <summary>An internal error. Standard error has the details for a bug report.</summary>

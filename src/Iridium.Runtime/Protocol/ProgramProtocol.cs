@@ -55,6 +55,20 @@ internal sealed record Request(ProgramId Program, IRequest Body) : IIridiumMessa
     public Creation? Creation { get; init; }
 
     /// <summary>
+    /// For a request to a node or to one of its scripts: the id of that node; otherwise 0. A node that restarts at the
+    /// same address gets messages for its predecessor until that has been removed.
+    /// </summary>
+    public long NodeId { get; init; }
+
+    /// <summary>How often NodeActors have passed this transmission on.</summary>
+    public int Hops { get; init; }
+
+    /// <summary>
+    /// The id of a node that has passed it on although the catalog names that node as the program's owner; otherwise 0.
+    /// </summary>
+    public long ReleasedBy { get; init; }
+
+    /// <summary>
     /// Returns the key under which the store may have this request's result; null if it cannot have one.
     /// </summary>
     /// <param name="mayBeRepeated">Whether the program may have accepted the request before.</param>

@@ -17,13 +17,13 @@ public sealed class DeadProcessRuleTests
         bool isLocalDowned
     )
     {
-        Assert.Equal(isRemoteDowned, DeadProcessRule.CanDown(PortStatus.Refused, members, alive));
-        Assert.Equal(isLocalDowned, DeadProcessRule.CanDown(PortStatus.RefusedLocally, members, alive));
+        Assert.Equal(isRemoteDowned, DeadProcessRule.IsDead(PortStatus.Refused, members, alive));
+        Assert.Equal(isLocalDowned, DeadProcessRule.IsDead(PortStatus.RefusedLocally, members, alive));
     }
 
     [Theory]
     [InlineData(PortStatus.Unknown)]
     [InlineData(PortStatus.Open)]
     internal void Silence_and_an_open_port_prove_nothing(PortStatus status) =>
-        Assert.False(DeadProcessRule.CanDown(status, members: 5, alive: 4));
+        Assert.False(DeadProcessRule.IsDead(status, members: 5, alive: 4));
 }

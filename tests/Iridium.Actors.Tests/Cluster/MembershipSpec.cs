@@ -17,7 +17,7 @@ public sealed class MembershipSpec
         Assert.Equal(["one", "two"], two.View.Nodes.Select(node => node.Profile.Alias));
         Assert.Equal(["host.two"], one.View.Find("two")!.Profile.HostFunctions.ToArray());
         Assert.Equal(Membership.GuardianAt(two.Address), one.View.Find("two")!.Guardian.Path);
-        Assert.True(one.View is { IsMember: true, IsComplete: true, MemberAddresses.Count: 2 });
+        Assert.True(one.View is { IsMember: true, IsComplete: true, Members.Length: 2 });
         Assert.Equal(["one", "two"], (await one.Membership.GetMembersAsync()).Select(member => member.Alias).Order());
 
         await two.System.ThrottleAsync(one.System, Blackhole.Instance);
@@ -30,7 +30,6 @@ public sealed class MembershipSpec
         await CoordinatedShutdown.Get(two.System).Run(CoordinatedShutdown.ClusterLeavingReason.Instance);
         MemberChanged removal = await one.NextEventAsync<MemberChanged>(changed => changed.Status == "Removed");
         Assert.Equal((MemberChange.Left, "two"), (removal.Change, removal.Alias));
-        Assert.Equal([two.View.Self.Profile.Id], one.View.Removed);
         Assert.Equal(["one"], one.View.Nodes.Select(node => node.Profile.Alias));
     }
 

@@ -1,19 +1,123 @@
-using System.Threading.Channels;
-using Akka.Cluster;
-using Akka.Coordination;
 using Akka.Remote.Transport;
+using Iridium.Actors.Tests.Programs;
 
 namespace Iridium.Actors.Tests;
 
-/// <summary>What the two sides of a partition conclude about each other.</summary>
+/// <summary>Broken links and lost nodes, with the store deciding, on Akka.Cluster over real sockets.</summary>
 [Collection(nameof(ClusterSpec))]
-[Trait("Category", "Long")]
-public sealed class PartitionSpec
+public sealed class PartitionSpec : IAsyncLifetime
 {
     private const string Faults = """akka.remote.dot-netty.tcp.applied-adapters = ["trttl"]""";
 
-    /// <summary>Otherwise its lease could be revoked, which hands its programs over as if it were alive.</summary>
+    private static readonly TimeSpan Never = TimeSpan.FromHours(1);
+
+    private readonly TestStore _store = new();
+    private readonly List<TestNode> _nodes = [];
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        await Task.WhenAll(_nodes.Where(IsRunning).Select(node => node.CrashAsync()));
+        foreach (TestNode node in _nodes)
+            await node.DisposeAsync();
+        _store.Dispose();
+    }
+
+    /// <summary>Row 35 of the reliability table.</summary>
     [Fact]
+    public async Task One_broken_link_costs_its_younger_end_and_its_programs_continue()
+    {
+        TestNode[] nodes = await FormAsync(3, options => options.BrokenLinkTimeout = TimeSpan.FromSeconds(1));
+        IProgramHandle counter = await StartCounterAsync(nodes[0], on: "node2");
+
+        await SetLinksAsync(nodes[1], [nodes[0]], Blackhole.Instance);
+
+        await nodes[1].System.WhenTerminated.WaitAsync(TestNode.Patience);
+        Assert.Equal(2, await counter.Call<int>("add", 1));
+        await TestNode.Until(() => new[] { nodes[0], nodes[2] }.All(node => CountMembers(node) == 2));
+        Assert.Equal(1, _store.Count("iridium_node WHERE is_removed = 1"));
+    }
+
+    /// <summary>Row 36. Nothing removes the lost member here, so nothing can have waited for that.</summary>
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task While_a_lost_member_blocks_gossip_programs_move_a_joiner_hosts_and_a_node_stops()
+    {
+        TestNode[] nodes = await FormAsync(3, options => options.UnreachableTimeout = Never);
+        IProgramHandle counter = await StartCounterAsync(nodes[0], on: "node3");
+
+        // Its port stays open, as a lost machine's seems to.
+        await SetLinksAsync(nodes[2], nodes[..2], Blackhole.Instance);
+        await nodes[2].Services.Session.CloseAsync();
+
+        Assert.Equal(2, await counter.Call<int>("add", 1));
+        TestNode joiner = await StartAsync(options => options.UnreachableTimeout = Never);
+        await joiner.Cluster.WaitUntilReadyAsync().WaitAsync(TestNode.Patience);
+        await TestNode.Until(() => nodes[0].Services.Membership.View.Hosts.Count() == 3);
+        await counter.MoveAsync("node4");
+        await joiner.DisposeAsync();
+        Assert.Equal(3, await counter.Call<int>("add", 1));
+        Assert.Contains(ClusterOf(nodes[0]).State.Members, member => member.Address == ClusterOf(nodes[2]).SelfAddress);
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task Without_the_store_a_majority_waits_and_a_minority_stops()
+    {
+        TestNode[] nodes = await FormAsync(3, options =>
+            (options.IsolationTimeout, options.UnreachableTimeout) = (TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(3))
+        );
+        TestNode[] majority = nodes[..2];
+
+        using (_store.Begin(TestStore.IsPostgreSql ? "LOCK TABLE iridium_node" : "SELECT 1"))
+        {
+            await SetLinksAsync(nodes[2], majority, Blackhole.Instance);
+            await TestNode.Until(() => ClusterOf(nodes[2]).IsTerminated);
+        }
+
+        await TestNode.Until(() => majority.All(node => !IsRunning(node) || CountMembers(node) == 2));
+        Assert.All(majority, node => Assert.True(IsRunning(node)));
+    }
+
+    /// <summary>Neither the failure detector nor the lease would ever notice, so only the refused port can.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public async Task The_programs_of_a_process_that_has_ended_continue_at_once(int ended)
+    {
+        const string Patient = "akka.cluster.failure-detector.acceptable-heartbeat-pause = 1h";
+        TestNode[] nodes = await FormAsync(3, options => options.LeaseDuration = Never, Patient);
+        IProgramHandle counter = await StartCounterAsync(nodes[1], on: nodes[ended].Cluster.Alias);
+
+        await nodes[ended].CrashAsync();
+
+        Assert.Equal(2, await counter.Call<int>("add", 1));
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task Members_with_other_stores_down_a_founder_whose_process_has_ended()
+    {
+        using TestStore second = new(),
+            third = new();
+        foreach (TestStore store in new[] { _store, second, third })
+            _nodes.Add(
+                await TestNode.StartAsync(store.Location, $"node{_nodes.Count + 1}", extend: akka =>
+                    akka.WithStoreDowning()
+                )
+            );
+        await TestNode.JoinAsync([.. _nodes]);
+
+        await _nodes[0].CrashAsync();
+
+        await TestNode.Until(() => _nodes.Skip(1).All(node => CountMembers(node) == 2));
+        await Task.WhenAll(_nodes.Skip(1).Select(node => node.CrashAsync()));
+    }
+
+    /// <summary>Otherwise requests would still be sent to it.</summary>
+    [Fact]
+    [Trait("Category", "Long")]
     public async Task A_downed_member_is_unreachable_before_the_failure_detector_notices()
     {
         const string hocon = $"{Faults}\nakka.cluster.failure-detector.acceptable-heartbeat-pause = 1h";
@@ -30,72 +134,16 @@ public sealed class PartitionSpec
         Assert.False(isReachable);
     }
 
-    /// <summary>The majority would decide only after a minute, so only the minority's resolver takes part.</summary>
-    [Fact]
-    public async Task A_minority_downs_nobody_if_the_partition_heals_while_it_waits_for_the_lease()
+    private static bool IsRunning(TestNode node) => !node.System.WhenTerminated.IsCompleted;
+
+    private static int CountMembers(TestNode node) => ClusterOf(node).State.Members.Count;
+
+    private static async Task<IProgramHandle> StartCounterAsync(TestNode node, string on)
     {
-        string hocon = $$"""
-            {{Faults}}
-            manual-lease.lease-class = "{{typeof(ManualLease).AssemblyQualifiedName}}"
-            akka.cluster.split-brain-resolver {
-              stable-after = 1s
-              down-all-when-unstable = off
-              active-strategy = lease-majority
-              lease-majority { lease-implementation = manual-lease, acquire-lease-delay-for-minority = 0s }
-            }
-            """;
-        await using TestNode minority = await TestNode.StartAsync(null, "minority", hocon: hocon),
-            one = await TestNode.StartAsync(null, "one", hocon: Faults),
-            two = await TestNode.StartAsync(null, "two", hocon: Faults);
-        await TestNode.JoinAsync(minority, one, two);
-        TaskCompletionSource<bool> first = await PartitionAsync();
-
-        await SetLinksAsync(minority, [one, two], Unthrottled.Instance);
-        await TestNode.Until(() => ClusterOf(minority).State.Unreachable.IsEmpty);
-        first.SetResult(true);
-
-        // A resolver asks again only after it has dealt with the first result.
-        await PartitionAsync();
-        MemberStatus[] statuses = [.. ClusterOf(minority).State.Members.Select(member => member.Status)];
-        await Task.WhenAll(minority.CrashAsync(), one.CrashAsync(), two.CrashAsync());
-        Assert.Equal([MemberStatus.Up, MemberStatus.Up, MemberStatus.Up], statuses);
-
-        async Task<TaskCompletionSource<bool>> PartitionAsync()
-        {
-            await SetLinksAsync(minority, [one, two], Blackhole.Instance);
-            return await ManualLease.Requests.Reader.ReadAsync().AsTask().WaitAsync(TestNode.Patience);
-        }
-    }
-
-    /// <summary>The third node waits for the store longer than the others may be unstable, and then stops.</summary>
-    [Fact]
-    public async Task A_majority_that_loses_a_node_during_an_outage_of_the_store_waits_for_the_store()
-    {
-        const string hocon = $$"""
-            {{Faults}}
-            akka.cluster.split-brain-resolver { stable-after = 1s, down-all-when-unstable = 1s }
-            """;
-        using var store = new TestStore();
-        Task<TestNode> Start(string alias) =>
-            TestNode.StartAsync(store.Location, alias, hocon: hocon, extend: akka => akka.WithStoreMembership());
-        await using TestNode one = await Start("one"),
-            two = await Start("two"),
-            lost = await Start("lost");
-        TestNode[] majority = [one, two];
-        await TestNode.UntilUp(one.System, two.System, lost.System);
-
-        using (store.Begin(TestStore.IsPostgreSql ? "LOCK TABLE iridium_member" : "SELECT 1"))
-        {
-            await SetLinksAsync(lost, majority, Blackhole.Instance);
-            await TestNode.Until(() => ClusterOf(lost).IsTerminated);
-        }
-
-        await TestNode.Until(() => majority.All(node => ClusterOf(node).IsTerminated || CountUp(node) == 2));
-        Assert.DoesNotContain(majority, node => ClusterOf(node).IsTerminated);
-        await TestNode.Until(() => store.Count("iridium_member WHERE alias <> 'lost'") == 2);
-
-        static int CountUp(TestNode node) =>
-            ClusterOf(node).State.Members.Count(member => member.Status == MemberStatus.Up);
+        IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
+        await counter.StartAsync(on);
+        await counter.Call("add", 1);
+        return counter;
     }
 
     private static Akka.Cluster.Cluster ClusterOf(TestNode node) => Akka.Cluster.Cluster.Get(node.System);
@@ -109,23 +157,32 @@ public sealed class PartitionSpec
         }
     }
 
-    /// <summary>A lease that the test grants.</summary>
-    public sealed class ManualLease(LeaseSettings settings) : Lease(settings)
+    private async Task<TestNode> StartAsync(Action<MembershipOptions> configure, string hocon = "")
     {
-        public static Channel<TaskCompletionSource<bool>> Requests { get; } =
-            Channel.CreateUnbounded<TaskCompletionSource<bool>>();
+        TestNode node = await TestNode.StartAsync(
+            _store.Location,
+            $"node{_nodes.Count + 1}",
+            options => configure(options.Membership),
+            hocon: $"{Faults}\n{hocon}",
+            extend: akka => akka.WithStoreDowning()
+        );
+        _nodes.Add(node);
+        if (_nodes.Count == 1)
+            await node.Cluster.StartClusterAsync();
+        else
+            await node.Cluster.JoinAsync("127.0.0.1", _nodes[0].Port);
+        return node;
+    }
 
-        public override Task<bool> Acquire()
+    /// <summary>Each node registers after the one before it, so the first is the oldest.</summary>
+    private async Task<TestNode[]> FormAsync(int count, Action<MembershipOptions> configure, string hocon = "")
+    {
+        while (_nodes.Count < count)
         {
-            var request = new TaskCompletionSource<bool>();
-            Requests.Writer.TryWrite(request);
-            return request.Task;
+            TestNode node = await StartAsync(configure, hocon);
+            await TestNode.Until(() => node.Services.Session.HasLease);
         }
-
-        public override Task<bool> Acquire(Action<Exception>? leaseLostCallback) => Acquire();
-
-        public override bool CheckLease() => false;
-
-        public override Task<bool> Release() => Task.FromResult(true);
+        await TestNode.JoinAsync([.. _nodes]);
+        return [.. _nodes];
     }
 }

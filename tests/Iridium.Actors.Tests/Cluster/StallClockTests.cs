@@ -13,7 +13,6 @@ public sealed class StallClockTests
         Assert.Equal(5000, _clock.Read(_now = 5000));
 
         Assert.Equal(60_000, Run(60_000));
-        Assert.Equal(0, _clock.CountLongStalls(_now));
     }
 
     [Fact]
@@ -24,7 +23,6 @@ public sealed class StallClockTests
         _now += 60_000;
 
         Assert.InRange(_clock.Read(_now), 1000, 1010);
-        Assert.Equal(1, _clock.CountLongStalls(_now));
         Assert.InRange(Run(5000), 200, 300);
         Assert.Equal(1000, Run(1000));
     }

@@ -17,7 +17,6 @@ public sealed class OutboxSpec : TestKit
     private readonly FakeTimeProvider _time = new();
     private readonly Outbox _outbox;
     private readonly ActorSelection _actor;
-    private readonly Routes _routes;
     private readonly ClusterView _view;
 
     public OutboxSpec()
@@ -25,9 +24,9 @@ public sealed class OutboxSpec : TestKit
     {
         var membership = new Membership(Sys, new NodeOptions { Alias = "a" }, []);
         _view = membership.View;
-        _routes = new Routes(Sys, membership, _ => TestActor) { Entities = TestActor, LocalEntities = TestActor };
+        var routes = new Routes(membership, new AkkaClusterNetwork(Sys, membership, "")) { LocalNode = TestActor };
         _outbox = new Outbox(node: 1, actors: 1, new NodeEnvironment(_time, Random.Shared));
-        _outbox.Start(Sys, _routes, membership);
+        _outbox.Start(Sys, routes, membership);
         _actor = Sys.ActorSelection("/user/outbox-0");
     }
 
@@ -77,20 +76,6 @@ public sealed class OutboxSpec : TestKit
             waits.Add((await AdvanceUntilSentAsync()).Milliseconds);
 
         Assert.Equal([0, 1000, 2000, 4000, 4000], waits);
-    }
-
-    [Fact]
-    public async Task A_request_that_the_shard_region_keeps_losing_goes_to_an_entity_on_this_node()
-    {
-        TestProbe region = CreateTestProbe();
-        _routes.Entities = region;
-        PendingRequest call = Submit(null);
-        await region.ExpectMsgAsync<Request>(TestNode.Patience);
-
-        (Request bypassing, _) = await AdvanceUntilSentAsync();
-        _actor.Tell(bypassing.ReplyWith(new Returned([1])));
-
-        Assert.IsType<Returned>(await call.Response.WaitAsync(TestNode.Patience));
     }
 
     [Fact]
@@ -223,11 +208,7 @@ public sealed class OutboxSpec : TestKit
 
         public ClusterView View => view;
 
-        public bool HasEntities => true;
-
         public void SendToActivation(object activation, Request request) => Sent.Add(request);
-
-        public void SendToEntity(Request request, bool bypassesSharding) => Sent.Add(request);
 
         public void SendToNode(Peer node, Request request) => Sent.Add(request);
 

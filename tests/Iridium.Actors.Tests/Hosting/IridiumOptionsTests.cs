@@ -82,6 +82,7 @@ public sealed class IridiumOptionsTests
             (string[])
                 [
                     "iridium.node",
+                    "iridium.membership",
                     "iridium.vm",
                     "iridium.isolation",
                     "iridium.limits",

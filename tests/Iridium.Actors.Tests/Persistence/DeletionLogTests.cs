@@ -76,7 +76,7 @@ public sealed class DeletionLogTests : StoreTest
         Assert.Equal(await LatestOfAsync("first"), node.Database.LatestDeletion.Value);
 
         await Store.DeleteProgramAsync((await CreateAsync("second")).Instance);
-        await node.ExtendLeaseAsync(node: 1, TimeSpan.FromSeconds(1));
+        await node.Leases.RenewAsync(new(1, "a", new("a", 0)), registers: false);
 
         Assert.Equal(await LatestOfAsync("second"), node.Database.LatestDeletion.Value);
     }

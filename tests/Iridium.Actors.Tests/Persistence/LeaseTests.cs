@@ -1,19 +1,43 @@
+using Iridium.Actors.Cluster;
 using Iridium.Actors.Persistence;
 
 namespace Iridium.Actors.Tests.Persistence;
 
 public sealed class LeaseTests : StoreTest
 {
+    private static readonly CatalogState Running = new() { Status = ProgramStatus.Running, Owner = 1 };
+
+    private LeaseTable Leases => Store.Leases;
+
     [Fact]
     public async Task Of_clusters_that_start_together_one_gets_the_lease()
     {
         IProgramStore[] stores = [.. Enumerable.Range(0, 6).Select(_ => Connect())];
         Assert.Single((await Task.WhenAll(stores.Select(store => store.OpenAsync()))).Distinct());
-        LeaseRenewal[] renewals = await Task.WhenAll(
-            stores.Select((store, i) => store.RenewLeaseAsync(Node(i), nodes => nodes.Count == 0))
+
+        NodeReading[] readings = await Task.WhenAll(
+            stores.Select((store, id) => store.Leases.AcquireAsync(Node(id), nodes => nodes.Count == 0))
         );
-        NodeRecord winner = Assert.Single(renewals, renewal => renewal.IsGranted).Nodes.Single();
-        Assert.All(renewals, renewal => Assert.Equal(winner.Id, renewal.Nodes.Single().Id));
+
+        Assert.Single(readings.Select(reading => reading.Nodes.Single(node => node.HasLease).Id).Distinct());
+    }
+
+    [Fact]
+    public async Task Of_two_nodes_that_remove_each_other_at_once_one_stays()
+    {
+        await AcquireAsync(1);
+        await AcquireAsync(2);
+
+        IReadOnlyList<Verdict>[] applied = await Task.WhenAll(RemoveAsync(by: 1, 2), RemoveAsync(by: 2, 1));
+
+        Assert.Single(applied.SelectMany(verdicts => verdicts));
+        Assert.Single((await Leases.ReadAsync()).Nodes, node => node is { HasLease: true, IsRemoved: false });
+
+        Task<IReadOnlyList<Verdict>> RemoveAsync(long by, long other) =>
+            Connect()
+                .Leases.ApplyAsync(nodes =>
+                    nodes.Single(node => node.Id == by).IsRemoved ? [] : [new Verdict.Remove(Node(other), "")]
+                );
     }
 
     [Theory]
@@ -21,11 +45,11 @@ public sealed class LeaseTests : StoreTest
     [InlineData(2)]
     public async Task A_lease_ages_by_the_databases_clock_even_if_that_was_set_back(int hours)
     {
-        await Store.RenewLeaseAsync(Node(1), _ => true);
+        await AcquireAsync(1);
         Database.Execute($"UPDATE iridium_node SET renewed_at = renewed_at + {hours * TimeSpan.TicksPerHour}");
-        LeaseRenewal renewal = await Store.RenewLeaseAsync(Node(2), _ => true);
-        Assert.InRange(renewal.Nodes.Single(node => node.Id == 1).Age.TotalHours, 1.5, 2.5);
-        Assert.InRange((renewal.Now - DateTimeOffset.UtcNow).TotalHours, -0.5, 0.5);
+        NodeReading reading = await AcquireAsync(2);
+        Assert.InRange(reading.Nodes.Single(node => node.Id == 1).Age.TotalHours, 1.5, 2.5);
+        Assert.InRange((reading.Now - DateTimeOffset.UtcNow).TotalHours, -0.5, 0.5);
     }
 
     [Fact]
@@ -43,24 +67,29 @@ public sealed class LeaseTests : StoreTest
         foreach (Func<Task> change in changes)
         {
             await change();
-            Assert.True(revisions.Add((await Store.RenewLeaseAsync(Node(1), _ => true)).Revision));
+            Assert.True(revisions.Add((await AcquireAsync(1)).Revision));
         }
         await CreateAsync("p");
-        Assert.Contains((await Store.RenewLeaseAsync(Node(1), _ => true)).Revision, revisions);
+        Assert.Contains((await AcquireAsync(1)).Revision, revisions);
     }
 
     [Fact]
-    public async Task An_owner_without_a_row_counts_as_a_node_whose_lease_has_ended()
+    public async Task An_owner_without_a_row_counts_as_a_node_that_has_crashed()
     {
-        await Store.RenewLeaseAsync(Node(1), _ => true);
-        await CreateAsync("registered", new CatalogState { Status = ProgramStatus.Running, Owner = 1 });
-        await CreateAsync("orphan", new CatalogState { Status = ProgramStatus.Running, Owner = 2 });
+        await AcquireAsync(1);
+        await AcquireAsync(3);
+        await CreateAsync("registered", Running);
+        await CreateAsync("orphan", Running with { Owner = 2 });
 
-        LeaseRenewal leases = await Store.ReadLeasesAsync();
+        NodeReading reading = await Leases.ReadAsync();
 
-        Assert.Equal([(1, false), (2, true)], leases.Nodes.Select(node => (node.Id, node.IsRevoked)));
-        Assert.Equal(1, await Store.ReleaseRevokedAsync(2, Now, 10));
-        Assert.Single((await Store.ReadLeasesAsync()).Nodes);
+        Assert.Equal(
+            [(1, true, true), (2, false, true), (3, true, false)],
+            reading.Nodes.Select(node => (node.Id, node.HasLease, node.OwnsPrograms))
+        );
+        Assert.Equal(OwnerStatus.Crashed, await Leases.FindOwnerAsync(2));
+        Assert.Equal(1, await Leases.ReleaseAsync(2, Now, 10));
+        Assert.Equal([1, 3], (await Leases.ReadAsync()).Nodes.Select(node => node.Id));
     }
 
     [Fact]
@@ -74,92 +103,68 @@ public sealed class LeaseTests : StoreTest
         await CommitAsync(Activation(read, 2) with { PreviousFuel = 10 });
     }
 
-    [Fact]
-    public async Task Releasing_a_node_fences_its_programs_and_then_removes_its_lease()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Programs_are_released_and_fenced_only_while_their_node_has_no_lease(bool hasCrashed)
     {
-        var running = new CatalogState { Status = ProgramStatus.Running, Owner = 1 };
-        await Store.RenewLeaseAsync(Node(1), _ => true);
-        ProgramRecord durable = await CreateAsync("durable", running);
-        ProgramRecord second = await CreateAsync("second", running);
-        ProgramRecord elsewhere = await CreateAsync("elsewhere", running with { Owner = 2 });
+        NodeRecord node = (await AcquireAsync(1)).Nodes.Single();
+        ProgramRecord program = await CreateAsync("first", Running);
+        await CreateAsync("second", Running);
+        ProgramRecord elsewhere = await CreateAsync("elsewhere", Running with { Owner = 2 });
+        Assert.Equal(0, await Leases.ReleaseAsync(1, Now, 10));
 
-        Assert.Equal((1, 1), (await Store.ReleaseNodeAsync(1, Now, 1), Database.Count("iridium_node")));
-        Assert.Equal((1, 0), (await Store.ReleaseNodeAsync(1, Now, 1), Database.Count("iridium_node")));
-        Assert.Equal(0, await Store.ReleaseNodeAsync(1, Now, 1));
+        await ApplyAsync(new Verdict.Revoke(node, hasCrashed));
 
+        Assert.Equal(hasCrashed ? OwnerStatus.Crashed : OwnerStatus.Revoked, await Leases.FindOwnerAsync(1));
+        Assert.Equal(1, await Leases.ReleaseAsync(1, Now, 1));
+        Assert.Single(await Store.ListOwnedAsync(1));
+        Assert.Equal(1, await Leases.ReleaseAsync(1, Now, 10));
         Assert.Equal(
-            durable with
-            {
-                Epoch = 2,
-                State = running with { Owner = null, WakeAt = Now },
-            },
-            await Store.FindProgramAsync(durable.Id)
+            new CatalogState { Status = hasCrashed ? ProgramStatus.Running : StoredStatus.Passivated, WakeAt = Now },
+            (await Store.FindProgramAsync(program.Id))!.State
         );
-        Assert.Equal(running with { Owner = null, WakeAt = Now }, (await Store.FindProgramAsync(second.Id))!.State);
         Assert.Equal(elsewhere, await Store.FindProgramAsync(elsewhere.Id));
-        Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Append(durable, 2)));
+        Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Append(program, 2)));
     }
 
     [Fact]
-    public async Task Only_a_lease_that_is_recent_and_not_revoked_is_extended()
+    public async Task A_renewal_voids_a_revocation_that_was_decided_before_it_and_never_grants_a_lease()
     {
-        Assert.False((await Store.ExtendLeaseAsync(1, TimeSpan.MaxValue)).IsGranted);
-        await Store.RenewLeaseAsync(Node(1), isAllowed: null);
-        Database.ExpireLeases();
-        NodeRecord expired = (await Store.ReadLeasesAsync()).Nodes.Single();
-        Assert.False((await Store.ExtendLeaseAsync(1, TimeSpan.FromHours(1))).IsGranted);
-        LeaseRenewal extended = await Store.ExtendLeaseAsync(1, TimeSpan.MaxValue);
-        Assert.True(extended.IsGranted);
+        Assert.Empty((await Leases.RenewAsync(Node(1), registers: false)).Nodes);
+        Assert.False((await Leases.RenewAsync(Node(1), registers: true)).Nodes.Single().HasLease);
+        await AcquireAsync(1);
+        Database.Execute("UPDATE iridium_node SET renewed_at = 0");
+        NodeRecord overdue = (await Leases.ReadAsync()).Nodes.Single();
+        NodeRecord renewed = (await Leases.RenewAsync(Node(1) with { Unreachable = [7, 8] }, false)).Nodes.Single();
+        Assert.Equal([7L, 8L], renewed.Unreachable.AsEnumerable());
 
-        Assert.False(await Store.RevokeLeaseAsync(expired));
-        Assert.True(await Store.RevokeLeaseAsync(extended.Nodes.Single()));
+        Assert.Empty(await ApplyAsync(new Verdict.Revoke(overdue, HasCrashed: true)));
+        Assert.Single(await ApplyAsync(new Verdict.Revoke(renewed, HasCrashed: true)));
 
-        Assert.True(
-            await Store.ExtendLeaseAsync(1, TimeSpan.MaxValue) is { IsGranted: false, Nodes: [{ IsRevoked: true }] }
-        );
-        Assert.True(await Store.RenewLeaseAsync(Node(1), null) is { IsGranted: true, Nodes: [{ IsRevoked: false }] });
-    }
-
-    [Fact]
-    public async Task A_node_loses_its_programs_only_while_its_lease_is_revoked()
-    {
-        var running = new CatalogState { Status = ProgramStatus.Running, Owner = 1 };
-        NodeRecord node = (await Store.RenewLeaseAsync(Node(1), null)).Nodes.Single();
-        ProgramRecord durable = await CreateAsync("durable", running);
-        Assert.Equal(0, await Store.ReleaseRevokedAsync(1, Now, 10));
-
-        await Store.RevokeLeaseAsync(node);
-        Assert.Equal(1, await Store.ReleaseRevokedAsync(1, Now, 10));
-
-        Assert.Equal(
-            new CatalogState { Status = StoredStatus.Passivated, WakeAt = Now },
-            (await Store.FindProgramAsync(durable.Id))!.State
-        );
-        Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Append(durable, 2)));
-        Assert.Empty(await Store.ListOwnedAsync(1));
+        Assert.False((await Leases.RenewAsync(Node(1), registers: true)).Nodes.Single().HasLease);
+        Assert.True((await AcquireAsync(1)).Nodes is [{ HasLease: true, HasCrashed: false }]);
     }
 
     [PostgreSqlFact]
-    public async Task A_stalled_renewal_or_heartbeat_does_not_hold_up_another_node()
+    public async Task A_stalled_renewal_or_decision_does_not_hold_up_the_renewal_of_another_node()
     {
-        var member = new MemberSituation(Node(2), WasAdmitted: false);
-        await Store.RenewLeaseAsync(Node(1), null);
-        await Store.Members.HeartbeatAsync(member, null);
+        await AcquireAsync(1);
+        await AcquireAsync(2);
         using IDisposable stalled = Database.Begin(
             $"""
-            UPDATE iridium_store SET revision = revision; UPDATE iridium_node SET renewed_at = 1;
+            UPDATE iridium_store SET revision = revision; UPDATE iridium_node SET renewed_at = 1 WHERE id = 1;
             SELECT pg_advisory_xact_lock({0x49726964}, {(int)Actors.Persistence.Sql.AdvisoryLock.Members})
             """
         );
 
-        Assert.True((await Store.RenewLeaseAsync(Node(2), null)).IsGranted);
-        Assert.True((await Store.ExtendLeaseAsync(2, TimeSpan.MaxValue)).IsGranted);
-        Assert.Equal(
-            MemberAction.Stay,
-            (await Store.Members.HeartbeatAsync(member with { WasAdmitted = true }, null)).Action
-        );
+        Assert.True((await Leases.RenewAsync(Node(2), registers: false)).Nodes[1].HasLease);
     }
 
     private static NodeRecord Node(long id) =>
-        new(id, $"node{id}", $"akka.tcp://iridium@127.0.0.1:{id}", $"machine/{id}");
+        new(id, $"node{id}", new MemberId($"akka.tcp://iridium@127.0.0.1:{id}", id));
+
+    private Task<NodeReading> AcquireAsync(long id) => Leases.AcquireAsync(Node(id), _ => true);
+
+    private Task<IReadOnlyList<Verdict>> ApplyAsync(Verdict verdict) => Leases.ApplyAsync(_ => [verdict]);
 }

@@ -141,7 +141,7 @@ public sealed class OutageTests : StoreTest
                 .Select(async i =>
                 {
                     await store.PutBlobAsync(Bytes(10, i), new BlobOwner(Tenant, ""));
-                    await store.RenewLeaseAsync(new NodeRecord(i, "a", "b", "c"), _ => true);
+                    await store.Leases.AcquireAsync(new(i, "a", new("b", 0)), _ => true);
                     ProgramRecord program = NewProgram($"p{i}");
                     Assert.Equal(CommitOutcome.Committed, await store.CommitAsync(Creation(program)));
                     Assert.Equal(

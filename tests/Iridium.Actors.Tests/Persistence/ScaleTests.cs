@@ -135,8 +135,8 @@ public sealed class ScaleTests : StoreTest
                 Page
             )
         );
-        yield return ("leases", store.ReadLeasesAsync);
-        yield return ("release", () => store.ReleaseNodeAsync(2, Now, Page));
+        yield return ("leases", store.Leases.ReadAsync);
+        yield return ("release", () => store.Leases.ReleaseAsync(2, Now, Page));
         yield return ("delete", () => store.DeleteProgramAsync(program.Instance));
         yield return ("sweep", () => store.SweepAsync(Now));
     }

@@ -1,4 +1,4 @@
-using Iridium.Actors.Persistence;
+using Akka.Actor;
 
 namespace Iridium.Actors.Tests.Programs;
 
@@ -79,27 +79,25 @@ public sealed class CutOffNodeSpec : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task It_reads_deployments_tenants_and_tokens_through_another_node_from_the_first_moment(bool isSilent)
+    public async Task It_fails_reads_instead_of_waiting_for_the_store_and_answers_no_query(bool isSilent)
     {
-        IIridiumTokens tokens = _oldest.Get<IIridiumTokens>();
-        IIridiumClient acme = _oldest.Client.ForTenant("acme");
-        _faults[0].Before = isSilent ? _ => _silence.Task : FaultyStore.Refuse;
-        await _other.DeployAsync("new", Sources.Counter, tenant: "acme");
+        IProgramHandle counter = await StartOnOldestAsync("counter", "replaced");
         IssuedToken issued = await _other.Get<IIridiumTokens>().CreateAsync("shop", IridiumRoles.Call);
         using var patience = new CancellationTokenSource(TestNode.Patience);
 
-        Assert.Equal(1, (await acme.GetDeploymentAsync("new", patience.Token))!.Version);
-        Assert.Equal(issued.Token, await tokens.ValidateAsync(issued.Secret, patience.Token));
-        await TestNode.Until(() => _oldest.Services.Session.IsCutOff);
+        _faults[0].Before = isSilent ? _ => _silence.Task : FaultyStore.Refuse;
 
-        ProgramImage image = await _other.Client.ForTenant("acme").GetDeploymentHandle("new").GetImageAsync();
-        ProgramImage forwarded = await acme.GetDeploymentHandle("new").GetImageAsync(1, patience.Token);
-        Assert.Equal(image.Bytes.ToArray(), forwarded.Bytes.ToArray());
-        Assert.Null(await acme.GetDeploymentAsync("missing", patience.Token));
-        Assert.Equal(1, await acme.GetProgram("new").Call<int>("add", 1));
-        await _other.Get<IIridiumTokens>().RevokeAsync(issued.Token.Id);
-        Assert.Null(await tokens.ValidateAsync(issued.Secret, patience.Token));
-        Assert.True(Assert.Single(await tokens.ListAsync().ToListAsync(patience.Token)).IsRevoked);
+        await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+            _oldest.Client.GetDeploymentAsync("counter", patience.Token)
+        );
+        await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+            _oldest.Get<IIridiumTokens>().ValidateAsync(issued.Secret, patience.Token)
+        );
+        await TestNode.Until(() => !_other.Services.Membership.View.Leases.Contains(_oldest.Services.Id));
+        Assert.Equal(2, await _other.Client.GetProgram(counter.Id).Call<int>("add", 1));
+        var query = new Request(counter.Id, new Query("total"));
+        Reply reply = await _oldest.Services.Routes.LocalNode.Ask<Reply>(query, TestNode.Patience);
+        Assert.Equal(new Busy("its node oldest has no lease"), reply.Body);
     }
 
     [Trait("Category", "Long")]
@@ -119,7 +117,7 @@ public sealed class CutOffNodeSpec : IAsyncLifetime
 
         Assert.Equal(2, await durable.Call<int>("add", 1));
         Assert.Equal(epochs, _store.Scalar("SELECT SUM(epoch % 1000003) FROM iridium_program"));
-        Assert.DoesNotContain(_faults[1].Operations, one => one.Name == nameof(IProgramStore.RevokeLeaseAsync));
+        Assert.DoesNotContain(_other.Log, line => line.Contains("is revoked", StringComparison.Ordinal));
     }
 
     private Task<TestNode> StartAsync(string alias, FaultyStore faults) =>
@@ -138,7 +136,7 @@ public sealed class CutOffNodeSpec : IAsyncLifetime
         return program;
     }
 
-    /// <summary>Calls enough instances that both nodes have the shards of some.</summary>
+    /// <summary>Calls enough instances that both nodes are the home of some.</summary>
     private Task<int[]> AddToNewInstancesAsync(string prefix) =>
         Task.WhenAll(
             Enumerable

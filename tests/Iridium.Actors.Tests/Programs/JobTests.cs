@@ -321,7 +321,7 @@ public sealed class JobTests : IAsyncLifetime
         var held = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         faults.After = operation =>
         {
-            if (operation.Name != nameof(IProgramStore.ExtendLeaseAsync))
+            if (operation.Name != FaultyStore.LeaseWrite)
                 return Task.CompletedTask;
             held.TrySetResult();
             return renewals.Task;

@@ -57,10 +57,10 @@ public sealed class KeyedRetryTests : IAsyncLifetime
             Number = 2,
             Previous = 1,
         };
-        IActorRef entities = _node.Services.Routes.Entities!;
+        IActorRef node = _node.Services.Routes.LocalNode;
 
-        Assert.IsType<Returned>((await entities.Ask<Reply>(retry, TestNode.Patience)).Body);
-        Assert.IsNotType<Resend>((await entities.Ask<Reply>(next, TestNode.Patience)).Body);
+        Assert.IsType<Returned>((await node.Ask<Reply>(retry, TestNode.Patience)).Body);
+        Assert.IsNotType<Resend>((await node.Ask<Reply>(next, TestNode.Patience)).Body);
     }
 
     [Fact]

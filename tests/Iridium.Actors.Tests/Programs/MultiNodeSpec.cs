@@ -208,7 +208,7 @@ public sealed class MultiNodeSpec : IAsyncLifetime
     /// <summary>Case 9, and row 23 of the reliability table.</summary>
     [Trait("Category", "Long")]
     [Fact]
-    public async Task A_node_with_another_store_or_none_hosts_only_unnamed_scripts_and_forwards_calls()
+    public async Task A_node_with_another_store_or_none_hosts_only_unnamed_scripts_and_says_why()
     {
         using var other = new TestStore();
         TestNode right = await StartAsync("right"),
@@ -217,16 +217,17 @@ public sealed class MultiNodeSpec : IAsyncLifetime
         await TestNode.JoinAsync(right, wrong, none);
         await right.DeployAsync("counter", Sources.Counter);
 
-        foreach ((int index, TestNode node) in new[] { right, wrong, none }.Index())
-            Assert.All(
-                await Task.WhenAll(
-                    Enumerable
-                        .Range(0, 20)
-                        .Select(key => node.Client.GetProgram("counter", $"{key}").Call<int>("add", 1))
-                ),
-                total => Assert.Equal(index + 1, total)
-            );
+        await Task.WhenAll(
+            Enumerable.Range(0, 20).Select(key => right.Client.GetProgram("counter", $"{key}").Call("add", 1))
+        );
 
+        foreach (TestNode node in new[] { wrong, none })
+        {
+            var refused = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+                node.Client.GetProgram("counter", "0").Call("add", 1)
+            );
+            Assert.Contains("iridium.store.location", refused.Message, StringComparison.Ordinal);
+        }
         Assert.All(await right.Client.ListProgramsAsync().ToListAsync(), program =>
             Assert.Equal("right", program.Node)
         );

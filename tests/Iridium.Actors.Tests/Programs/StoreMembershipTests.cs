@@ -1,99 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
-using Iridium.Actors.Persistence;
-using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Tests.Programs;
 
 /// <summary>Clusters that form through their store, and nodes whose store is another.</summary>
 public sealed class StoreMembershipTests
 {
-    private static readonly NodeRecord Self = new(1, "self", "akka.tcp://test@host1:1", "machine1/1");
-
-    [Theory]
-    [InlineData(1, 60, false, "Join")]
-    [InlineData(600, 0, false, "Join")]
-    [InlineData(10, 60, true, "Join")]
-    [InlineData(10, 60, false, "Found")]
-    public void A_cluster_is_founded_only_if_the_members_stay_silent_while_the_store_is_up(
-        int age,
-        int observed,
-        bool listens,
-        string expected
-    )
-    {
-        var member = new MemberRecord(
-            new NodeRecord(2, "other", "akka.tcp://test@host2:1", "machine2/1") { Age = TimeSpan.FromSeconds(age) },
-            true,
-            null
-        );
-        MemberDecision decision = MembershipPolicy.Decide(
-            new MemberSituation(Self, false)
-            {
-                Observed = TimeSpan.FromSeconds(observed),
-                Listening = listens ? [2] : [],
-            },
-            [member]
-        );
-        Assert.Equal((expected, expected == "Found" ? 1 : 0), ($"{decision.Action}", decision.Evicted.Count));
-    }
-
-    /// <summary>The node is alone on its side. Each number is the age of another member's heartbeat.</summary>
-    [Theory]
-    [InlineData(new[] { 1, 1 }, true, "Wait")]
-    [InlineData(new[] { 1, 1 }, false, "Stay")]
-    [InlineData(new[] { 1, 10 }, true, "Stay")]
-    [InlineData(new[] { 1 }, true, "Stay")]
-    public void A_minority_lets_a_majority_that_reaches_the_store_decide_first(int[] ages, bool givesWay, string action)
-    {
-        NodeRecord[] others =
-        [
-            .. ages.Select(
-                (age, index) =>
-                    new NodeRecord(2 + index, "other", $"host{index}", "") { Age = TimeSpan.FromSeconds(age) }
-            ),
-        ];
-        MemberRecord[] rows = [.. others.Append(Self).Select(node => new MemberRecord(node, true, null))];
-        HashSet<string> unreachable = [.. others.Select(node => node.Address)];
-
-        MemberDecision decision = MembershipPolicy.DecidePartition(Self.Id, unreachable, givesWay, rows);
-
-        Assert.Equal(action, $"{decision.Action}");
-        Assert.Equal(action == "Stay" ? others.Select(node => node.Id) : [], decision.Evicted);
-    }
-
-    [Fact]
-    public void An_evicted_member_stops() =>
-        Assert.Equal(MemberAction.Stop, MembershipPolicy.Decide(new MemberSituation(Self, true), []).Action);
-
-    /// <summary>
-    /// Each letter is a node's store, the oldest first; it is uppercase if the store has deployments. The oldest hosts
-    /// programs.
-    /// </summary>
-    [Theory]
-    [InlineData("ab", "a")]
-    [InlineData("aB", "b")]
-    [InlineData("ABB", "b")]
-    [InlineData("Abb", "a")]
-    [InlineData("aaB", "a")]
-    public void The_store_in_use_loses_only_to_one_that_is_better(string stores, string expected) =>
-        Assert.Equal(
-            expected,
-            StoreElection
-                .Elect(
-                    stores.Select(
-                        (store, index) =>
-                            new NodeProfile(index, "n", [])
-                            {
-                                StoreId = $"{char.ToLowerInvariant(store)}",
-                                StoreHasDeployments = char.IsUpper(store),
-                                AcceptsNamedPrograms = index == 0,
-                            }
-                    )
-                )[0]
-                .StoreId
-        );
-
     [Fact]
     public async Task Nodes_that_start_together_form_one_cluster()
     {
@@ -109,16 +21,14 @@ public sealed class StoreMembershipTests
             nodes.All(node => node.Cluster.Status.IsReady && node.Services.Membership.View.Nodes.Length == 3)
         );
 
-        // Unlike an eviction, this statement takes no advisory lock and can precede the node's admission, so a
-        // heartbeat can restore the row.
-        await TestNode.Until(() =>
-        {
-            store.Execute("DELETE FROM iridium_member WHERE alias = 'c'");
-            return Akka.Cluster.Cluster.Get(nodes[2].System).IsTerminated;
-        });
+        store.Execute("DELETE FROM iridium_node WHERE alias = 'b'");
+        store.Execute("UPDATE iridium_node SET is_revoked = 1, is_removed = 1 WHERE alias = 'c'");
 
+        await nodes[2].System.WhenTerminated.WaitAsync(TestNode.Patience);
+        // A missing row is written again, and never means removal.
+        await TestNode.Until(() => nodes[..2].All(node => node.Services.Membership.View.Hosts.Count() == 2));
         await Task.WhenAll(nodes.Select(node => node.DisposeAsync().AsTask()));
-        Assert.Equal(0, store.Count("iridium_member"));
+        Assert.Equal(0, store.Count("iridium_node WHERE is_revoked = 0"));
     }
 
     [Fact]
@@ -134,33 +44,9 @@ public sealed class StoreMembershipTests
         using Socket probe = await silent.AcceptSocketAsync(patience.Token);
         using Socket attempt = await silent.AcceptSocketAsync(patience.Token);
 
-        store.Execute("DELETE FROM iridium_member WHERE alias = 'silent'");
+        store.ExpireLeases();
 
         await node.Cluster.WaitUntilReadyAsync(patience.Token);
-    }
-
-    [Fact]
-    [Trait("Category", "Long")]
-    public async Task A_member_becomes_ready_although_its_first_start_of_sharding_timed_out()
-    {
-        using var store = new TestStore();
-        await using TestNode node = await TestNode.StartAsync(
-            store.Location,
-            "a",
-            hocon: """
-            akka.actor.creation-timeout = 5s
-            akka.cluster.sharding.use-dispatcher = busy
-            busy { type = ForkJoinDispatcher, dedicated-thread-pool.thread-count = 1 }
-            """
-        );
-        var released = new TaskCompletionSource();
-        node.System.Dispatchers.Lookup("busy").Schedule(() => released.Task.Wait());
-        await node.Cluster.StartClusterAsync();
-        await TestNode.Until(() => node.Log.Any(line => line.Contains("Starting Akka.Cluster.Sharding")));
-
-        released.SetResult();
-
-        await node.Cluster.WaitUntilReadyAsync().WaitAsync(TestNode.Patience);
     }
 
     [Fact]
@@ -182,28 +68,29 @@ public sealed class StoreMembershipTests
 
         store.Restore();
 
-        await TestNode.Until(() => store.Count("iridium_member WHERE is_admitted = 1") == 2);
+        await TestNode.Until(() => store.Count("iridium_node WHERE is_revoked = 0") == 2);
         Assert.Equal(1, await second.Client.GetProgram("counter").Call<int>("add", 1));
         Assert.All([first, second], node => Assert.Equal(2, node.Services.Membership.View.Nodes.Length));
     }
 
     [Fact]
     [Trait("Category", "Long")]
-    public async Task An_oldest_member_with_the_wrong_store_yields_and_applies_the_limits_of_the_cluster()
+    public async Task The_founders_store_stays_the_clusters_after_the_founder_has_left()
     {
         using TestStore store = new(),
             other = new();
-        await using TestNode wrong = await TestNode.StartAsync(other.Location, "wrong"),
-            right = await TestNode.StartAsync(store.Location, "right");
-        await right.DeployAsync("counter", Sources.Counter, tenant: "acme");
-        await TestNode.JoinAsync(wrong, right);
-        await TestNode.Until(() => right.Services.Session.HasLease && wrong.Services.Session.Store is null);
-        IProgramHandle counter = wrong.Client.ForTenant("acme").GetProgram("counter");
-        Assert.Equal(1, await counter.Call<int>("add", 1));
+        await using TestNode founder = await TestNode.StartAsync(store.Location, "founder"),
+            wrong = await TestNode.StartAsync(other.Location, "wrong"),
+            later = await TestNode.StartAsync(store.Location, "later");
+        await founder.DeployAsync("counter", Sources.Counter);
+        await TestNode.JoinAsync(founder, wrong);
 
-        await right.Tenants.SuspendAsync("acme");
+        await founder.DisposeAsync();
+        await TestNode.Until(() => wrong.Services.Membership.View.Nodes.Length == 1);
 
-        await Assert.ThrowsAsync<TenantSuspendedException>(() => counter.Call("add", 1));
+        await Assert.ThrowsAsync<StoreUnavailableException>(() => wrong.Client.GetProgram("counter").Call("add", 1));
+        await later.Cluster.JoinAsync("127.0.0.1", wrong.Port);
+        Assert.Equal(1, await later.Client.GetProgram("counter").Call<int>("add", 1));
     }
 
     [Fact]
@@ -242,8 +129,8 @@ public sealed class StoreMembershipTests
         long now = (DateTimeOffset.UtcNow - DateTimeOffset.UnixEpoch).Ticks;
         store.Execute(
             $"""
-            INSERT INTO iridium_member (id, alias, address, process, renewed_at, is_admitted)
-            VALUES (2, 'silent', 'akka.tcp://test@{member}', 'elsewhere', {now}, 1)
+            INSERT INTO iridium_node (id, alias, address, uid, renewed_at, iridium_version, host_functions)
+            VALUES (2, 'silent', 'akka.tcp://test@{member}', 2, {now}, '', '')
             """
         );
         return TestNode.StartAsync(

@@ -383,8 +383,8 @@ public sealed class TenantTests : IDisposable
         };
         using var caller = Akka.Actor.Inbox.Create(node.System);
 
-        caller.Send(node.Services.Routes.Entities, request with { Attempt = 2 });
-        caller.Send(node.Services.Routes.Entities, request with { Attempt = 3 });
+        caller.Send(node.Services.Routes.LocalNode, request with { Attempt = 2 });
+        caller.Send(node.Services.Routes.LocalNode, request with { Attempt = 3 });
 
         var duplicate = (Reply)await caller.ReceiveAsync(TestNode.Patience);
         Assert.Equal((3, new Busy("waiting for memory")), (duplicate.Attempt, duplicate.Body));

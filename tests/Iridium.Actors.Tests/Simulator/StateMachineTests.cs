@@ -1,4 +1,5 @@
 using System.Reflection;
+using Iridium.Actors.Cluster;
 using Iridium.Actors.Delivery;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
@@ -15,6 +16,8 @@ public sealed class StateMachineTests
     [InlineData(typeof(OutboxMachine))]
     [InlineData(typeof(PlacementMachine))]
     [InlineData(typeof(LeaseMachine))]
+    [InlineData(typeof(MembershipMachine))]
+    [InlineData(typeof(StoreJoinMachine))]
     [InlineData(typeof(SchedulerMachine))]
     [InlineData(typeof(JobMachine))]
     public void A_state_machine_and_its_host_interface_have_no_actors_clocks_tasks_or_locks(Type machine)

@@ -30,7 +30,6 @@ public sealed class StoredBytesTests : IDisposable
         "iridium_store",
         "iridium_receipt",
         "iridium_node",
-        "iridium_member",
         // A tenant has one row, or one for each concurrent transaction.
         "iridium_tenant",
         "iridium_import",

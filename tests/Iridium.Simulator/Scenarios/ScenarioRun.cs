@@ -116,7 +116,7 @@ internal sealed class ScenarioRun : IDisposable
     private Task UntilNodesAreUpAsync() =>
         World.UntilAsync("both nodes are up", () =>
             World.Nodes.TrueForAll(node =>
-                World.Cluster.IsSettled(node)
+                node.IsSettled
                 && node.Membership.View.Nodes.Count(peer => peer.Profile.AcceptsNamedPrograms) == World.Nodes.Count
             )
         );

@@ -1,4 +1,3 @@
-using Iridium.Actors.Persistence;
 using Iridium.Simulator.World;
 
 namespace Iridium.Simulator.Workloads;
@@ -38,7 +37,7 @@ internal sealed class Clients(Simulation world)
         };
 
     /// <summary>Until it renews its lease, a node can pass calls to programs that a rewind has taken back.</summary>
-    private bool MayHaveMetRewind(TimeSpan began) => world.Store.MayHaveLost(began - LeasePolicy.Duration);
+    private bool MayHaveMetRewind(TimeSpan began) => world.Store.MayHaveLost(began - Settings.Lease);
 
     /// <summary>Repeats an idempotent operation on any node until it succeeds.</summary>
     /// <param name="program">The program that the operation is about, if any.</param>

@@ -39,6 +39,7 @@ internal abstract partial class Workload(Simulation world, Clients clients)
             new ApprovalWorkload(world, clients),
             new CancellationWorkload(world, clients),
             new MutexWorkload(world, clients),
+            new QueryWorkload(world, clients),
             new EndingWorkload(world, clients),
             new BatchWorkload(world, clients),
         ];

@@ -1,160 +1,220 @@
-using System.Collections.Immutable;
-using System.IO.Hashing;
-using System.Text;
+using Akka.Actor;
+using Akka.Remote;
 using Iridium.Actors.Cluster;
 
 namespace Iridium.Simulator.World;
 
 /// <summary>
-/// Tells each node who the members are, in place of Akka.Cluster. Views are late, and differ between nodes. A member
-/// that has been removed learns of that last, and keeps working until then.
+/// One process's Akka.Cluster: gossip, heartbeats and Hello over the simulated links. It decides nothing. A member is
+/// downed only when its node's real policy asks for that, or when a new process joins at its address.
 /// </summary>
-internal sealed class SimulatedCluster(Timeline timeline, Random random, SimulatedNetwork network, RunLog log)
+internal sealed class SimulatedCluster(Simulation world, SimulatedNode self) : IClusterNetwork
 {
     private static readonly TimeSpan GossipInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>The silence after which a node takes a member for unreachable.</summary>
-    private static readonly TimeSpan AcceptablePause = TimeSpan.FromSeconds(2);
+    /// <summary>The silence after which the failure detector takes a member for unreachable.</summary>
+    private static readonly TimeSpan AcceptablePause = TimeSpan.FromSeconds(1.5);
 
-    /// <summary>The nodes that have joined and have not been removed, the oldest first.</summary>
-    private readonly List<Member> _members = [];
+    /// <summary>The members that this node knows, itself included.</summary>
+    private readonly OrderedDictionary<SimulatedNode, Contact> _members = [];
 
-    private readonly Dictionary<SimulatedNode, Member> _all = [];
+    /// <summary>Everyone whom this node knows to have been downed, or to have left.</summary>
+    private readonly HashSet<SimulatedNode> _downed = [];
 
-    /// <summary>The probability that a node's view stays as it is for up to five seconds.</summary>
-    public double StaleViewRate { get; set; }
+    private TimeSpan _joinedAt;
+    private TimeSpan _ranAt;
+    private bool _hasLeft;
 
-    /// <summary>The shard of a program that loses all its requests, as a number below 8; null for none.</summary>
-    public int? LostShard { get; set; }
+    /// <summary>Whether it has joined, and does not know that it has been downed.</summary>
+    public bool IsMember => _members.ContainsKey(self) && !_downed.Contains(self);
 
-    /// <summary>Lets a new process join, once its predecessor at the same address has been removed.</summary>
-    public void Add(SimulatedNode node)
-    {
-        var member = new Member(node) { HealthyAt = timeline.Now, Patience = random.Between(2, 12) };
-        _all.Add(node, member);
-        node.Process.Post(random.Between(0.01, 1), () =>
+    private TimeSpan Now => world.Timeline.Now;
+
+    /// <summary>
+    /// Joins any running member, as seed nodes have a process do, or founds the cluster if there is none.
+    /// </summary>
+    public void JoinSeedNodes() => self.Process.Post(world.Random.Between(0.01, 1), () =>
         {
-            foreach (Member predecessor in _members.FindAll(other => other.Node.Alias == node.Alias))
-                Remove(predecessor);
-            _members.Add(member);
-            Gossip(member);
+            SimulatedNode[] members = [.. world.Nodes.Where(node => !node.Process.HasEnded && node.Gossip.IsMember)];
+            if (!TryJoin(members.Length == 0 ? self : world.Random.Pick(members)))
+                JoinSeedNodes();
         });
+
+    /// <summary>Tells the members that it reaches of a graceful exit. The others learn of it by gossip.</summary>
+    public void Leave()
+    {
+        _hasLeft = true;
+        foreach (SimulatedNode other in _members.Keys.Where(node => world.Network.AreConnected(self, node)))
+            other.Gossip._downed.Add(self);
     }
 
-    /// <summary>Removes a node that has left gracefully.</summary>
-    public void Leave(SimulatedNode node) => Remove(_all[node]);
-
-    /// <summary>Returns whether a node has joined, and has not been removed.</summary>
-    public bool IsMember(SimulatedNode node) => _members.Contains(_all[node]);
-
-    /// <summary>Returns whether a node is a member that hosts programs, and so will not end by itself.</summary>
-    public bool IsSettled(SimulatedNode node) =>
-        node.TakesRequests && IsMember(node) && node.Membership.View.Self.Profile.AcceptsNamedPrograms;
-
-    /// <summary>Returns the node on which the shard region of another one puts a program's entity.</summary>
-    /// <returns>Null if the request is lost.</returns>
-    public SimulatedNode? FindShardHome(SimulatedNode from, ProgramId program)
+    /// <summary>Ends its connections, as the operating system does for a process that has ended.</summary>
+    public void Disconnect()
     {
-        uint shard = HashOf(program.Name) % 8;
-        return shard == LostShard ? null : _all[from].Known.Keys.MaxBy(node => HashOf($"{shard}/{node.Alias}"));
+        var ended = new DisassociatedEvent(self.Address, self.Address, inbound: true);
+        foreach (SimulatedNode other in _members.Keys.Where(node => world.Network.AreConnected(self, node)))
+            other.Process.Post(world.Random.Between(0.001, 0.05), () => other.Publish(ended));
     }
 
-    private static uint HashOf(string text) => XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(text));
-
-    private void Remove(Member member)
+    public ICanTell NodeOf(Peer peer)
     {
-        if (!_members.Remove(member))
+        SimulatedNode node = world.AllNodes.First(one => one.Id == peer.Profile.Id);
+        return world.Network.Address(self, node, node.NodeActor);
+    }
+
+    public Task<PortStatus> ProbeAsync(Address address)
+    {
+        SimulatedNode node = NodeAt(address);
+        PortStatus status =
+            world.Network.IsRefusing(self, node) ? PortStatus.Refused
+            : !world.Network.AreConnected(self, node) ? PortStatus.Unknown
+            : node.Process.HasEnded ? PortStatus.Refused
+            : PortStatus.Open;
+        return AfterAsync(status == PortStatus.Unknown ? PortProbe.Timeout : world.Random.Between(0.001, 0.01), status);
+    }
+
+    public Task<bool> PingAsync(Address address, TimeSpan timeout) =>
+        Replies(NodeAt(address)) ? AfterAsync(world.Random.Between(0.001, 0.1), true) : AfterAsync(timeout, false);
+
+    public async Task JoinAsync(Address address, TimeSpan timeout)
+    {
+        await AfterAsync(world.Random.Between(0.01, 0.5), true);
+        if (!TryJoin(NodeAt(address)))
+            throw new JoinFailedException(JoinFailure.TimedOut, $"{address}");
+    }
+
+    public void Down(MemberId member)
+    {
+        if (_members.Keys.FirstOrDefault(node => node.Member == member) is { } node && _downed.Add(node))
+            world.Log.Write($"{self}", $"downs {node}");
+    }
+
+    private SimulatedNode NodeAt(Address address) => world.Nodes.First(node => node.Alias == address.Host);
+
+    private bool Replies(SimulatedNode node) => node.Process.IsRunning && world.Network.AreConnected(self, node);
+
+    private bool IsReachable(SimulatedNode node) => node == self || Now - _members[node].HeardAt < AcceptablePause;
+
+    private Task<T> AfterAsync<T>(TimeSpan delay, T result)
+    {
+        var done = new TaskCompletionSource<T>();
+        self.Process.Post(delay, () => done.SetResult(result));
+        return done.Task;
+    }
+
+    private bool TryJoin(SimulatedNode seed)
+    {
+        SimulatedCluster cluster = seed.Gossip;
+        if (seed != self && !(Replies(seed) && cluster.IsMember))
+            return false;
+        // The first attempt of a restarted node only downs its predecessor.
+        if (cluster._members.Keys.FirstOrDefault(node => node.Alias == self.Alias) is { } predecessor)
+        {
+            cluster.Down(predecessor.Member);
+            return false;
+        }
+        world.Log.Write($"{self}", seed == self ? "founds a cluster" : $"joins {seed}");
+        _joinedAt = Now;
+        _ranAt = Now;
+        cluster._members[self] = new Contact(Now);
+        Merge(cluster);
+        Gossip();
+        return true;
+    }
+
+    private void Gossip()
+    {
+        bool isStale = world.Random.Chance(world.StaleViewRate);
+        self.Process.Post(isStale ? world.Random.Between(0.5, 5) : GossipInterval, Gossip);
+        // After a pause, the failure detector can be asked before the heartbeats in the sockets have been read.
+        bool accusesFirst = world.StaleViewRate == 0 && Now - _ranAt > AcceptablePause && world.Random.Chance(0.5);
+        _ranAt = Now;
+        foreach (SimulatedNode other in accusesFirst ? [] : _members.Keys.Where(node => node != self).ToArray())
+            Hear(other);
+        RemoveDowned();
+        Publish();
+        if (_downed.Contains(self) && !self.IsStopping)
+            _ = self.StopAsync();
+    }
+
+    private void Hear(SimulatedNode other)
+    {
+        if (other.Process.HasEnded || !world.Network.AreConnected(self, other))
             return;
-        log.Write("cluster", $"removes {member.Node}");
-        member.Node.Process.Post(random.Between(0.1, 10), () => member.Node.Crash("has been removed"));
-    }
-
-    private void Gossip(Member self)
-    {
-        bool isStale = random.Chance(StaleViewRate);
-        self.Node.Process.Post(isStale ? random.Between(0.5, 5) : GossipInterval, () => Gossip(self));
-        if (!_members.Contains(self))
+        SimulatedCluster cluster = other.Gossip;
+        if (cluster._downed.Contains(self) && !cluster._members.ContainsKey(self))
+        {
+            if (other.Process.IsRunning)
+                self.Publish(new ThisActorSystemQuarantinedEvent(self.Address, other.Address));
             return;
-        if (!network.Minority.Contains(self.Node))
-            DownUnhealthy();
-        Learn(self);
-        Publish(self);
+        }
+        // A process that was paused has answered its heartbeats whenever it ran.
+        Contact contact = _members[other];
+        TimeSpan heardAt = other.Process.IsRunning ? Now : cluster._ranAt;
+        contact.HeardAt = heardAt > contact.HeardAt ? heardAt : contact.HeardAt;
+        if (!other.Process.IsRunning)
+            return;
+        contact.Hello = cluster._members.ContainsKey(self) ? other.Membership.View.Self : contact.Hello;
+        Merge(cluster);
     }
 
-    /// <summary>Acts as the split-brain resolver does on the side that survives.</summary>
-    private void DownUnhealthy()
+    private void Merge(SimulatedCluster other)
     {
-        foreach (Member member in _members.ToArray())
+        foreach (SimulatedNode node in other._members.Keys.Where(node => !_downed.Contains(node)).ToArray())
+            _members.TryAdd(node, new Contact(Now));
+        _downed.UnionWith(other._downed);
+    }
+
+    /// <summary>Akka.Cluster removes a downed member only once it is unreachable.</summary>
+    private void RemoveDowned()
+    {
+        foreach (SimulatedNode node in _members.Keys.Where(_downed.Contains).ToArray())
         {
-            if (member.Node.Process.IsRunning && !network.Minority.Contains(member.Node))
-                member.HealthyAt = timeline.Now;
-            else if (timeline.Now - member.HealthyAt > member.Patience)
-                Remove(member);
+            if (node == self || (IsReachable(node) && !node.Gossip._hasLeft))
+                continue;
+            _members.Remove(node);
+            world.Network.NoteRemoved(self, node);
         }
     }
 
-    private void Learn(Member self)
+    private void Publish()
     {
-        foreach (SimulatedNode gone in self.Known.Keys.Where(node => !_members.Contains(_all[node])).ToArray())
+        ClusterView before = self.Membership.View;
+        SimulatedNode[] byAge = [.. _members.Keys.OrderBy(node => (node.Gossip._joinedAt, node.Id))];
+        SimulatedNode[] active = [.. byAge.Where(node => !_downed.Contains(node))];
+        Peer own = before.Self with { IsLeaving = _downed.Contains(self) };
+        ClusterView after = before with
         {
-            self.Known.Remove(gone);
-            self.Node.Membership.Update(view => WithMembers(view, self), [], gone.Id);
-            network.NoteRemoved(self.Node, gone);
-        }
-        foreach (SimulatedNode node in _members.Select(member => member.Node))
-        {
-            if (node.Process.IsRunning && network.AreConnected(self.Node, node))
-                self.Known[node] = (node.Membership.View.Self, timeline.Now);
-        }
-    }
-
-    private void Publish(Member self)
-    {
-        ClusterView before = self.Node.Membership.View;
-        ClusterView after = WithMembers(before, self);
-        bool isSame =
-            before.IsUp
-            && before.Nodes.SequenceEqual(after.Nodes)
-            && before.MemberAddresses.SetEquals(after.MemberAddresses);
-        if (!isSame)
-            self.Node.Membership.Update(_ => after, [], removedId: null);
-    }
-
-    private ClusterView WithMembers(ClusterView view, Member self)
-    {
-        ImmutableArray<Peer> nodes =
-        [
-            .. from node in _all.Keys
-            where self.Known.ContainsKey(node)
-            orderby _members.IndexOf(_all[node])
-            let known = self.Known[node]
-            select node == self.Node
-                ? view.Self
-                : known.Peer with
-                {
-                    IsReachable = timeline.Now - known.HeardAt < AcceptablePause,
-                },
-        ];
-        IEnumerable<SimulatedNode> members = _members.Select(member => member.Node).Union(self.Known.Keys);
-        return view with
-        {
+            Self = own,
             IsMember = true,
-            IsUp = true,
-            Nodes = nodes,
-            MemberAddresses = [.. members.Select(node => node.Membership.View.Self.Address.ToString())],
+            // No member becomes Up while another is unreachable.
+            IsUp = before.IsUp || active.All(IsReachable),
+            IsComplete = active.All(node => node == self || _members[node].Hello is not null),
+            Nodes = [.. byAge.Select(ToPeer).OfType<Peer>()],
+            Members = [.. active.Select(node => new GossipMember(node.Member, IsReachable(node)))],
         };
+        bool isSame =
+            (before.IsMember, before.IsUp) == (after.IsMember, after.IsUp)
+            && before.Nodes.SequenceEqual(after.Nodes)
+            && before.Members.SequenceEqual(after.Members);
+        if (!isSame)
+            self.Membership.Update(_ => after, []);
+
+        Peer? ToPeer(SimulatedNode node) =>
+            node == self ? own
+            : _members[node].Hello is not { } hello ? null
+            : hello with
+            {
+                IsReachable = IsReachable(node) && !_downed.Contains(node),
+                IsLeaving = _downed.Contains(node),
+            };
     }
 
-    private sealed class Member(SimulatedNode node)
+    private sealed class Contact(TimeSpan heardAt)
     {
-        public SimulatedNode Node => node;
+        public TimeSpan HeardAt { get; set; } = heardAt;
 
-        /// <summary>The members that have said Hello to it, as it last heard of them.</summary>
-        public OrderedDictionary<SimulatedNode, (Peer Peer, TimeSpan HeardAt)> Known { get; } = [];
-
-        public TimeSpan HealthyAt { get; set; }
-
-        /// <summary>How long the others wait for it before they remove it.</summary>
-        public TimeSpan Patience { get; init; }
+        /// <summary>The member as it last described itself; null until it has said Hello.</summary>
+        public Peer? Hello { get; set; }
     }
 }

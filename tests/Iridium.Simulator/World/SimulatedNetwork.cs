@@ -14,14 +14,24 @@ internal sealed class SimulatedNetwork(Timeline timeline, Random random)
     /// <summary>The probability that a message is lost, and also that it is repeated, and that it is delayed.</summary>
     public double FaultRate { get; set; }
 
-    /// <summary>The nodes that can reach only each other.</summary>
-    public HashSet<SimulatedNode> Minority { get; } = [];
+    /// <summary>The faults of the network that are in effect.</summary>
+    public List<Cut> Cuts { get; } = [];
+
+    /// <summary>Whether a firewall has ever refused a connection to a process that may be running.</summary>
+    public bool HasRefused { get; private set; }
 
     /// <summary>The number of messages that nodes have sent to each other.</summary>
     public long Messages { get; private set; }
 
-    public bool AreConnected(SimulatedNode one, SimulatedNode other) =>
-        Minority.Contains(one) == Minority.Contains(other);
+    /// <summary>Returns whether packets pass in both directions, as a connection or a reply needs.</summary>
+    public bool AreConnected(SimulatedNode one, SimulatedNode other) => Passes(one, other) && Passes(other, one);
+
+    public bool IsRefusing(SimulatedNode from, SimulatedNode to)
+    {
+        bool isRefusing = Cuts.Exists(cut => cut.IsRefusing && cut.Blocks(from, to));
+        HasRefused |= isRefusing;
+        return isRefusing;
+    }
 
     /// <summary>Returns the reference by which one node addresses an actor of a node, which can be itself.</summary>
     public IActorRef Address(SimulatedNode from, SimulatedNode owner, IActorRef actor) =>
@@ -34,10 +44,13 @@ internal sealed class SimulatedNetwork(Timeline timeline, Random random)
             watch.Watcher.SendSystemMessage(new DeathWatchNotification(watch.Watched, false, addressTerminated: true));
     }
 
+    private bool Passes(SimulatedNode from, SimulatedNode to) =>
+        !from.IsMachineLost && !to.IsMachineLost && !Cuts.Exists(cut => cut.Blocks(from, to));
+
     private void Send(SimulatedNode from, SimulatedNode to, Action deliver)
     {
         Messages++;
-        if (!AreConnected(from, to) || random.Chance(FaultRate))
+        if (!Passes(from, to) || random.Chance(FaultRate))
             return;
         if (random.Chance(FaultRate))
             to.Process.Post(random.Between(0.001, 20), deliver);

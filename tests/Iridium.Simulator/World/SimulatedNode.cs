@@ -7,7 +7,6 @@ using Iridium.Actors.Hosting;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
-using Iridium.Actors.Sharding;
 using Iridium.Runtime.Protocol;
 using Iridium.Runtime.Workers;
 using Microsoft.Extensions.DependencyInjection;
@@ -26,14 +25,13 @@ internal sealed class SimulatedNode : ILogger
     private const string InjectedBug = "The simulator has caused this bug.";
 
     /// <summary>The errors that a node logs for a fault, and not for a bug.</summary>
-    private static readonly string[] ExpectedErrors = ["StoreWentBack", "ProgramFaulted"];
+    private static readonly string[] ExpectedErrors = ["StoreWentBack", "ProgramFaulted", "Removed"];
 
     private readonly Simulation _world;
     private readonly string _name;
     private readonly ActorSystem _system;
     private readonly IServiceProvider _provider;
     private readonly NodeServices _services;
-    private IActorRef _region = ActorRefs.Nobody;
     private bool _hasInjectedBug;
 
     /// <param name="life">Counts the processes that have had this alias.</param>
@@ -48,13 +46,14 @@ internal sealed class SimulatedNode : ILogger
         _system.EventStream.Subscribe(new CallbackRef("errors", OnActorError), typeof(Error));
         _provider = BuildServices();
         var context = _provider.GetRequiredService<ClientContext>();
-        var self = new Peer(
-            new NodeProfile(Id, alias, SimulatedHost.FunctionNames),
-            new Address("akka.tcp", "iridium", alias, 2552),
-            ActorRefs.Nobody
-        );
+        var self = new Peer(new NodeProfile(Id, alias, SimulatedHost.FunctionNames), Address, ActorRefs.Nobody)
+        {
+            Uid = world.AllNodes.Count + 1,
+        };
         Membership = new Membership(_system, self, membership => Props.Create(() => new MemberActor(membership)));
-        var cluster = new ClusterBinding(Membership, AwaitsCluster: true, Outboxes: 1, NodeActorOf, StartShards);
+        Gossip = new SimulatedCluster(world, this);
+        Formation formation = world.Settings.JoinsThroughStore ? Formation.ThroughStore : Formation.Automatic;
+        var cluster = new ClusterBinding(Membership, Gossip, formation, IsDowningProvider: true, Outboxes: 1);
         _services = new NodeFactory(context.Options, context.Host, context.Node, this, _provider).Start(
             _system,
             cluster
@@ -66,6 +65,8 @@ internal sealed class SimulatedNode : ILogger
             worker.Start(start.Delay);
         });
         world.Log.Write(_name, "starts");
+        if (formation == Formation.Automatic)
+            Gossip.JoinSeedNodes();
     }
 
     public string Alias { get; }
@@ -76,6 +77,17 @@ internal sealed class SimulatedNode : ILogger
 
     public Membership Membership { get; }
 
+    public SimulatedCluster Gossip { get; }
+
+    public Address Address => new("akka.tcp", "iridium", Alias, 2552);
+
+    public MemberId Member => Membership.View.Self.Member;
+
+    public IActorRef NodeActor => _services.Routes.LocalNode;
+
+    /// <summary>Whether its machine has vanished, so that nothing refuses connections in its place.</summary>
+    public bool IsMachineLost { get; set; }
+
     public List<SimulatedWorker> Workers { get; } = [];
 
     public SimulatedStore.Outage StoreOutage { get; set; }
@@ -85,16 +97,11 @@ internal sealed class SimulatedNode : ILogger
     /// <summary>The number of programs for which it has reserved memory.</summary>
     public int ActivePrograms => _services.Memory.Programs;
 
-    /// <summary>Whether a fault has happened to it that an in-memory program need not survive.</summary>
-    public bool MayHaveLostMemory =>
-        Process.HasEnded
-        || IsStopping
-        || _hasInjectedBug
-        || !_world.Cluster.IsMember(this)
-        || Workers.Exists(worker => worker.Worker.Lost.IsCompleted);
-
     /// <summary>Whether a load balancer would have sent it requests at some time.</summary>
-    public bool TakesRequests => Process.IsRunning && !IsStopping && _services.Routes.Entities is not null;
+    public bool TakesRequests => Process.IsRunning && !IsStopping && Membership.View.IsMember;
+
+    /// <summary>Whether it can have programs activated on every node, and so no node is about to be removed.</summary>
+    public bool IsSettled => TakesRequests && Gossip.IsMember && Membership.View.Hosts.Count() == _world.Settings.Nodes;
 
     public IIridiumClient Client => _provider.GetRequiredService<IIridiumClient>();
 
@@ -109,7 +116,11 @@ internal sealed class SimulatedNode : ILogger
             return;
         _world.Log.Write(_name, reason);
         Process.End();
+        Gossip.Disconnect();
     }
+
+    /// <summary>Publishes an event of Akka.Remote.</summary>
+    public void Publish(object remoteEvent) => _system.EventStream.Publish(remoteEvent);
 
     /// <summary>Shuts down as after SIGTERM. A shutdown that takes too long ends as a crash does.</summary>
     public async Task StopAsync()
@@ -117,7 +128,7 @@ internal sealed class SimulatedNode : ILogger
         IsStopping = true;
         _world.Log.Write(_name, "begins to shut down");
         await Task.WhenAny(NodeFactory.VacateAsync(_services), _world.Timeline.DelayAsync(TimeSpan.FromSeconds(10)));
-        _world.Cluster.Leave(this);
+        Gossip.Leave();
         Crash("has shut down");
     }
 
@@ -175,7 +186,7 @@ internal sealed class SimulatedNode : ILogger
     private bool IsExpected(EventId error, Exception? failure)
     {
         // Until it renews its lease, a node can ask for the code of a version that a rewind has taken back.
-        bool mayHaveMetRewind = _world.Store.MayHaveLost(_world.Timeline.Now - LeasePolicy.Duration);
+        bool mayHaveMetRewind = _world.Store.MayHaveLost(_world.Timeline.Now - Settings.Lease);
         bool isLostCode = failure is StoreDamagedException && mayHaveMetRewind;
         return ExpectedErrors.Contains(error.Name) || IsInjected(failure) || isLostCode;
     }
@@ -196,24 +207,6 @@ internal sealed class SimulatedNode : ILogger
         services.AddSingleton(new ConfiguredStore(new SqlProgramStore(database, options.Store, this)));
         services.AddIridium().AddHostFunctions(functions => _world.Host.AddTo(functions, this));
         return services.BuildServiceProvider();
-    }
-
-    private ICanTell NodeActorOf(Peer peer)
-    {
-        SimulatedNode node = _world.AllNodes.First(one => one.Id == peer.Profile.Id);
-        return _world.Network.Address(this, node, node._services.Routes.LocalNode);
-    }
-
-    private Task<IActorRef> StartShards(Props entities)
-    {
-        _region = _system.ActorOf(Props.Create(() => new LocalRegion(entities)), "shards");
-        return Task.FromResult<IActorRef>(new CallbackRef("region", SendToShard));
-    }
-
-    private void SendToShard(object request, IActorRef? sender)
-    {
-        if (_world.Cluster.FindShardHome(this, ((Request)request).Program) is { } home)
-            _world.Network.Address(this, home, home._region).Tell(request, sender);
     }
 
     private void OnActorError(object error, IActorRef? sender) =>

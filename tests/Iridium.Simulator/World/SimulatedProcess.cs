@@ -11,12 +11,13 @@ internal sealed class SimulatedProcess(Timeline timeline) : TimeProvider
 
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<Action> _held = [];
+    private int _pauses;
 
     public Task Ended => _ended.Task;
 
     public bool HasEnded => Ended.IsCompleted;
 
-    public bool IsPaused { get; private set; }
+    public bool IsPaused => _pauses > 0;
 
     public bool IsRunning => !HasEnded && !IsPaused;
 
@@ -45,11 +46,12 @@ internal sealed class SimulatedProcess(Timeline timeline) : TimeProvider
                 _held.Add(action);
         });
 
-    public void Pause() => IsPaused = true;
+    /// <summary>Several faults can pause it at once, and each resumes it once.</summary>
+    public void Pause() => _pauses++;
 
     public void Resume()
     {
-        IsPaused = false;
+        _pauses--;
         foreach (Action action in _held)
             Post(TimeSpan.Zero, action);
         _held.Clear();

@@ -1,4 +1,3 @@
-using Iridium.Actors.Persistence;
 using Iridium.Actors.Persistence.Sql;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -37,7 +36,8 @@ internal sealed class SimulatedStore : IDisposable
         connection.CreateFunction("randomblob", (int length) => _random.GetItems<byte>([1, 2, 3, 4], length));
         connection.CreateFunction<string, long, long, long?, long, bool>("appended", NoteAppended);
         connection.CreateFunction<string, long?, long, bool>("changed", NoteChanged);
-        connection.CreateFunction<string, long, bool>("revoked", CheckRevocation);
+        connection.CreateFunction<long, long, bool>("revoked", CheckRevocation);
+        connection.CreateFunction<long, bool, bool>("removed", NoteRemoved);
     }
 
     /// <summary>How a node fails to reach the store.</summary>
@@ -55,6 +55,15 @@ internal sealed class SimulatedStore : IDisposable
     /// <summary>Occurs inside the transaction in which a node appends an entry to a journal.</summary>
     public event Action<SimulatedNode>? Appended;
 
+    /// <summary>Occurs inside the transaction that removes a node, with its uid and whether it had a lease.</summary>
+    public event Action<long, bool>? Removed;
+
+    /// <summary>Returns whether the port of the node with an id may have refused a connection.</summary>
+    public required Func<long, bool> MayHaveRefused { get; init; }
+
+    /// <summary>How long each write waits before it takes effect, as it does for a slow synchronous replica.</summary>
+    public TimeSpan CommitDelay { get; set; }
+
     /// <summary>The longest round trip of a healthy connection, in seconds.</summary>
     public double MaxLatency { get; init; }
 
@@ -67,7 +76,7 @@ internal sealed class SimulatedStore : IDisposable
         get;
         set
         {
-            if (field != Outage.None && _timeline.Now - _outageChangedAt > LeasePolicy.Duration)
+            if (field != Outage.None && _timeline.Now - _outageChangedAt > Settings.Lease)
                 _longOutages.Add((_outageChangedAt, _timeline.Now));
             _outageChangedAt = _timeline.Now;
             field = value;
@@ -110,8 +119,16 @@ internal sealed class SimulatedStore : IDisposable
         _session.Add(
             """
             CREATE TEMP TRIGGER observe_leases AFTER UPDATE OF is_revoked ON main.iridium_node
-            WHEN NEW.is_revoked > OLD.is_revoked BEGIN
-                SELECT revoked(OLD.alias, OLD.renewed_at);
+            WHEN NEW.is_revoked > OLD.is_revoked AND NEW.is_removed = 0 BEGIN
+                SELECT revoked(OLD.id, OLD.renewed_at);
+            END
+            """
+        );
+        _session.Add(
+            """
+            CREATE TEMP TRIGGER observe_removals AFTER UPDATE OF is_removed ON main.iridium_node
+            WHEN NEW.is_removed > OLD.is_removed BEGIN
+                SELECT removed(OLD.uid, OLD.is_revoked = 0);
             END
             """
         );
@@ -186,18 +203,26 @@ internal sealed class SimulatedStore : IDisposable
         return true;
     }
 
-    /// <remarks>Nodes can miss a short outage, and the edges of a long one, so half a lease is enough here.</remarks>
-    private bool CheckRevocation(string alias, long renewedTicks)
+    private bool NoteRemoved(long uid, bool hadLease)
     {
+        Removed?.Invoke(uid, hadLease);
+        return true;
+    }
+
+    /// <remarks>Nodes can miss a short outage, and the edges of a long one, so half a lease is enough here.</remarks>
+    private bool CheckRevocation(long node, long renewedTicks)
+    {
+        if (node == _writer!.Id || MayHaveRefused(node))
+            return true;
         TimeSpan renewedAt = DateTimeOffset.UnixEpoch.AddTicks(renewedTicks) - SimulatedProcess.Origin;
         TimeSpan available = _timeline.Now - renewedAt;
         foreach ((TimeSpan beganAt, TimeSpan endedAt) in _longOutages.Where(outage => outage.EndedAt > renewedAt))
             available -= endedAt - (beganAt > renewedAt ? beganAt : renewedAt);
         _log.Check(
-            available > LeasePolicy.Duration / 2 || ClockError != TimeSpan.Zero,
+            available > Settings.Lease / 2 || ClockError != TimeSpan.Zero,
             null,
-            $"No node loses its programs because of a general outage, but {_writer} has revoked the lease of {alias}, "
-                + $"which has had only {available.TotalSeconds:0.0} s to renew it."
+            $"No node loses its programs because of a general outage, but {_writer} has revoked a lease "
+                + $"whose node has had only {available.TotalSeconds:0.0} s to renew it."
         );
         return true;
     }
@@ -236,7 +261,7 @@ internal sealed class SimulatedStore : IDisposable
         else if (_random.Chance(FaultRate))
             RunLate();
         else
-            _timeline.Schedule(Latency(), Arrive);
+            _timeline.Schedule(Latency() + (isWrite ? CommitDelay : TimeSpan.Zero), Arrive);
         return reply.Task;
 
         void Fail(TimeSpan delay, Exception error) => node.Process.Post(delay, () => reply.TrySetException(error));

@@ -6,7 +6,7 @@ namespace Iridium.Actors.Persistence.Sql;
 /// <remarks>Scripts use the placeholders of <see cref="SqlDialect"/>, and semicolons only between statements.</remarks>
 internal static class StoreMigrations
 {
-    public static string[] All { get; } = [Version1, Version2];
+    public static string[] All { get; } = [Version1, Version2, Version3];
 
     // Large values are in the last column and outside the primary key's b-tree, so that SQLite finds a row without
     // reading them.
@@ -253,5 +253,19 @@ internal static class StoreMigrations
 
         -- The number of the latest deletion of the program's name before it was created.
         ALTER TABLE iridium_program ADD COLUMN previous_deletion BIGINT NOT NULL DEFAULT 0;
+        """;
+
+    private const string Version3 = """
+        -- One table has all nodes. A node has a lease unless is_revoked is set. uid completes its unique address, and
+        -- is 0 until it is a member. unreachable has the ids of the lease holders that it cannot reach.
+        DROP TABLE iridium_member;
+        ALTER TABLE iridium_node DROP COLUMN process;
+        ALTER TABLE iridium_node ADD COLUMN uid BIGINT NOT NULL DEFAULT 0;
+        ALTER TABLE iridium_node ADD COLUMN registered_at BIGINT NOT NULL DEFAULT 0;
+        ALTER TABLE iridium_node ADD COLUMN has_crashed BIGINT NOT NULL DEFAULT 0;
+        ALTER TABLE iridium_node ADD COLUMN is_stopping BIGINT NOT NULL DEFAULT 0;
+        ALTER TABLE iridium_node ADD COLUMN is_removed BIGINT NOT NULL DEFAULT 0;
+        ALTER TABLE iridium_node ADD COLUMN unreachable TEXT NOT NULL DEFAULT '';
+        ALTER TABLE iridium_node ADD COLUMN problem TEXT;
         """;
 }

@@ -71,6 +71,7 @@ internal static class Hosting
         builder.Services.AddAkka("shop", akka =>
             akka.WithRemoting("127.0.0.1", 8110)
                 .WithClustering(new ClusterOptions { SeedNodes = ["akka.tcp://shop@127.0.0.1:8110"] })
+                .WithStoreDowning()
                 .WithFastFailover()
                 .WithIridium()
         );

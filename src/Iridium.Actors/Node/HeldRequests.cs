@@ -1,0 +1,101 @@
+namespace Iridium.Actors.Node;
+
+/// <summary>
+/// The requests for one program that wait for its placement. Nothing here matters if it is lost, because senders repeat
+/// their requests.
+/// </summary>
+internal sealed class HeldRequests
+{
+    private const int MaxRequests = 1000;
+
+    /// <summary>
+    /// A sender repeats its request much sooner than this. One that has not has given up, and its request must not take
+    /// effect long after later ones.
+    /// </summary>
+    private const long AbandonedMilliseconds = 10_000;
+
+    private readonly List<(Requester Requester, long ArrivedAt)> _held = [];
+
+    /// <summary>The instances that were known to have existed when the placement in flight began.</summary>
+    private long[] _knownInstances = [];
+
+    private Request? _tried;
+
+    public bool IsEmpty => _held.Count == 0;
+
+    public void Add(Requester requester, long now)
+    {
+        Request request = requester.Request;
+        if (request.Attempt > 1)
+        {
+            _held.RemoveAll(earlier =>
+                earlier.Requester.Request.Correlation == request.Correlation
+                && Equals(earlier.Requester.Address, requester.Address)
+            );
+        }
+        if (_held.Count == MaxRequests)
+            RemoveAbandoned(now);
+        if (_held.Count < MaxRequests)
+            _held.Add((requester, now));
+    }
+
+    /// <summary>Returns the request for which the program is placed next.</summary>
+    public Request BeginPlacement()
+    {
+        _knownInstances = [.. _held.Select(one => one.Requester.Request.Instance)];
+        _tried = _held[0].Requester.Request;
+        return _tried;
+    }
+
+    /// <summary>Takes the requests whose senders still wait, each sender's in their order.</summary>
+    public Requester[] TakeAll(long now)
+    {
+        RemoveAbandoned(now);
+        Requester[] all = [.. _held.Select(one => one.Requester).OrderBy(one => one.Request.Number)];
+        _held.Clear();
+        return all;
+    }
+
+    /// <summary>
+    /// Takes the requests that a refused placement answers. The others need a placement of their own.
+    /// </summary>
+    public List<(Requester Requester, IResponse Response)> TakeRefused(IResponse refusal, long now)
+    {
+        RemoveAbandoned(now);
+        List<(Requester, IResponse)> answered = [];
+        _held.RemoveAll(one =>
+        {
+            IResponse? response = ResponseTo(one.Requester.Request, refusal);
+            if (response is not null)
+                answered.Add((one.Requester, response));
+            return response is not null;
+        });
+        return answered;
+    }
+
+    /// <summary>
+    /// What a request can create: nothing, an instance of a deployment, or a program from its own template.
+    /// </summary>
+    private static int RankOf(Creation? creation) =>
+        creation is null ? 0
+        : creation.Template is null ? 1
+        : 2;
+
+    private void RemoveAbandoned(long now) => _held.RemoveAll(one => one.ArrivedAt < now - AbandonedMilliseconds);
+
+    /// <summary>Returns what a refused placement means for a request; null if that needs its own.</summary>
+    private IResponse? ResponseTo(Request request, IResponse refusal)
+    {
+        if (refusal is Outdated outdated)
+        {
+            bool isOutdated = request.LatestDeletion < outdated.Deletion;
+            return isOutdated && RankOf(request.Creation) == RankOf(_tried?.Creation) ? refusal : null;
+        }
+        if (refusal is Failed && RankOf(request.Creation) > RankOf(_tried?.Creation))
+            return null;
+        if (refusal is not Failed { Kind: FailureKind.NotFound } || request.Instance == 0)
+            return refusal;
+        // Another instance may have been created after the store was read.
+        return _knownInstances.Contains(request.Instance) ? Failed.Deleted(request.Program) : null;
+    }
+}

@@ -1,0 +1,78 @@
+using Iridium.Simulator.World;
+
+namespace Iridium.Simulator;
+
+/// <summary>
+/// Holds the membership policy to its promises. Each check applies only to runs whose kinds of faults leave no excuse.
+/// </summary>
+internal sealed class MembershipChecks(Simulation world)
+{
+    /// <summary>
+    /// These never cost a running node its place, except that a broken link can cost one of its ends.
+    /// </summary>
+    public static readonly Fault[] SurvivableFaults =
+    [
+        Fault.BrokenLink,
+        Fault.OneWayLink,
+        Fault.FlappingLink,
+        Fault.MachineLoss,
+        Fault.NodeCrash,
+        Fault.NodeStutter,
+        Fault.Starvation,
+        Fault.SlowCommits,
+        Fault.StoreStall,
+    ];
+
+    /// <summary>Revoking a lease has to wait for these.</summary>
+    private static readonly Fault[] Delays = [Fault.Starvation, Fault.SlowCommits, Fault.StoreStall];
+
+    private static readonly TimeSpan MaxFailover = TimeSpan.FromSeconds(12);
+
+    /// <summary>For each link that has been broken: the process that it has cost, and the one that stayed.</summary>
+    private readonly OrderedDictionary<Cut, (SimulatedNode Removed, SimulatedNode Other)?> _links = [];
+
+    private bool AreFaultsSurvivable => world.Settings.Faults.All(SurvivableFaults.Contains);
+
+    public void NoteBrokenLink(Cut link) => _links.Add(link, null);
+
+    /// <summary>Checks a removal that a node has just written.</summary>
+    public void CheckRemoval(long uid, bool hadLease)
+    {
+        SimulatedNode node = world.AllNodes.First(one => one.Member.Uid == uid);
+        world.Log.Write("cluster", $"removes {node}");
+        // Seed nodes have a removed node rejoin at once. It gets no lease behind its broken link, and is removed again.
+        bool isUnwelcome = !hadLease && !world.Settings.JoinsThroughStore && _links.Count > 0;
+        if (!AreFaultsSurvivable || node.Process.HasEnded || node.IsStopping || isUnwelcome || world.HasNodeCutOff)
+            return;
+        // When the end that stayed is lost too, both return, and the link can cost another.
+        Cut? link = _links.Keys.FirstOrDefault(one =>
+            one.Ends.Contains(node.Alias) && _links[one] is null or { Other.Process.HasEnded: true }
+        );
+        world.Log.Check(
+            link is not null,
+            null,
+            $"A broken link costs at most one node, once, and a slow node or store none, but {node} was removed."
+        );
+        if (link is not null)
+            _links[link] = (node, world.Nodes.First(other => other != node && link.Ends.Contains(other.Alias)));
+    }
+
+    /// <summary>Checks that the programs of a machine that has just been lost do not wait for its removal.</summary>
+    public async Task CheckFailoverAsync(SimulatedNode lost)
+    {
+        SimulatedNode[] others = [.. world.Nodes.Where(node => node != lost && !node.Process.HasEnded)];
+        bool hasSuccessor = others.Any(node => node.Membership.View.Self.Profile.AcceptsNamedPrograms);
+        await world.Timeline.DelayAsync(MaxFailover);
+        bool isExcused =
+            !hasSuccessor
+            || !AreFaultsSurvivable
+            || world.Settings.Faults.Any(Delays.Contains)
+            || others.Any(node => node.Process.HasEnded || node.IsStopping);
+        long owned = world.Store.Read("SELECT COUNT(*) FROM iridium_program WHERE owner = $1", lost.Id);
+        world.Log.Check(
+            isExcused || owned == 0,
+            null,
+            $"The programs of a lost machine move within {MaxFailover.TotalSeconds} s, but {lost} still owns {owned}."
+        );
+    }
+}
