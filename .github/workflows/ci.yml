@@ -5,12 +5,17 @@ on:
     branches: [main]
   pull_request:
   workflow_call:
+    inputs:
+      script:
+        description: The script in .ci that runs on Linux.
+        type: string
+        default: run
 
 permissions:
   contents: read
 
 concurrency:
-  group: ci-${{ github.ref }}
+  group: ci-${{ inputs.script || 'run' }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 env:
@@ -19,9 +24,9 @@ env:
 
 jobs:
   linux:
-    name: All checks and tests on Linux
+    name: Checks and tests on Linux
     runs-on: ubuntu-latest
-    timeout-minutes: 75
+    timeout-minutes: ${{ inputs.script == 'nightly' && 180 || 40 }}
     # The checks need Debian's packages, and a privileged root for network namespaces. Without an init process, nothing
     # would reap the workers of the nodes that tests kill.
     container:
@@ -41,9 +46,12 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: .ci/run
+      - run: .ci/"$SCRIPT"
+        env:
+          SCRIPT: ${{ inputs.script || 'run' }}
 
   other-systems:
+    if: inputs.script != 'nightly'
     name: Smoke test on ${{ matrix.os }}
     strategy:
       fail-fast: false

@@ -12,6 +12,9 @@ jobs:
   test:
     uses: ./.github/workflows/ci.yml
 
+  long-tests:
+    uses: ./.github/workflows/nightly.yml
+
   audit:
     uses: ./.github/workflows/audit.yml
 
@@ -38,7 +41,7 @@ jobs:
           if-no-files-found: error
 
   publish:
-    needs: [test, audit, pack]
+    needs: [test, long-tests, audit, pack]
     runs-on: ubuntu-latest
     timeout-minutes: 15
     environment: release
