@@ -39,7 +39,7 @@ public sealed class MembershipOptions
 
     /// <summary>
     /// How long a node runs while it reaches neither the store nor half of the members. Keep it below
-    /// <see cref="UnreachableTimeout"/>, so that the node has stopped when the others remove it.
+    /// <see cref="UnreachableTimeout"/>, so that a minority has stopped when the others remove it.
     /// </summary>
     [PositiveDuration]
     public TimeSpan IsolationTimeout { get; set; } = TimeSpan.FromSeconds(25);

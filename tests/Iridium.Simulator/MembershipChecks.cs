@@ -31,6 +31,8 @@ internal sealed class MembershipChecks(Simulation world)
     /// <summary>For each link that has been broken: the process that it has cost, and the one that stayed.</summary>
     private readonly OrderedDictionary<Cut, (SimulatedNode Removed, SimulatedNode Other)?> _links = [];
 
+    private readonly List<(SimulatedNode Node, TimeSpan At)> _revocations = [];
+
     private bool AreFaultsSurvivable => world.Settings.Faults.All(SurvivableFaults.Contains);
 
     public void NoteBrokenLink(Cut link) => _links.Add(link, null);
@@ -55,6 +57,22 @@ internal sealed class MembershipChecks(Simulation world)
         );
         if (link is not null)
             _links[link] = (node, world.Nodes.First(other => other != node && link.Ends.Contains(other.Alias)));
+    }
+
+    /// <summary>
+    /// Checks a revocation. A firewall can make each other node accuse a running one, but not again and again.
+    /// </summary>
+    public void CheckRevocation(long id)
+    {
+        SimulatedNode node = world.AllNodes.First(one => one.Id == id);
+        _revocations.RemoveAll(earlier => world.Timeline.Now - earlier.At > Settings.Lease);
+        _revocations.Add((node, world.Timeline.Now));
+        int count = _revocations.Count(one => one.Node == node);
+        world.Log.Check(
+            count <= world.Settings.Nodes || world.Store.FaultRate > 0,
+            null,
+            $"A node that keeps renewing keeps its lease, but {node} has lost it {count} times within one."
+        );
     }
 
     /// <summary>Checks that the programs of a machine that has just been lost do not wait for its removal.</summary>

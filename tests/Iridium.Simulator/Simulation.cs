@@ -37,6 +37,7 @@ internal sealed class Simulation : IDisposable
         };
         Membership = new MembershipChecks(this);
         Store.Removed += Membership.CheckRemoval;
+        Store.Revoked += Membership.CheckRevocation;
         Host = new SimulatedHost(this);
         Items = new Items(Timeline, Store);
     }

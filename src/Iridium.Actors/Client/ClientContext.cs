@@ -95,36 +95,61 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
         return await Task.WhenAll(
                 node.Membership.View.Nodes.DistinctBy(peer => peer.Profile.Alias)
                     .Select(async peer =>
-                    {
-                        try
-                        {
-                            IResponse response = await node
-                                .Outbox.SendToNodeAsync(
-                                    peer.Profile.Alias,
+                        (
+                            peer,
+                            await AskAsync(
+                                    node,
+                                    peer,
                                     tenant,
                                     request,
                                     timeout?.Invoke(peer) ?? options.Node.ListTimeout,
                                     cancellationToken
                                 )
-                                .ConfigureAwait(false);
-                            return (peer, response is Failed ? null : response);
-                        }
-                        catch (IridiumTimeoutException)
-                        {
-                            return (peer, (IResponse?)null);
-                        }
-                    })
+                                .ConfigureAwait(false)
+                        )
+                    )
             )
             .ConfigureAwait(false);
     }
 
     /// <summary>
-    /// Stops the activations of programs that were deleted. A node that misses the message is fenced at its next
-    /// commit.
+    /// Repeats a request until every member has acknowledged it, or has no lease. A node drops its activations before
+    /// it gets a new lease, so no activation has missed the request afterward.
+    /// </summary>
+    /// <remarks>
+    /// A member without a lease is asked once, because it may have taken one since the table was read.
+    /// </remarks>
+    /// <returns>False if this node has stopped first.</returns>
+    public async Task<bool> AnnounceAsync(string tenant, INodeRequest request, CancellationToken cancellationToken)
+    {
+        NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
+        return (await Task.WhenAll(node.Membership.View.Nodes.Select(TellAsync)).ConfigureAwait(false)).All(isTold =>
+            isTold
+        );
+
+        async Task<bool> TellAsync(Peer peer)
+        {
+            while (
+                await AskAsync(node, peer, tenant, request, options.Node.ListTimeout, cancellationToken)
+                    .ConfigureAwait(false)
+                    is not Done
+                && node.Membership.View.HasLease(peer)
+            )
+            {
+                if (node.HasStopped)
+                    return false;
+                await node.Session.PauseAsync(cancellationToken).ConfigureAwait(false);
+            }
+            return true;
+        }
+    }
+
+    /// <summary>
+    /// Stops the activations of programs that were deleted, which could otherwise still answer queries.
     /// </summary>
     public async Task EvictAsync(string tenant, INodeRequest evict, CancellationToken cancellationToken)
     {
-        await BroadcastAsync(tenant, evict, cancellationToken, _ => options.Limits.CallTimeout).ConfigureAwait(false);
+        await AnnounceAsync(tenant, evict, cancellationToken).ConfigureAwait(false);
         await accessor.Current!.Watches.DeliverAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
@@ -230,6 +255,29 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
         finally
         {
             tenant.Hold(-result.Value.Length);
+        }
+    }
+
+    /// <returns>Null if the node has failed, or has not replied in time.</returns>
+    private static async Task<IResponse?> AskAsync(
+        NodeServices node,
+        Peer peer,
+        string tenant,
+        INodeRequest request,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
+    {
+        try
+        {
+            IResponse response = await node
+                .Outbox.SendToNodeAsync(peer.Profile.Alias, tenant, request, timeout, cancellationToken)
+                .ConfigureAwait(false);
+            return response is Failed ? null : response;
+        }
+        catch (IridiumTimeoutException)
+        {
+            return null;
         }
     }
 }

@@ -187,50 +187,14 @@ internal sealed class Deployer(
             .ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// Waits until every member has offered its active programs the stored versions, or has no lease. A node drops its
-    /// activations before it gets a new one.
-    /// </summary>
-    /// <remarks>
-    /// A member without a lease is asked once, because it may have taken one since the table was read.
-    /// </remarks>
+    /// <summary>Waits until every node that may run programs has offered them the stored versions.</summary>
     public async Task AnnounceAsync(CancellationToken cancellationToken)
     {
-        await Task.WhenAll(
-                node.Membership.View.Nodes.Select(async peer =>
-                {
-                    while (true)
-                    {
-                        try
-                        {
-                            IResponse response = await node
-                                .Outbox.SendToNodeAsync(
-                                    peer.Profile.Alias,
-                                    tenant,
-                                    new RefreshDeployment(name),
-                                    context.Options.Node.ListTimeout,
-                                    cancellationToken
-                                )
-                                .ConfigureAwait(false);
-                            if (response is Done)
-                                return;
-                        }
-                        catch (IridiumTimeoutException)
-                        {
-                            // The member is slow or unreachable, and may still serve calls on the previous version.
-                        }
-                        if (!node.Membership.View.HasLease(peer))
-                            return;
-                        if (node.HasStopped)
-                            throw new NodeUnavailableException(
-                                $"This node stopped before all members had acknowledged the version of "
-                                    + $"'{name}'. It is deployed."
-                            );
-                        await node.Session.PauseAsync(cancellationToken).ConfigureAwait(false);
-                    }
-                })
-            )
-            .ConfigureAwait(false);
+        if (await context.AnnounceAsync(tenant, new RefreshDeployment(name), cancellationToken).ConfigureAwait(false))
+            return;
+        throw new NodeUnavailableException(
+            $"This node stopped before all members had acknowledged the version of '{name}'. It is deployed."
+        );
     }
 
     private static void Validate(DeployOptions options)

@@ -42,17 +42,22 @@ internal sealed class MembershipMachine(
     public static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>
-    /// A dying process can close its connections before its listening socket, so one probe is not enough.
+    /// A dying process can close its connections before its listening socket, so its port is probed again for this
+    /// long.
     /// </summary>
-    private const int ProbesAfterDisconnect = 4;
+    private static readonly TimeSpan DyingTime = TimeSpan.FromMilliseconds(200);
 
-    private static readonly TimeSpan DisconnectProbeInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan DyingProbeInterval = DyingTime / 4;
 
-    /// <summary>The probes that are left for each address whose connection has ended.</summary>
-    private readonly Dictionary<string, int> _disconnected = [];
+    /// <summary>When the connection to each address has last ended, if that was within a lease.</summary>
+    private readonly Dictionary<string, TimeSpan> _disconnectedAt = [];
+
+    /// <summary>How long each member has been unreachable while this node was running.</summary>
+    private Dictionary<MemberId, TimeSpan> _unreachableFor = [];
 
     private IReadOnlyList<NodeRecord> _table = [];
     private Observations _seen = new();
+    private HashSet<long> _suspects = [];
     private TimeSpan _tickedAt = host.Now;
     private TimeSpan _isolatedFor;
     private bool _isProbing;
@@ -88,7 +93,12 @@ internal sealed class MembershipMachine(
         TimeSpan elapsed = TimeSpan.FromTicks(Math.Min((host.Now - _tickedAt).Ticks, 2 * TickInterval.Ticks));
         _tickedAt = host.Now;
         ClusterView view = host.View;
-        bool reachesHalf = 2 * view.Members.Count(member => member.IsReachable) >= view.Members.Length;
+        _unreachableFor = view
+            .Members.Where(member => !member.IsReachable)
+            .ToDictionary(member => member.Id, member => _unreachableFor.GetValueOrDefault(member.Id) + elapsed);
+        foreach (string address in _disconnectedAt.Keys.Where(key => Since(key) > options.LeaseDuration).ToArray())
+            _disconnectedAt.Remove(address);
+        bool reachesHalf = 2 * _unreachableFor.Count <= view.Members.Length;
         _isolatedFor = reachesHalf ? TimeSpan.Zero : _isolatedFor + elapsed;
         if (MayRemove && _isolatedFor >= options.IsolationTimeout)
         {
@@ -98,6 +108,7 @@ internal sealed class MembershipMachine(
                     + $"{options.IsolationTimeout.TotalSeconds} s"
             );
         }
+        DownWithoutStore();
         StartProbes(TimeSpan.Zero);
     }
 
@@ -106,7 +117,7 @@ internal sealed class MembershipMachine(
     {
         if (!host.View.Members.Any(member => member.Id.Address == address))
             return;
-        _disconnected[address] = ProbesAfterDisconnect;
+        _disconnectedAt[address] = host.Now;
         StartProbes(TimeSpan.Zero);
     }
 
@@ -116,21 +127,26 @@ internal sealed class MembershipMachine(
     /// </summary>
     public void OnQuarantined()
     {
-        if (MayRemove && !_table.Any(node => node.Id == host.View.Self.Profile.Id && node.HasLease))
+        if (MayRemove && !host.View.HasLease(host.View.Self))
             Stop("another node has quarantined it");
     }
 
-    public void OnProbed(IReadOnlyDictionary<long, PortStatus> ports)
+    public void OnProbed(IReadOnlyDictionary<long, PortStatus> results)
     {
         _isProbing = false;
+        // A firewall can refuse new connections to a node whose old ones work. That is no sign of its end.
+        Dictionary<long, PortStatus> ports = results
+            .Where(port => _suspects.Contains(port.Key) || !port.Value.IsRefusal())
+            .ToDictionary();
         bool isNewRefusal = ports.Any(port =>
             port.Value.IsRefusal() && !_seen.Ports.GetValueOrDefault(port.Key).IsRefusal()
         );
-        _seen = _seen with { Ports = ports };
+        IEnumerable<long> open = ports.Where(port => port.Value == PortStatus.Open).Select(port => port.Key);
+        _seen = _seen with { Ports = ports, Revoked = _seen.Revoked.Except(open) };
         Decide();
         DownWithoutStore();
-        if (isNewRefusal || _disconnected.Count > 0)
-            StartProbes(isNewRefusal ? TimeSpan.Zero : DisconnectProbeInterval);
+        if (isNewRefusal || _disconnectedAt.Keys.Any(address => Since(address) < DyingTime))
+            StartProbes(isNewRefusal ? TimeSpan.Zero : DyingProbeInterval);
     }
 
     /// <param name="verdicts">Those that are known to have been written.</param>
@@ -143,6 +159,7 @@ internal sealed class MembershipMachine(
             {
                 Coverage.Reach(RareBranch.LeaseRevoked);
                 logger.LeaseRevoked(verdict.Node.Name);
+                _seen = _seen with { Revoked = _seen.Revoked.Add(verdict.Node.Id) };
             }
             else if (verdict is Verdict.Remove removal)
             {
@@ -163,24 +180,36 @@ internal sealed class MembershipMachine(
 
     /// <summary>
     /// Members that do not have the cluster's store have no table to consult. While no member that has it is left, they
-    /// down those whose processes have ended.
+    /// down those whose processes have ended, and those that stay unreachable. A minority has stopped by then.
     /// </summary>
     private void DownWithoutStore()
     {
         ClusterView view = host.View;
-        IReadOnlyList<NodeRecord> nodes = Nodes;
-        MemberId[] dead = [.. nodes.Where(node => Policy.IsDead(node, nodes)).Select(node => node.Member)];
-        if (!MayRemove || view.Nodes.Any(peer => peer.Profile.HasClusterStore && !dead.Contains(peer.Member)))
+        if (!MayRemove || _isStopping || view.Self.Profile.HasClusterStore)
             return;
+        IReadOnlyList<NodeRecord> nodes = Nodes;
         // A leaving member closes its port as part of a graceful exit, which gossip is about to report.
-        foreach (
-            MemberId member in dead.Where(member => view.Find(member) is not { IsLeaving: true, IsReachable: true })
+        MemberId[] gone =
+        [
+            .. from node in nodes
+            where view.Find(node.Member) is not (null or { IsLeaving: true, IsReachable: true })
+            where
+                Policy.IsDead(node, nodes)
+                || _unreachableFor.GetValueOrDefault(node.Member) >= options.UnreachableTimeout
+            select node.Member,
+        ];
+        if (
+            view.Nodes.Any(peer =>
+                peer is { IsAvailable: true, Profile.HasClusterStore: true } && !gone.Contains(peer.Member)
+            )
         )
+            return;
+        foreach (MemberId member in gone)
             host.Down(member);
     }
 
     /// <summary>
-    /// Probes the suspects and, once one refuses, all members. The failure detector is too slow to tell whether this
+    /// Probes the suspects and, while one refuses, all members. The failure detector is too slow to tell whether this
     /// node still has a majority: in a partition that resets connections, a lone node would accuse the others in turn.
     /// </summary>
     private void StartProbes(TimeSpan delay)
@@ -198,25 +227,25 @@ internal sealed class MembershipMachine(
                 && node.Member.HasEndpoint
             ),
         ];
-        bool hasRefusal = others.Any(node => _seen.Ports.GetValueOrDefault(node.Id).IsRefusal());
-        NodeRecord[] probed = hasRefusal ? others : [.. others.Where(IsSuspect)];
-        foreach (string address in _disconnected.Keys.ToArray())
-        {
-            _disconnected[address]--;
-            if (_disconnected[address] == 0)
-                _disconnected.Remove(address);
-        }
-        _isProbing = probed.Length > 0;
+        NodeRecord[] suspects = [.. others.Where(IsSuspect)];
+        _suspects = [.. suspects.Select(node => node.Id)];
+        _isProbing = suspects.Length > 0;
         if (_isProbing)
-            host.Probe(probed, delay);
+            host.Probe(suspects.Any(IsRefusing) ? others : suspects, delay);
         else if (_seen.Ports.Count > 0)
             _seen = _seen with { Ports = new Dictionary<long, PortStatus>() };
 
+        bool IsRefusing(NodeRecord node) => _seen.Ports.GetValueOrDefault(node.Id).IsRefusal();
+
         bool IsSuspect(NodeRecord node) =>
-            _disconnected.ContainsKey(node.Member.Address)
+            Since(node.Member.Address) < (IsRefusing(node) ? options.LeaseDuration : DyingTime)
             || view.Find(node.Member) is { IsReachable: false }
             || (node.HasLease && policy.IsSilent(node));
     }
+
+    /// <summary>Returns the time since the connection to an address has ended; null if it has not lately.</summary>
+    private TimeSpan? Since(string address) =>
+        _disconnectedAt.TryGetValue(address, out TimeSpan at) ? host.Now - at : null;
 
     private void Stop(string reason)
     {

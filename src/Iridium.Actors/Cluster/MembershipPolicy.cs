@@ -13,7 +13,7 @@ internal abstract record Verdict(NodeRecord Node)
     /// </param>
     public sealed record Revoke(NodeRecord Node, bool HasCrashed) : Verdict(Node);
 
-    /// <summary>Removes a node from the cluster, and ends its lease.</summary>
+    /// <summary>Removes a node from the cluster. A lease that it has can no longer be renewed.</summary>
     /// <param name="Reason">Completes the sentence "It is removed because".</param>
     public sealed record Remove(NodeRecord Node, string Reason) : Verdict(Node);
 
@@ -79,7 +79,7 @@ internal sealed record MembershipPolicy(ClusterView View, Observations Seen, Mem
 
     public IReadOnlyList<Verdict> Decide(IReadOnlyList<NodeRecord> table)
     {
-        if (MayRemove && IsRemoved(table, View))
+        if (IsRemoved(table, View))
             return [];
         IReadOnlyList<NodeRecord> nodes = WithAllMembers(table, View);
         // Only a holder has shown that it is on the side which continues, so the others only revoke.
@@ -101,8 +101,7 @@ internal sealed record MembershipPolicy(ClusterView View, Observations Seen, Mem
     }
 
     /// <summary>Returns whether a node has missed two renewals.</summary>
-    public bool IsSilent(NodeRecord node) =>
-        Seen.Of(node) is var seen && seen.Silence + seen.EarlierSilence > Options.MaxRenewalDelay;
+    public bool IsSilent(NodeRecord node) => Seen.Of(node).TotalSilence > Options.MaxRenewalDelay;
 
     /// <summary>Returns whether a member's port refuses this node, and a majority of the ports accept it.</summary>
     public bool IsDead(NodeRecord node, IReadOnlyList<NodeRecord> nodes)
@@ -118,7 +117,7 @@ internal sealed record MembershipPolicy(ClusterView View, Observations Seen, Mem
 
     private Verdict.Revoke? CheckLease(NodeRecord node, IReadOnlyList<NodeRecord> nodes, bool isHolder)
     {
-        if (HasExited(node) || (isHolder && IsDead(node, nodes)))
+        if (HasExited(node) || (isHolder && IsDead(node, nodes) && !Seen.Revoked.Contains(node.Id)))
             return new Verdict.Revoke(node, HasCrashed: true);
         return HasLapsed(node) ? new Verdict.Revoke(node, HasCrashed: !View.Reaches(node)) : null;
     }
@@ -153,12 +152,14 @@ internal sealed record MembershipPolicy(ClusterView View, Observations Seen, Mem
 
     /// <remarks>
     /// Neither sign is enough without the silence. A firewall can refuse connections to a running node, and two
-    /// machines can both be configured with a loopback address.
+    /// machines can both be configured with a loopback address. Without remoting, all processes of an application have
+    /// one address, so only the silence is left, and it must last for a whole lease.
     /// </remarks>
     private bool HasExited(NodeRecord node)
     {
-        bool isRefusing = Seen.Ports.GetValueOrDefault(node.Id).IsRefusal();
         bool isReplaced = node.Member.Address == View.SelfMember.Address;
-        return (isRefusing || isReplaced) && IsSilent(node);
+        if (!node.Member.HasEndpoint)
+            return isReplaced && Seen.Of(node).TotalSilence > Options.LeaseDuration;
+        return (isReplaced || Seen.Ports.GetValueOrDefault(node.Id).IsRefusal()) && IsSilent(node);
     }
 }

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace Iridium.Actors.Cluster;
 
 /// <summary>
@@ -20,7 +22,10 @@ internal sealed record Observations
         TimeSpan Silence,
         TimeSpan EarlierSilence,
         TimeSpan Unreachable
-    );
+    )
+    {
+        public TimeSpan TotalSilence => EarlierSilence + Silence;
+    }
 
     /// <param name="Duration">How long it has been broken while both ends held leases.</param>
     /// <param name="WhileOnTime">For how much of the end of that time both have renewed on time.</param>
@@ -29,11 +34,17 @@ internal sealed record Observations
     /// <summary>The results of the latest probes, by node id.</summary>
     public IReadOnlyDictionary<long, PortStatus> Ports { get; init; } = new Dictionary<long, PortStatus>();
 
+    /// <summary>
+    /// The nodes whose leases the observer has revoked since it last found their ports open. One that holds a lease
+    /// again is running, so what refuses connections to it is a firewall.
+    /// </summary>
+    public ImmutableHashSet<long> Revoked { get; init; } = [];
+
     /// <summary>Returns whether two nodes hold leases, and one has reported that it cannot reach the other.</summary>
     /// <remarks>A node that is stopping has no heartbeats, and is about to return its lease anyway.</remarks>
     public static bool IsLinkBroken(NodeRecord one, NodeRecord other) =>
-        one is { HasLease: true, IsStopping: false }
-        && other is { HasLease: true, IsStopping: false }
+        one is { HasLease: true, IsStopping: false, IsRemoved: false }
+        && other is { HasLease: true, IsStopping: false, IsRemoved: false }
         && (one.Unreachable.Contains(other.Id) || other.Unreachable.Contains(one.Id));
 
     /// <summary>Returns what is known about a row. One that has been renewed since it was seen is not silent.</summary>
@@ -59,6 +70,7 @@ internal sealed record Observations
     {
         return this with
         {
+            Revoked = Revoked.Intersect(nodes.Select(node => node.Id)),
             _nodes = nodes.ToDictionary(node => node.Id, NextSighting),
             _links = (
                 from one in nodes

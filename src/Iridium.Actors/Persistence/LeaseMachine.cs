@@ -55,6 +55,7 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
     /// <summary>The members that have been logged for having another store.</summary>
     private readonly HashSet<long> _mismatched = [];
 
+    private readonly TimeSpan _startedAt = host.Now;
     private List<object> _waiters = [];
     private Step _step;
     private LeaseStatus _lease;
@@ -205,7 +206,7 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
     public void OnOpened(string storeId)
     {
         Expect(Step.Opening);
-        host.Advertise(profile => profile with { StoreId = storeId });
+        host.Advertise(profile => profile with { HasStore = true, StoreId = storeId });
         Advance();
         CheckHistory();
     }
@@ -234,9 +235,12 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
         bool wasReachable = host.Now - _readAt <= settings.Timing.LeaseDuration / 2;
         host.Observe(table.Nodes, wasReachable ? host.Now - _readAt!.Value : TimeSpan.Zero);
         _readAt = host.Now;
-        bool holdsLease = OwnRow is { HasLease: true };
+        bool holdsLease = OwnRow is { HasLease: true, IsRemoved: false };
         if (!holdsLease)
             LoseLease();
+        // The others wait for the lease of a removed node, which answers queries until it reads of its removal.
+        if (!_isSuspended && MembershipPolicy.IsRemoved(table.Nodes, host.View))
+            Request(LeaseRound.Return);
         Advance();
         if (_step == Step.Peeking)
             EndRound();
@@ -260,6 +264,9 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
     public void OnFailed(string problem, bool isOutage)
     {
         _readAt = null;
+        // A founder that cannot open its store must not keep the other members from choosing the cluster's.
+        if (_step == Step.Opening && host.Now - _startedAt > settings.Timing.LeaseDuration)
+            host.Advertise(profile => profile with { HasStore = false });
         // A lease that could not be returned lapses by itself.
         if (_step is Step.Peeking or Step.Returning)
             EndRound(hasSucceeded: false);
@@ -342,7 +349,7 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
         }
         _step = Step.Renewing;
         _writeBegan = host.Now;
-        bool registers = settings.Formation == Formation.ThroughStore && OwnRow is null;
+        bool registers = OwnRow is null && (host.View.IsMember || settings.Formation == Formation.ThroughStore);
         if (registers || OwnRow is { HasLease: true } or { IsStopping: false })
             host.Renew(DescribeSelf(), registers);
         else
@@ -365,9 +372,8 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
         );
     }
 
-    private bool MayAcquire(IReadOnlyList<NodeRecord> table, ClusterView view) =>
-        MembershipPolicy.FindBlocker(table, view) is null
-        && !(settings.IsDowningProvider && MembershipPolicy.IsRemoved(table, view));
+    private static bool MayAcquire(IReadOnlyList<NodeRecord> table, ClusterView view) =>
+        MembershipPolicy.FindBlocker(table, view) is null && !MembershipPolicy.IsRemoved(table, view);
 
     private NodeRecord DescribeSelf()
     {

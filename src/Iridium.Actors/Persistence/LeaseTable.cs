@@ -84,11 +84,13 @@ internal sealed class LeaseTable(SqlDatabase database)
             return new Reading(transaction);
         });
 
-    /// <summary>Ends a node's own lease. The programs that it still owns were interrupted, as by a crash.</summary>
+    /// <summary>
+    /// Ends a node's own lease. Unless it was removed, the programs that it has failed to hand over count as crashed.
+    /// </summary>
     public Task ReturnAsync(long node) =>
         database.ExecuteAsync(
             Operation,
-            "UPDATE iridium_node SET has_crashed = 1, is_revoked = 1, is_stopping = 1 WHERE id = $1",
+            "UPDATE iridium_node SET has_crashed = 1 - is_removed, is_revoked = 1, is_stopping = 1 WHERE id = $1",
             node
         );
 
@@ -251,10 +253,7 @@ internal sealed class LeaseTable(SqlDatabase database)
                 node.RenewedAt
             );
         Register(transaction, node);
-        return transaction.Add(
-            "UPDATE iridium_node SET is_revoked = 1, is_removed = 1, renewed_at = {now} WHERE id = $1",
-            node.Id
-        );
+        return transaction.Add("UPDATE iridium_node SET is_removed = 1, renewed_at = {now} WHERE id = $1", node.Id);
     }
 
     private async Task<NodeReading> WriteAsync(Func<SqlTransaction, ValueTask<Reading>> body) =>

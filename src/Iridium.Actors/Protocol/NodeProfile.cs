@@ -10,7 +10,7 @@ internal sealed record NodeProfile(long Id, string Alias, ImmutableArray<string>
     /// <summary>Increases with each change, so that a delayed Hello cannot undo a later one.</summary>
     public int Revision { get; init; }
 
-    /// <summary>Whether it is configured with a store.</summary>
+    /// <summary>Whether it has opened a store, or is still expected to.</summary>
     public bool HasStore { get; init; }
 
     /// <summary>The id of its store; null if it has none or has not opened it yet.</summary>

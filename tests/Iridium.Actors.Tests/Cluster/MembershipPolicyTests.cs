@@ -102,6 +102,42 @@ public sealed class MembershipPolicyTests
     }
 
     [Fact]
+    public void A_refused_port_does_not_revoke_the_lease_of_a_node_that_has_taken_a_new_one()
+    {
+        Form(3);
+        Probe((2, PortStatus.Open), (3, PortStatus.Refused));
+        _seen = _seen with { Revoked = [3] };
+
+        Assert.Null(NextVerdicts());
+    }
+
+    [Theory]
+    [InlineData("akka.tcp://test@host1:1", 3)]
+    [InlineData("akka://test", 7)]
+    public void A_silent_node_at_this_nodes_address_has_ended_only_if_that_has_a_port(string address, int seconds)
+    {
+        var view = new ClusterView(new Peer(new NodeProfile(1, "new", []), Address.Parse(address), ActorRefs.Nobody));
+
+        int age = Enumerable
+            .Range(0, 10)
+            .First(age =>
+            {
+                NodeRecord[] table =
+                [
+                    Row(2) with
+                    {
+                        Member = new MemberId(address, 0),
+                        Age = TimeSpan.FromSeconds(age),
+                    },
+                ];
+                Observations seen = new Observations().After(table, view, TimeSpan.Zero, Options);
+                return new MembershipPolicy(view, seen, Options, MayRemove: false).Decide(table) is [Verdict.Revoke];
+            });
+
+        Assert.Equal(seconds, age);
+    }
+
+    [Fact]
     public void A_node_that_is_stopping_is_removed_only_if_it_cannot_leave()
     {
         Form(3);

@@ -95,24 +95,54 @@ public sealed class PartitionSpec : IAsyncLifetime
         Assert.Equal(2, await counter.Call<int>("add", 1));
     }
 
-    [Fact]
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
     [Trait("Category", "Long")]
-    public async Task Members_with_other_stores_down_a_founder_whose_process_has_ended()
+    public async Task Members_with_other_stores_down_a_founder_that_has_ended_or_is_lost(bool hasEnded)
     {
         using TestStore second = new(),
             third = new();
+        TimeSpan timeout = hasEnded ? Never : TimeSpan.FromSeconds(2);
         foreach (TestStore store in new[] { _store, second, third })
-            _nodes.Add(
-                await TestNode.StartAsync(store.Location, $"node{_nodes.Count + 1}", extend: akka =>
-                    akka.WithStoreDowning()
-                )
-            );
+            await StartAsync(options => options.UnreachableTimeout = timeout, store: store.Location);
         await TestNode.JoinAsync([.. _nodes]);
 
-        await _nodes[0].CrashAsync();
+        await (hasEnded ? _nodes[0].CrashAsync() : SetLinksAsync(_nodes[0], [.. _nodes.Skip(1)], Blackhole.Instance));
 
         await TestNode.Until(() => _nodes.Skip(1).All(node => CountMembers(node) == 2));
         await Task.WhenAll(_nodes.Skip(1).Select(node => node.CrashAsync()));
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_founder_that_cannot_open_its_store_does_not_hold_up_the_others()
+    {
+        Action<MembershipOptions> shorten = options => options.LeaseDuration = TimeSpan.FromSeconds(3);
+        await StartAsync(shorten, store: "Host=127.0.0.1;Port=1;Database=iridium");
+
+        TestNode second = await StartAsync(shorten);
+
+        await second.Cluster.WaitUntilReadyAsync().WaitAsync(TestNode.Patience);
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_deletion_waits_for_an_owner_that_is_unreachable_and_holds_its_lease()
+    {
+        TestNode[] nodes = await FormAsync(2, options => options.BrokenLinkTimeout = options.SlowLinkTimeout = Never);
+        IProgramHandle counter = await StartCounterAsync(nodes[0], on: "node2");
+        await SetLinksAsync(nodes[1], [nodes[0]], Blackhole.Instance);
+        await TestNode.Until(() => !nodes[0].Services.Membership.View.Find("node2")!.IsReachable);
+
+        Task deleting = counter.DeleteAsync();
+        await TestNode.Until(() => _store.Count("iridium_program") == 0);
+        await SetLinksAsync(nodes[1], [nodes[0]], Unthrottled.Instance);
+        await deleting.WaitAsync(TestNode.Patience);
+
+        await Assert.ThrowsAsync<ProgramNotFoundException>(() =>
+            nodes[1].Client.GetProgram(counter.Id).QueryAsync<int>("total")
+        );
     }
 
     /// <summary>Otherwise requests would still be sent to it.</summary>
@@ -157,10 +187,14 @@ public sealed class PartitionSpec : IAsyncLifetime
         }
     }
 
-    private async Task<TestNode> StartAsync(Action<MembershipOptions> configure, string hocon = "")
+    private async Task<TestNode> StartAsync(
+        Action<MembershipOptions> configure,
+        string hocon = "",
+        string? store = null
+    )
     {
         TestNode node = await TestNode.StartAsync(
-            _store.Location,
+            store ?? _store.Location,
             $"node{_nodes.Count + 1}",
             options => configure(options.Membership),
             hocon: $"{Faults}\n{hocon}",

@@ -165,9 +165,13 @@ internal sealed class SimulatedCluster(Simulation world, SimulatedNode self) : I
         _downed.UnionWith(other._downed);
     }
 
-    /// <summary>Akka.Cluster removes a downed member only once it is unreachable.</summary>
+    /// <summary>
+    /// Akka.Cluster removes a downed member only once it is unreachable, and all others are reachable.
+    /// </summary>
     private void RemoveDowned()
     {
+        if (!_members.Keys.All(node => _downed.Contains(node) || IsReachable(node)))
+            return;
         foreach (SimulatedNode node in _members.Keys.Where(_downed.Contains).ToArray())
         {
             if (node == self || (IsReachable(node) && !node.Gossip._hasLeft))

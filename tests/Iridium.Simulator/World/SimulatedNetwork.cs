@@ -28,7 +28,7 @@ internal sealed class SimulatedNetwork(Timeline timeline, Random random)
 
     public bool IsRefusing(SimulatedNode from, SimulatedNode to)
     {
-        bool isRefusing = Cuts.Exists(cut => cut.IsRefusing && cut.Blocks(from, to));
+        bool isRefusing = to.RefusesNewConnections || Cuts.Exists(cut => cut.IsRefusing && cut.Blocks(from, to));
         HasRefused |= isRefusing;
         return isRefusing;
     }

@@ -88,6 +88,11 @@ internal sealed class SimulatedNode : ILogger
     /// <summary>Whether its machine has vanished, so that nothing refuses connections in its place.</summary>
     public bool IsMachineLost { get; set; }
 
+    /// <summary>
+    /// Whether a firewall refuses probes of its port, while the connections that it has keep working.
+    /// </summary>
+    public bool RefusesNewConnections { get; set; }
+
     public List<SimulatedWorker> Workers { get; } = [];
 
     public SimulatedStore.Outage StoreOutage { get; set; }

@@ -58,6 +58,9 @@ internal sealed class SimulatedStore : IDisposable
     /// <summary>Occurs inside the transaction that removes a node, with its uid and whether it had a lease.</summary>
     public event Action<long, bool>? Removed;
 
+    /// <summary>Occurs inside the transaction in which a node revokes the lease of the node with an id.</summary>
+    public event Action<long>? Revoked;
+
     /// <summary>Returns whether the port of the node with an id may have refused a connection.</summary>
     public required Func<long, bool> MayHaveRefused { get; init; }
 
@@ -212,7 +215,10 @@ internal sealed class SimulatedStore : IDisposable
     /// <remarks>Nodes can miss a short outage, and the edges of a long one, so half a lease is enough here.</remarks>
     private bool CheckRevocation(long node, long renewedTicks)
     {
-        if (node == _writer!.Id || MayHaveRefused(node))
+        if (node == _writer!.Id)
+            return true;
+        Revoked?.Invoke(node);
+        if (MayHaveRefused(node))
             return true;
         TimeSpan renewedAt = DateTimeOffset.UnixEpoch.AddTicks(renewedTicks) - SimulatedProcess.Origin;
         TimeSpan available = _timeline.Now - renewedAt;
