@@ -34,7 +34,7 @@ public sealed record PythonDependencies
     /// <exception cref="IOException">A file is missing or cannot be read.</exception>
     /// <exception cref="UnauthorizedAccessException">This user may not read a file.</exception>
     /// <exception cref="InvalidDataException">
-    /// A wheel is corrupt, or the files have more than <see cref="ProgramFiles.MaxBytes"/>.
+    /// A wheel is corrupt, two wheels conflict, or the files have more than <see cref="ProgramFiles.MaxBytes"/>.
     /// </exception>
     public ProgramFiles Collect(string mainFile)
     {

@@ -20,6 +20,7 @@ internal sealed class FileCollector(string[] folders, Action<string> onRead) : I
         .. folders.Select(folder => new FolderSource(folder, onRead) { IsOwn = true }),
     ];
     private readonly List<ZipArchive> _wheels = [];
+    private readonly Dictionary<string, (WheelSource Wheel, ReadOnlyMemory<byte> Content)> _ofWheels = [];
     private readonly List<FileBundle> _bundles = [];
     private readonly HashSet<PackageSource> _described = [];
     private readonly HashSet<string> _known = [];
@@ -61,12 +62,11 @@ internal sealed class FileCollector(string[] folders, Action<string> onRead) : I
         Enqueue(_sources.Where(source => !source.IsOwn).SelectMany(ModulesOf));
         while (_waiting.TryDequeue(out string? name))
         {
-            foreach (PackageSource source in _sources)
-            {
-                bool isComplete = TryAddModule(source, name);
-                if (isComplete)
-                    break;
-            }
+            // An installer puts all wheels into one folder, so the first that has a package does not hide the others.
+            PackageSource? first = _sources.Find(source => TryAddModule(source, name));
+            foreach (WheelSource wheel in _sources.SkipWhile(source => source != first).Skip(1).OfType<WheelSource>())
+                if (first is WheelSource)
+                    TryAddModule(wheel, name);
         }
         return _bundles.Count == 0 ? ProgramFiles.Empty : new ProgramFiles(_bundles);
     }
@@ -85,12 +85,17 @@ internal sealed class FileCollector(string[] folders, Action<string> onRead) : I
         try
         {
             _wheels.Add(ZipFile.OpenRead(path));
-            _sources.Add(new WheelSource(_wheels[^1]));
+            _sources.Add(new WheelSource(_wheels[^1], Path.GetFileName(path)));
         }
         catch (InvalidDataException corrupt)
         {
             throw new InvalidDataException($"'{path}' is not a wheel: {corrupt.Message}", corrupt);
         }
+        var wheel = (WheelSource)_sources[^1];
+        if (_sources.OfType<WheelSource>().FirstOrDefault(wheel.IsOtherVersionOf) is { } other)
+            throw new InvalidDataException(
+                $"'{other.File}' and '{wheel.File}' are two versions of one package. Remove one."
+            );
     }
 
     /// <summary>Adds what one source has under a top-level name.</summary>
@@ -108,6 +113,8 @@ internal sealed class FileCollector(string[] folders, Action<string> onRead) : I
         FoundFile[] files = [.. entries.SelectMany(source.FilesAt).Where(file => IsCarried(source, file.Path))];
         if (Add(files.Select(WithoutNativeCode)) is not { } bundle)
             return false;
+        if (source is WheelSource wheel)
+            CheckShared(wheel, bundle);
         AddMetadata(source);
         if (!source.IsOwn)
             return isRegular;
@@ -118,6 +125,34 @@ internal sealed class FileCollector(string[] folders, Action<string> onRead) : I
                 Follow(content.Span, isOwn: !isPackage);
         }
         return isRegular;
+    }
+
+    /// <summary>
+    /// Rejects a file that an earlier wheel has with other contents, because only one of them can be used.
+    /// </summary>
+    private void CheckShared(WheelSource wheel, FileBundle bundle)
+    {
+        foreach ((string path, ReadOnlyMemory<byte> content) in bundle.Files)
+        {
+            if (_ofWheels.TryAdd(path, (wheel, content)))
+                continue;
+            (WheelSource other, ReadOnlyMemory<byte> earlier) = _ofWheels[path];
+            if (
+                !content.Span.SequenceEqual(earlier.Span)
+                && !(IsMarker(path, content.Span) && IsMarker(path, earlier.Span))
+            )
+                throw new InvalidDataException(
+                    $"'{other.File}' and '{wheel.File}' have different contents for '{path}'. Remove one, or install "
+                        + "both with `pip install --target` and name that folder."
+                );
+        }
+
+        // Each part of a shared package has a file that only declares the package, in its author's words.
+        static bool IsMarker(string path, ReadOnlySpan<byte> content) =>
+            Path.GetFileName(path) == PackageFile
+            && (
+                content.IsEmpty || content.IndexOf("extend_path"u8) >= 0 || content.IndexOf("declare_namespace"u8) >= 0
+            );
     }
 
     private static bool IsExtensionNamed(string entry, string name) =>

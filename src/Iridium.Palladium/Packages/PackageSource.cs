@@ -69,8 +69,9 @@ internal sealed partial class WheelSource : PackageSource
 {
     private readonly ILookup<string, FoundFile> _files;
 
-    public WheelSource(ZipArchive wheel)
+    public WheelSource(ZipArchive wheel, string file)
     {
+        File = file;
         _files = wheel
             .Entries.Select(entry => new FoundFile(LibraryFolder.Replace(entry.FullName, ""), entry.Length, entry.Open))
             .Where(file => !file.Path.Split('/').Any(IsSkipped))
@@ -79,7 +80,18 @@ internal sealed partial class WheelSource : PackageSource
         Entries = [.. _files.Select(group => group.Key)];
     }
 
+    /// <summary>Such as <c>tax_rules-2.0-py3-none-any.whl</c>.</summary>
+    public string File { get; }
+
     public override IReadOnlyList<string> Entries { get; }
+
+    /// <summary>The name and the version. Tools differ in how they spell the name (PEP 503).</summary>
+    private string[] Release =>
+        File.Split('-') is [var name, var version, ..]
+            ? [name.Replace('.', '_').ToUpperInvariant(), version]
+            : [File, ""];
+
+    public bool IsOtherVersionOf(WheelSource other) => Release[0] == other.Release[0] && Release[1] != other.Release[1];
 
     /// <summary>An installer moves the files of these folders to the top.</summary>
     [GeneratedRegex(@"^[^/]+\.data/(purelib|platlib)/")]

@@ -77,8 +77,9 @@ internal sealed partial class Recurrence
     public DateTimeOffset? Next(DateTimeOffset after)
     {
         string[] fields = Expression.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
-        // Cronos requires both the day and the weekday to match, but in POSIX either does.
-        if (fields is [_, _, .., not ("*" or "?"), _, not ("*" or "?")])
+        // Cronos requires both the day and the weekday to match, but in POSIX either does. As in Vixie cron, a
+        // field that starts with a star does not count as restricted, or `*/1` would make every day match.
+        if (fields is [_, _, .., not (['*', ..] or "?"), _, not (['*', ..] or "?")])
         {
             DateTimeOffset?[] either =
             [

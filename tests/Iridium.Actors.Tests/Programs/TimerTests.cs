@@ -115,6 +115,9 @@ public sealed class TimerTests : IDisposable
     [InlineData("0 9 13 * 5", "2030-01-12T00:00Z", "2030-01-13T09:00Z")]
     [InlineData("0 0 9 31 2 MON", "2030-01-01T00:00Z", "2030-02-04T09:00Z")]
     [InlineData("0 9 * * 5", "2030-01-12T00:00Z", "2030-01-18T09:00Z")]
+    [InlineData("0 9 */1 * 5", "2030-01-12T00:00Z", "2030-01-18T09:00Z")]
+    [InlineData("0 9 */2 * 5", "2030-01-12T00:00Z", "2030-01-25T09:00Z")]
+    [InlineData("0 9 20 * */1", "2030-01-12T00:00Z", "2030-01-20T09:00Z")]
     public void Either_the_day_or_the_weekday_matches(string expression, string after, string expected) =>
         Assert.Equal(
             DateTimeOffset.Parse(expected, CultureInfo.InvariantCulture),

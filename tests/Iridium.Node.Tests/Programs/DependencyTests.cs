@@ -175,6 +175,49 @@ public sealed class DependencyTests : IDisposable
         Assert.Contains(message, _output.ToString());
     }
 
+    [Fact]
+    public void Wheels_that_share_a_package_each_add_their_modules()
+    {
+        const string Marker = "__path__ = __import__('pkgutil').extend_path(__path__, __name__)";
+        string[] wheels =
+        [
+            Wheel("acme_a-1.0", ("acme/__init__.py", ""), ("acme/a.py", "X = 1")),
+            Wheel("acme_b-1.0", ("acme/__init__.py", Marker), ("acme/b.py", "X = 2")),
+            Wheel("acme_c-1.0", ("acme/c.py", "X = 3")),
+        ];
+
+        Run(Write("app/main.py", "from acme import a, b, c\nprint(a.X, b.X, c.X)"), new() { Packages = wheels });
+
+        Assert.Equal("1 2 3", _output.ToString().Trim());
+    }
+
+    [Theory]
+    [InlineData("Tax_Rules-2.0", "'tax.rules-1.0-py3-none-any.whl' and 'Tax_Rules-2.0-py3-none-any.whl' are two")]
+    [InlineData("other-1.0", "have different contents for 'tax/__init__.py'")]
+    public void Wheels_of_which_only_one_can_be_used_are_an_error(string second, string message)
+    {
+        string[] wheels =
+        [
+            Wheel("tax.rules-1.0", ("tax/__init__.py", "X = 1")),
+            Wheel(second, ("tax/__init__.py", "X = 2")),
+        ];
+
+        Assert.Equal(ExitCode.NotAProgram, Run(Write("app/main.py", "import tax"), new() { Packages = wheels }));
+        Assert.Contains(message, _output.ToString());
+    }
+
+    private string Wheel(string release, params (string Path, string Text)[] files)
+    {
+        string wheel = Path.Combine(_folder.Path, $"{release}-py3-none-any.whl");
+        using ZipArchive archive = ZipFile.Open(wheel, ZipArchiveMode.Create);
+        foreach ((string path, string text) in files)
+        {
+            using var writer = new StreamWriter(archive.CreateEntry(path).Open());
+            writer.Write(text);
+        }
+        return wheel;
+    }
+
     private ExitCode Run(string main, PythonDependencies dependencies) =>
         new RunCommand(TextReader.Null, _output, _output, TimeProvider.System, new(1), false, false)
         {
