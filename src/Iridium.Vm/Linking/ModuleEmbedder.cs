@@ -63,7 +63,7 @@ internal sealed class ModuleEmbedder
             moved.Values,
             source.Modules.MainNumber == 0 ? "" : source.Program.Modules[source.Modules.MainNumber].Name
         );
-        moved.Values.Meter.SetUsed(source.Meter.Used);
+        moved.Values.Meter.TakeCountFrom(source.Meter);
         moved.Backstop = machine.Backstop;
         return moved;
     }

@@ -32,7 +32,22 @@ public sealed class Meter
 
     private const long UnlimitedBytes = long.MaxValue / 4;
 
+    /// <summary>
+    /// A recount takes time in proportion to what is live. So a program whose live bytes hardly grow may make this many
+    /// times as much garbage before the next one, up to <see cref="MaxOvershoot"/>.
+    /// </summary>
+    private const int GarbagePerLiveByte = 8;
+
+    /// <summary>How many times its limit a program can keep before a recount notices. See docs/metering.md.</summary>
+    internal const int MaxOvershoot = 2;
+
     private readonly long _limit;
+
+    /// <summary>The value of <see cref="Used"/> above which the live objects are recounted.</summary>
+    private long _threshold;
+
+    /// <summary>The latest count within the limit, in KiB, and whether it found little more than the one before.</summary>
+    private (long Kibibytes, bool IsSteady) _counted;
     private long _nextCheck;
     private long _unpaidBytes;
     private long _scratchBytes;
@@ -45,6 +60,7 @@ public sealed class Meter
     internal Meter(long limitBytes, long maxWork = Isa.Limits.DefaultInstructionFuel)
     {
         _limit = limitBytes;
+        _threshold = limitBytes;
         MaxWork = maxWork;
         TakeDebt();
     }
@@ -59,6 +75,9 @@ public sealed class Meter
     public long Used { get; private set; }
 
     internal long Limit => _limit;
+
+    /// <summary>Whether the count is one that this meter's limit allows. A restored one may not be.</summary>
+    internal bool IsWithinLimit => Used <= _threshold;
 
     /// <summary>The fuel that one instruction may cost.</summary>
     internal long MaxWork { get; set; }
@@ -130,7 +149,7 @@ public sealed class Meter
     internal void Take(long bytes)
     {
         Used += bytes;
-        if (Used > _limit)
+        if (Used > _threshold)
             Settle();
         ChargeAllocation(bytes);
     }
@@ -187,7 +206,7 @@ public sealed class Meter
     internal void TakeWithoutFuel(long bytes)
     {
         Used += bytes;
-        if (Used > _limit)
+        if (Used > _threshold)
             Settle();
     }
 
@@ -195,11 +214,11 @@ public sealed class Meter
     /// Charges where a recount is not possible: between instructions, and while frames are unwound. If the bytes exceed
     /// the limit, the next allocation detects it.
     /// </summary>
-    internal void Receive(long bytes) => Used = Math.Min(_limit, Used + bytes);
+    internal void Receive(long bytes) => Used = Math.Min(_threshold, Used + bytes);
 
-    /// <summary>Whether the bytes fit under the limit without a recount.</summary>
+    /// <summary>Whether the bytes can be charged without a recount.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal bool HasRoom(long bytes) => Used + bytes <= _limit;
+    internal bool HasRoom(long bytes) => Used + bytes <= _threshold;
 
     /// <summary>
     /// Charges memory for a fast path, which must cost no more fuel than its instruction. Check <see cref="HasRoom"/>
@@ -262,12 +281,13 @@ public sealed class Meter
     {
         if (bytes < 0 || bytes > _limit)
             return false;
-        if (Used + bytes > _limit)
+        // A program can catch the error only while it is within its limit, so a large block never overshoots.
+        if (Used + bytes > (bytes > _limit / 16 ? _limit : _threshold))
         {
             RecountLive();
             if (Used + bytes > _limit)
             {
-                Used = Math.Min(Used, _limit);
+                Used = Math.Min(Used, _threshold);
                 return false;
             }
         }
@@ -344,12 +364,16 @@ public sealed class Meter
         public void Dispose() => meter.Nesting -= levels;
     }
 
-    /// <summary>Visits <see cref="Used"/>.</summary>
+    /// <summary>Visits <see cref="Used"/>, and what decides the time of the next recount.</summary>
     internal void VisitUsed(IFieldVisitor fields)
     {
-        long used = Used;
-        fields.Visit(ref used);
-        Used = used;
+        // One number, whose upper bits are 0 in a snapshot from a build that always recounted at the limit.
+        long packed = Used | _counted.Kibibytes << 36 | (_counted.IsSteady ? 1L << 60 : 0);
+        fields.Visit(ref packed);
+        if (!fields.IsReading)
+            return;
+        Used = packed & (1L << 36) - 1;
+        NoteCount((packed >> 36 & (1 << 24) - 1, packed >> 60 != 0));
     }
 
     /// <summary>Visits what an incomplete instruction has charged, which the next recount must add.</summary>
@@ -363,7 +387,11 @@ public sealed class Meter
     }
 
     /// <summary>Takes another meter's memory count, because its objects move to this meter's program.</summary>
-    internal void TakeCountFrom(Meter other) => Used = other.Used;
+    internal void TakeCountFrom(Meter other)
+    {
+        SetUsed(other.Used);
+        NoteCount(other._counted);
+    }
 
     /// <summary>Sets <see cref="Used"/> to a measured size.</summary>
     internal void SetUsed(long bytes)
@@ -372,13 +400,32 @@ public sealed class Meter
         _before = bytes;
     }
 
+    /// <summary>
+    /// Ends any overshoot. If a call could leave more than the limit behind, a later one would be aborted in its place,
+    /// and undoing that one would free nothing.
+    /// </summary>
+    internal void EnforceLimit()
+    {
+        if (Used <= _limit)
+            return;
+        _before = Used;
+        Settle();
+    }
+
+    private void NoteCount((long Kibibytes, bool IsSteady) counted)
+    {
+        _counted = counted;
+        long allowed = counted.IsSteady ? (1 + GarbagePerLiveByte) * (counted.Kibibytes << 10) : 0;
+        _threshold = Math.Clamp(allowed, _limit, MaxOvershoot * _limit);
+    }
+
     private void Settle()
     {
         RecountLive();
         if (Used <= _limit)
             return;
         // The allocation never happens, and a snapshot of the aborted program must be restorable.
-        Used = _limit;
+        Used = Math.Min(Used, _threshold);
         ThrowLimit();
     }
 
@@ -391,11 +438,16 @@ public sealed class Meter
         if (Recount is null)
             return;
         long held = Used - _before;
+        long earlier = _counted.Kibibytes << 10;
+        long charged = Used - earlier;
         // The recount can exceed the work limit, and a snapshot of the aborted program must be restorable.
-        Used = Math.Min(Used, _limit);
+        Used = Math.Min(Used, _threshold);
         _before = Recount();
         Used = _before + held;
-        // A program just below the limit is recounted repeatedly, so charge one unit of fuel per 64 bytes counted.
+        // A program that is filling its memory gets no allowance, and so is stopped at its limit.
+        if (Used <= _limit)
+            NoteCount((_before >> 10, (_before - earlier) * GarbagePerLiveByte <= charged));
+        // A large block that does not fit causes a recount each time, so charge one unit of fuel per 64 bytes counted.
         Debt += _before / 64;
     }
 

@@ -43,7 +43,7 @@ internal struct RetentionAudit
         long difference = backstop.AllocatedBytes - meter.TotalBytes;
         _uncharged = Math.Max(0, _uncharged + difference - _difference);
         _difference = difference;
-        long most = meter.Limit + meter.Limit / 2 + SlackBytes;
+        long most = Math.Max(meter.Limit, meter.Used) + meter.Limit / 2 + SlackBytes;
         bool mayRetainTooMuch = _uncharged >= MinInterval && meter.Used + _excess + _uncharged > most;
         if (!mayRetainTooMuch || machine.Stopped is not (Stop.OutOfFuel or Stop.Halted))
             return;

@@ -143,6 +143,8 @@ internal static unsafe partial class ValueInterpreter
     private static void Guard(ValueMachine machine, Action<ValueMachine> run)
     {
         Contain(machine, run);
+        if (machine.Stopped is Stop.Halted or Stop.Raised)
+            Contain(machine, static machine => machine.Meter.EnforceLimit());
         machine.Settle();
     }
 

@@ -65,7 +65,7 @@ internal static class ValueSnapshot
             return new RestoreResult(null, SnapshotError.State);
         }
         ValueInterpreter.Report(machine, 0);
-        return machine.Values.Meter.Used > machine.Limits.HeapBytes
+        return !machine.Values.Meter.IsWithinLimit
             ? new RestoreResult(null, SnapshotError.Limits)
             : new RestoreResult(machine, SnapshotError.None);
     }
