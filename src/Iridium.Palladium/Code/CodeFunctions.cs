@@ -23,13 +23,22 @@ internal static class CodeFunctions
             {
                 "eval",
                 "source, /, globals=None, locals=None",
-                static (ref call) => call.Defer("run_code", call[0], "eval", call[1], call[2])
+                Evaluate
             },
             { "_compile", "text, file, mode, /", Compile },
             { "_compile_cell", "text, file, /", CompileCell },
             { "_parse", "text, file, /", Parse },
             { "_library_source", "name, /", LibrarySource },
         };
+
+    /// <summary>Compiled code in dicts that have been used before needs none of the prelude's checks.</summary>
+    private static Value Evaluate(ref NativeCall call) =>
+        call[1].Ref is DictObject { Class.IsBuiltIn: true } globals
+        && globals.Contains("__builtins__")
+        && (call[2].IsNone || call[2].Ref is DictObject)
+        && CodeObject.ToFunction(ref call).Ref is FunctionObject function
+            ? call.Call(call.Meter.TakeObject(function), globals, call[2].IsNone ? globals : call[2])
+            : call.Defer("run_code", call[0], "eval", call[1], call[2]);
 
     private static Value Compile(ref NativeCall call)
     {

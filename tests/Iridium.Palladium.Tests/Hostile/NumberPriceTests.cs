@@ -28,7 +28,6 @@ public sealed class NumberPriceTests
     [InlineData(Dates, "date.fromisoformat(s)", 250)]
     [InlineData(Dates + "; d = datetime(1, 1, 1, tzinfo=timezone(timedelta(0), s * 100))", "d.strftime('%^Z')", 25_000)]
     [InlineData(Dates + "; d = datetime(1, 1, 1, tzinfo=zone); f = '%z' * 1000", "d.strftime(f)", 8000)]
-    [InlineData("import math\na = [1e-310] * 1000", "list(map(math.atan, a))", 12_000)]
     public void Long_work_costs_fuel(string before, string work, int least) =>
         Assert.InRange(Run(before, work).FuelUsed - Run(before, "pass").FuelUsed, least, long.MaxValue);
 

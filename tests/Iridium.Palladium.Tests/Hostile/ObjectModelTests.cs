@@ -130,20 +130,19 @@ public sealed class ObjectModelTests
         );
 
     [Fact]
-    public void Lookups_cost_fuel_in_classes_whose_names_crowd_one_bucket()
+    public void Objects_cost_the_same_however_many_ancestors_their_class_has()
     {
-        Assert.InRange(PriceWith("bucket(name) == bucket('x')") - PriceWith("bucket(name) % 2"), 3000, long.MaxValue);
+        Assert.Equal(PriceWith(ancestors: 2), PriceWith(ancestors: 30));
 
-        static long PriceWith(string condition)
+        static long PriceWith(int ancestors)
         {
             string classes = $$"""
-                def bucket(name): return (hash(name) * 0x9E3779B97F4A7C15 >> 32) & 63
-                names = [name for name in map('n{}'.format, range(4000)) if {{condition}}][:12]
-                A = object
-                for i in range(8): A = type('A', (A,), dict.fromkeys(names))
-                a = A(); a.x = 1
+                class A:
+                    def __init__(self): self.x = 1
+                    def get(self): return self.x
+                for i in range({{ancestors}}): A = type('A', (A,), {})
                 """;
-            return Run($"{classes}\nfor i in range(1000): a.x").FuelUsed - Run(classes).FuelUsed;
+            return FuelOf($"{classes}\nfor i in range(1000): isinstance(A().get(), A)") - FuelOf(classes);
         }
     }
 

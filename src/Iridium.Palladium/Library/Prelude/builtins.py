@@ -721,7 +721,8 @@ def set_add_all(table, source, result):
 
 def set_change(table, sources, adds, result):
     for source in sources:
-        if adds and type(table) is set:
+        # A list gets here only if it has a key with user code, for which `add` is a detour.
+        if adds and type(table) is set and type(source) is not list:
             for key in source:
                 table.add(key)
         elif adds:

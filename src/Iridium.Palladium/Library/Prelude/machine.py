@@ -419,14 +419,14 @@ def dict_update(table, more):
 
 def set_add(table, key):
     hashed = _hasher(key)(key)
-    if find_hashed(table, key, hashed) < 0:
+    if _find_key(table, key, hashed, -1, True) < -1 and find_hashed(table, key, hashed) < 0:
         _add_hashed(table, key, hashed, None)
 
 
 def set_update(table, items):
     for key in items:
         hashed = _hasher(key)(key)
-        if find_hashed(table, key, hashed) < 0:
+        if _find_key(table, key, hashed, -1, True) < -1 and find_hashed(table, key, hashed) < 0:
             _add_hashed(table, key, hashed, None)
 
 

@@ -176,10 +176,11 @@ class SystemRandom(Random):
     setstate = getstate
 
     def randbytes(self, n):
-        from hashlib import shake_256
+        from hashlib import sha256, shake_256
         if n < 0:
             raise ValueError("negative argument not allowed")
-        return shake_256(self._source.randbytes(32)).digest(n)
+        seed = self._source.randbytes(32)
+        return sha256(seed).digest()[:n] if n <= 32 else shake_256(seed).digest(n)
 
     def getrandbits(self, k):
         if k < 0:

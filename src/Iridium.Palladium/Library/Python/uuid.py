@@ -87,7 +87,7 @@ class UUID:
 
     @property
     def hex(self):
-        return "%032x" % self.int
+        return self.int.to_bytes(16).hex()
 
     @property
     def bytes(self):
@@ -188,7 +188,13 @@ def uuid3(namespace, name):
 
 
 def uuid4():
-    return UUID(int=_random.getrandbits(128), version=4)
+    data = bytearray(_random.randbytes(16))
+    data[6] = data[6] & 0x0F | 0x40
+    data[8] = data[8] & 0x3F | 0x80
+    made = object.__new__(UUID)
+    object.__setattr__(made, "int", _int.from_bytes(data))
+    object.__setattr__(made, "is_safe", SafeUUID.unknown)
+    return made
 
 
 def uuid5(namespace, name):

@@ -22,7 +22,7 @@ internal static class Intrinsics
                     return call[1];
                 }
             },
-            { "_find_key", "table, key, hash, after, /", FindKey },
+            { "_find_key", "table, key, hash, after, adds=False, /", FindKey },
             { "_key_at", "table, index, /", static (ref call) => Table(ref call).KeyAt(EntryAt(ref call)) },
             {
                 "_item_at",
@@ -119,7 +119,7 @@ internal static class Intrinsics
 
     /// <summary>
     /// Continues a key search after a given index. Returns the key's index, -1 if it is absent, or -2 - index if user
-    /// code must compare the key at that index.
+    /// code must compare the key at that index. With <c>adds</c>, an absent key is added.
     /// </summary>
     private static Value FindKey(ref NativeCall call)
     {
@@ -139,6 +139,8 @@ internal static class Intrinsics
             if (equal)
                 return (long)index;
         }
+        if (call.Truth(4))
+            OwnTable(ref call).Add(call.Meter, call[1], hash, Value.None);
         return -1L;
     }
 

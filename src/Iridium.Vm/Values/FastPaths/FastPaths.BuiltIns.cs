@@ -96,7 +96,7 @@ internal static unsafe partial class FastPaths
     {
         ClassObject own = Classes.Of(value);
         ref Value wanted = ref Unsafe.Add(ref value, 1);
-        if (own.OverridesClass || own == Classes.Method || own.WorkToFind("") > 0)
+        if (own.OverridesClass || own == Classes.Method)
             return default;
         if (wanted.Ref == own)
             return true;

@@ -8,11 +8,6 @@ namespace Iridium.Vm.Values;
 internal sealed unsafe class FunctionBody(int number, FunctionCode code)
 {
     /// <summary>
-    /// From this number of registers on, resuming a generator takes longer than its instructions pay for.
-    /// </summary>
-    private const int WideFrame = 48;
-
-    /// <summary>
     /// The argument count of a call that needs no binding: all positional, with nothing to collect. -1 if
     /// there is no such call or the function is not decoded yet.
     /// </summary>
@@ -22,23 +17,6 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
 
     /// <summary>The first register that holds no variable. A call does not clear the registers from here on.</summary>
     public readonly int Variables = CountVariables(code);
-
-    /// <summary>The fuel for comparing a keyword with every parameter. It is 0 for an ordinary signature.</summary>
-    public readonly int KeywordFuel = code.Parameters.Sum(name => 32 + name.Length) / 1024;
-
-    /// <summary>The fuel for copying the captured cells into a frame. It is 0 for an ordinary closure.</summary>
-    public readonly int CellsFuel = code.Captures.Length / 32 * 2;
-
-    /// <summary>
-    /// The fuel for copying a generator's registers into compiled code and back. It is 0 for an ordinary generator.
-    /// </summary>
-    public readonly int ResumeFuel = code.Registers / WideFrame * 8;
-
-    /// <summary>
-    /// Whether a call can cost more than its instruction. Fast paths charge nothing, so they must leave it to the
-    /// machine.
-    /// </summary>
-    public bool HasCallPrice => (KeywordFuel | CellsFuel) != 0;
 
     /// <summary>The first instruction. For a function of the prelude, it is null until the code is decoded.</summary>
     public Op* Start;
@@ -70,16 +48,14 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
         ResumeCode;
 
     /// <summary>
-    /// Whether a call can bind its arguments and push a frame at no extra price. Stars that collect must end the
-    /// signature.
+    /// Whether compiled code can bind the arguments and push a frame. Stars that collect must end the signature.
     /// </summary>
     public bool AllowsDirectCalls =>
         !MakesGenerator
-        && !HasCallPrice
         && (BindsFreely || Code.TakesRest && FirstCell == Positional + (Code.TakesKeywords ? 2 : 1));
 
-    /// <summary>Whether this is a generator that can be resumed and suspended at no extra price.</summary>
-    public bool AllowsDirectResumption => Code.IsGenerator && !Code.IsCoroutine && ResumeFuel == 0;
+    /// <summary>Whether this is a generator that compiled code can resume.</summary>
+    public bool AllowsDirectResumption => Code.IsGenerator && !Code.IsCoroutine;
 
     /// <summary>The approximate fuel used by this function and its callees.</summary>
     public long Heat;
@@ -87,7 +63,6 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     /// <summary>For tests: compiles every function on its first call, unless it is too long.</summary>
     internal static bool CompilesAll { get; set; }
 
-    private readonly bool _collects = code.TakesRest || code.TakesKeywords;
     private volatile bool _isReady;
 
     /// <summary>The pinned instructions of a function of the prelude.</summary>
@@ -108,10 +83,8 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     /// <summary>The number of parameters that can be passed by position.</summary>
     public readonly int Positional = code.Positional;
 
-    /// <summary>
-    /// Whether binding arguments is free and allocates nothing: the signature is short and has no stars that collect.
-    /// </summary>
-    public bool BindsFreely => KeywordFuel == 0 && !_collects;
+    /// <summary>Whether binding arguments is free and allocates nothing, because no stars collect them.</summary>
+    public readonly bool BindsFreely = !code.TakesRest && !code.TakesKeywords;
 
     public readonly bool MakesGenerator = code.IsGenerator || code.IsCoroutine;
 
@@ -163,7 +136,7 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
                 _kept = CountKept(_live);
             Specializer.Specialize(ops, Program.Constants, _live, MayRewind);
             _isReady = true;
-            bool isPlain = Code.Parameters.Length == Code.Positional && CellsFuel == 0 && !MakesGenerator;
+            bool isPlain = Code.Parameters.Length == Code.Positional && !MakesGenerator;
             // Only now can a call take the fast path.
             Volatile.Write(ref PlainArguments, isPlain ? Code.Positional : -1);
             if (CompilesAll)

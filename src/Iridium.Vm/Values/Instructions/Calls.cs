@@ -204,8 +204,6 @@ internal static unsafe class Calls
             if (!machine.Binder.Bind(function, window, count, names))
                 return false;
         }
-        if (body.CellsFuel != 0)
-            machine.Meter.Work(body.CellsFuel);
         FastPaths.FillFrame(machine.Stack.Values.AsSpan(window), function);
         return body.MakesGenerator
             ? Generators.MakeGenerator(machine, kind, body, window)

@@ -166,7 +166,7 @@ internal static unsafe class CompiledSteps
     {
         var function = (FunctionObject)callee->Ref!;
         FunctionBody body = function.Body;
-        bool bindsDirectly = count == body.FirstCell && count == body.Positional && body.CellsFuel == 0;
+        bool bindsDirectly = count == body.FirstCell && count == body.Positional;
         if (!body.MakesGenerator || !bindsDirectly)
             return PerformCall(machine, op);
         body.Prepare();
@@ -259,13 +259,12 @@ internal static unsafe class CompiledSteps
     }
 
     /// <summary>
-    /// Returns the Python function that an operator, GETITEM or IN would call first on an instance, if finding it is
-    /// free; otherwise null.
+    /// Returns the Python function that an operator, GETITEM or IN would call first on an instance, or null.
     /// </summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     public static FunctionObject? SpecialMethodOf(ValueMachine machine, Op* op, object? self, Value other)
     {
-        if (self is not InstanceObject { Class: var type } || type.WorkToFind("") != 0)
+        if (self is not InstanceObject { Class: var type })
             return null;
         if (op->Plain is Opcode.Getitem or Opcode.In or Opcode.Notin)
             return machine.Members.FindMember(type, op->Plain == Opcode.Getitem ? "__getitem__" : "__contains__").Ref

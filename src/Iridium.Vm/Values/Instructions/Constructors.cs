@@ -75,13 +75,9 @@ internal static unsafe class Constructors
         }
     }
 
-    /// <summary>
-    /// Determines whether a class can be instantiated without the prelude. A class whose lookups have a price cannot.
-    /// </summary>
+    /// <summary>Determines whether a class can be instantiated without the prelude.</summary>
     public static Instantiation FindInstantiation(ValueMachine machine, ClassObject type)
     {
-        if (type.WorkToFind("") > 0)
-            return Instantiation.General;
         object? maker = machine.Members.FindMember(type, "__new__").Ref,
             initializer = machine.Members.FindOverride(type, "__init__").Ref;
         type.Initializer = initializer as FunctionObject;

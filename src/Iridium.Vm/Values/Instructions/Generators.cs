@@ -173,7 +173,6 @@ internal static unsafe class Generators
     private static bool Reopen(ValueMachine machine, ReturnKind kind, GeneratorObject generator)
     {
         int window = machine.Stack.Current.Top;
-        machine.Meter.Debt += generator.Body.ResumeFuel;
         machine.Stack.EnsureRoom(window + generator.Body.Registers);
         if (!Calls.Push(machine, kind, window, generator.Body.Registers))
             return false;
@@ -238,7 +237,7 @@ internal static unsafe class Generators
             return false;
         FunctionBody body = generator.Body;
         int depth = machine.Stack.Depth + 1;
-        if (depth >= machine.Stack.PlainFrames || body.ResumeFuel != 0)
+        if (depth >= machine.Stack.PlainFrames)
             return false;
         ref Frame frame = ref machine.Stack.Frames[depth];
         int window = machine.Stack.Current.Top;

@@ -335,7 +335,7 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
         (bool, bool) role = RoleOf(target);
         instance.Shape = shape;
         // The target might be a class member that has become a descriptor, or has ceased to be one.
-        if (RoleOf(target) != role || before.WorkToFind("") != type.WorkToFind(""))
+        if (RoleOf(target) != role)
             machine.CacheFiller.InvalidateMembers();
         return Value.None;
 
@@ -389,7 +389,7 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
                 return Value.None;
             case ClassObject { IsBuiltIn: false } type when type.Attributes!.Find(name) is >= 0 and var index:
                 type.Attributes.RemoveAt(Meter, index);
-                type.OnMembersChanged(Meter, name, isResized: true);
+                type.OnMembersChanged(Meter, name);
                 machine.CacheFiller.InvalidateMembers();
                 return Value.None;
             case ClassObject { IsBuiltIn: true } type:
@@ -426,7 +426,7 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
         type.Attributes.Set(Heap, name, value);
         if (name == "__module__")
             type.Module = value.String ?? "";
-        type.OnMembersChanged(Meter, name, isResized: !before.IsBound);
+        type.OnMembersChanged(Meter, name);
         bool affectsCaches =
             !before.IsBound
             || InlineCacheFiller.InvalidatesCaches(before)
@@ -443,6 +443,7 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
         switch (item)
         {
             case InstanceObject { Class.IsBuiltIn: false } instance:
+                Meter.Loop(instance.Class.Mro.Length);
                 return instance.ToDictionaryWithoutSlots(Heap);
             case ClassObject { IsBuiltIn: false } type:
                 return machine.Modules.Copy(type.Attributes!);

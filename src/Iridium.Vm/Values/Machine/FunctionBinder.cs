@@ -21,18 +21,12 @@ internal sealed class FunctionBinder(ValueMachine machine)
     public bool Bind(FunctionObject function, int window, int count, TupleObject names)
     {
         FunctionCode code = function.Body.Code;
-        // No instruction has paid for the parameters that take their defaults.
-        if (function.Body.KeywordFuel > 0)
-            Meter.Work(code.Parameters.Length / 16);
         if (names.Count == 0 && count <= code.Positional && code.Parameters.Length == code.Positional)
             return FillDefaults(function, window, count);
 
         bool endsWithRest = code.TakesRest && code.Parameters.Length == code.Positional + (code.TakesKeywords ? 2 : 1);
         if (names.Count == 0 && count >= code.Positional && endsWithRest)
             return CollectRest(code, window, count);
-        // A keyword-only default is found by hashing its name.
-        if (function.Body.KeywordFuel is > 0 and var fuel)
-            Meter.Work(fuel * (names.Count + (function.KeywordDefaults is null ? 0L : 16)));
         Span<Value> given = CopyArguments(window, count, code.Parameters.Length);
         Span<Value> parameters = machine.Stack.Values.AsSpan(window, code.Parameters.Length);
         parameters.Clear();
@@ -237,7 +231,7 @@ internal sealed class FunctionBinder(ValueMachine machine)
     {
         FunctionCode code = function.Body.Code;
         // Covers the suggestion, which computes the edit distance to every parameter.
-        Meter.Work(Suggestion.WorkFor(name, code.Parameters.Length) + 16 * function.Body.KeywordFuel);
+        Meter.Work(Suggestion.WorkFor(name, code.Parameters.Length));
         string misplaced = string.Join(", ", code.Parameters.Take(code.PositionalOnly).Where(IsGiven));
         if (misplaced.Length > 0)
             return machine.Throw(

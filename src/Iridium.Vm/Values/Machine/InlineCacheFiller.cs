@@ -2,10 +2,7 @@ using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
 
-/// <summary>
-/// Fills the inline caches in <see cref="ValueMachine.Caches"/>, which the engines read directly. A lookup that has a
-/// price is never cached.
-/// </summary>
+/// <summary>Fills the inline caches in <see cref="ValueMachine.Caches"/>, which the engines read directly.</summary>
 internal sealed unsafe class InlineCacheFiller(ValueMachine machine)
 {
     /// <summary>The number of caches beyond the first of each instruction.</summary>
@@ -26,8 +23,7 @@ internal sealed unsafe class InlineCacheFiller(ValueMachine machine)
             return known;
         string name = machine.NameOf(op);
         InlineCache cache = NewCache(op, shape);
-        if (name.Length < 64 && shape.Class.WorkToFind(name) == 0)
-            Resolve(cache, target, name, op->Plain == Opcode.Special);
+        Resolve(cache, target, name, op->Plain == Opcode.Special);
         if (cache.Place == MemberPlace.Slot)
             cache.SlotShape = shape;
         if (cache is { Place: MemberPlace.Method, OwnName: null })
@@ -73,15 +69,12 @@ internal sealed unsafe class InlineCacheFiller(ValueMachine machine)
             }
             return;
         }
-        bool needsGeneralLookup =
-            !IsCheapToBind(member)
-            || machine.Members.FindMember(type, "__getattribute__").Ref is FunctionObject or InstanceObject;
-        if (needsGeneralLookup)
+        if (machine.Members.FindMember(type, "__getattribute__").Ref is FunctionObject or InstanceObject)
             return;
         switch (target.Ref)
         {
             case ClassObject @class:
-                if (@class.WorkToFind(name) == 0 && member.Ref is null or FunctionObject or NativeFunction)
+                if (member.Ref is null or FunctionObject or NativeFunction)
                     ResolveInClass(cache, @class, machine.Members.Locate(@class, name), hasReceiver: false);
                 else if (type.IsBuiltIn && member.Ref is PropertyObject)
                 {
@@ -139,7 +132,7 @@ internal sealed unsafe class InlineCacheFiller(ValueMachine machine)
     private void ResolveInClass(InlineCache cache, ClassObject type, MemberLookup.ClassMember found, bool hasReceiver)
     {
         Value member = found.Value;
-        if (!member.IsBound || !IsCheapToBind(member))
+        if (!member.IsBound)
             return;
         if (member.Object is { Class.IsBuiltIn: false } && machine.Members.FindMember(member, "__get__").IsBound)
             return;
@@ -196,9 +189,6 @@ internal sealed unsafe class InlineCacheFiller(ValueMachine machine)
         }
     }
 
-    /// <summary>Whether finding out if a class member is a descriptor is free.</summary>
-    private static bool IsCheapToBind(Value member) => member.Object is not { } item || item.Class.WorkToFind("") == 0;
-
     /// <summary>
     /// Whether storing or replacing such a class member drops the caches. Plain data, such as a counter, does not.
     /// </summary>
@@ -226,10 +216,10 @@ internal sealed unsafe class InlineCacheFiller(ValueMachine machine)
         ClassObject type = shape.Class;
         if (FastPaths.CacheOf(machine, op->E).For(shape) is { } known)
             return known;
-        if (shape.IsOpen || type.WorkToFind(name) > 0)
+        if (shape.IsOpen)
             return null;
         Value member = machine.Members.Locate(type, name).Value;
-        if (!IsCheapToBind(member) || machine.Members.IsInterceptedByClass(type, member))
+        if (machine.Members.IsInterceptedByClass(type, member))
             return null;
         bool fitsInSlot = type.Allows(name) && shape.HasRoomFor(name) && name is not ("__class__" or "__dict__");
         if (!fitsInSlot || machine.Members.FindOverride(type, "__setattr__").IsBound)

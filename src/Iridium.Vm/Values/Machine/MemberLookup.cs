@@ -14,8 +14,6 @@ internal sealed unsafe class MemberLookup(ValueMachine machine)
     /// <summary>The class of each cached lookup.</summary>
     private readonly List<ClassObject> _lookups = [];
 
-    private Meter Meter => machine.Meter;
-
     private Heap Heap => machine.Heap;
 
     /// <summary>
@@ -42,8 +40,8 @@ internal sealed unsafe class MemberLookup(ValueMachine machine)
     {
         if (type.IsBuiltIn)
             return machine.LibraryIndex.Find(type, name);
-        if (type.WorkToFind(name) is > 0 and var work)
-            Meter.Debt += work;
+        // A computed name can have any length. Filling an instruction's cache must be free, so that uses Locate.
+        machine.Meter.Debt += (long)type.Mro.Length * (name.Length / 64);
         return type.TryGetCached(name, out Value known) ? known : FindAndCache(type, name);
     }
 
@@ -71,7 +69,7 @@ internal sealed unsafe class MemberLookup(ValueMachine machine)
             : default;
 
     /// <summary>
-    /// Like <see cref="ClassObject.FindUserMember"/>, but charged, and cached for a class that has no such member.
+    /// Like <see cref="ClassObject.FindUserMember"/>, but cached for a class that has no such member.
     /// </summary>
     public Value FindUserMember(ClassObject type, string name) =>
         type.IsBuiltIn || FindMember(type, name).Ref is null or NativeFunction { IsMethod: true }
@@ -87,7 +85,7 @@ internal sealed unsafe class MemberLookup(ValueMachine machine)
     public readonly record struct ClassMember(Value Value, ClassObject? Owner = null, int Entry = 0);
 
     /// <summary>Searches the MRO without the class's cache, which an instruction's cache makes redundant.</summary>
-    [Bounded("A class has at most 128 ancestors, and callers charge WorkToFind for a deep class or a long name.")]
+    [Bounded("A class has at most 128 ancestors, and FindMember charges for a name that is not from source code.")]
     public ClassMember Locate(ClassObject type, string name, int place = 0)
     {
         if (type.IsBuiltIn && place == 0)
@@ -113,9 +111,9 @@ internal sealed unsafe class MemberLookup(ValueMachine machine)
         return default;
     }
 
+    [Bounded("A class has at most 128 ancestors.")]
     public Value FindInherited(SuperObject super, string name)
     {
-        Meter.Work(super.Start.WorkToFind(name));
         ClassObject[] order = super.Start.Mro;
         int place = order.Length;
         while (place > 0 && order[place - 1] != super.After)

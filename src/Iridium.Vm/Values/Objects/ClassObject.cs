@@ -30,20 +30,7 @@ internal sealed class ClassObject : HeapObject
         ("__delete__", ClassTraits.DataDescriptor),
     ];
 
-    /// <summary>
-    /// The links that a free lookup may follow in the dicts of a class and its ancestors. Two dicts cannot exceed it.
-    /// </summary>
-    private const int FreeLinks = 40,
-        AlwaysFreeMro = 3;
-
     private NameMap? _found;
-
-    /// <summary>
-    /// The longest chain in the class's own dict, and the sum over its MRO; -1 until they are needed.
-    /// </summary>
-    private short _ownLinks = -1,
-        _links = -1;
-
     private ClassTraits _traits;
     private ComparedFields.Methods? _generatedMethods;
     private Shape? _openShape;
@@ -177,8 +164,8 @@ internal sealed class ClassObject : HeapObject
     /// <summary>The shortcut of <see cref="Initializer"/> or, if there is none, of <c>__new__</c>.</summary>
     internal CallShortcut? Shortcut;
 
-    /// <summary>Whether the metaclass has no say in calls of this class, and finding that out is free.</summary>
-    internal bool IsCalledPlainly => Class.IsBuiltIn || !Class.Has(ClassTraits.Call) && Class.WorkToFind("") == 0;
+    /// <summary>Whether the metaclass has no say in calls of this class.</summary>
+    internal bool IsCalledPlainly => Class.IsBuiltIn || !Class.Has(ClassTraits.Call);
 
     /// <summary>Whether the class has at least one of the traits.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -276,31 +263,6 @@ internal sealed class ClassObject : HeapObject
         Shortcut = null;
     }
 
-    /// <summary>
-    /// Fuel for looking up a name, or 0 if the lookup is quick even when every cache misses. What a program pays must
-    /// not depend on caches, so instructions do not cache a lookup that has a price.
-    /// </summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal long WorkToFind(string name) =>
-        IsBuiltIn || name.Length <= 40 && (Mro.Length <= AlwaysFreeMro || Mro.Length <= 10 && !IsCrowded)
-            ? 0
-            : Mro.Length * (64L + name.Length) / 128;
-
-    /// <summary>Whether so many names share buckets that a lookup is slow. A program can choose such names.</summary>
-    private bool IsCrowded => (_links >= 0 ? _links : CountLinks()) > FreeLinks;
-
-    private short CountLinks()
-    {
-        short links = 0;
-        foreach (ClassObject one in Mro)
-            if (!one.IsBuiltIn)
-                links +=
-                    one._ownLinks >= 0
-                        ? one._ownLinks
-                        : one._ownLinks = (short)one.Attributes!.FindLongestStringChain();
-        return _links = links;
-    }
-
     /// <summary>Whether the class has a user-defined <c>__ne__</c>.</summary>
     internal bool DefinesUnequal => !IsBuiltIn && Has(ClassTraits.Inequality);
 
@@ -384,14 +346,11 @@ internal sealed class ClassObject : HeapObject
     /// <summary>Invalidates everything derived from members, in this class and all its subclasses.</summary>
     /// <param name="meter">Is charged for each class.</param>
     /// <param name="name">The member that has changed.</param>
-    /// <param name="isResized">Whether it was added or removed.</param>
     [Prepaid("Each class that is queued is charged for when it is taken from the queue.")]
-    internal void OnMembersChanged(Meter meter, string name, bool isResized)
+    internal void OnMembersChanged(Meter meter, string name)
     {
         bool isSpecial = name is ['_', '_', .., '_', '_'];
-        if (isResized)
-            _ownLinks = -1;
-        InvalidateCaches(meter, isSpecial, isResized);
+        InvalidateCaches(meter, isSpecial);
         if (_subclasses is null)
             return;
         meter.Work(4);
@@ -401,24 +360,21 @@ internal sealed class ClassObject : HeapObject
             meter.Work(8);
             if (!seen.Add(type))
                 continue;
-            type.InvalidateCaches(meter, isSpecial, isResized);
+            type.InvalidateCaches(meter, isSpecial);
             foreach (ClassObject subclass in type.Subclasses)
                 waiting.Push(subclass);
         }
     }
 
-    private void InvalidateCaches(Meter meter, bool isSpecial, bool isResized)
+    private void InvalidateCaches(Meter meter, bool isSpecial)
     {
         // Covers the lookups that refill the caches.
         meter.Work(Mro.Length / 16 * 64);
         _found = null;
         LibraryCache = null;
         _generatedMethods = null;
-        if (isResized)
-            _links = -1;
-        // Only special members and WorkToFind decide the rest, so a counter in a class does not slow down its
-        // instances.
-        if (!isSpecial && !(isResized && Mro.Length > AlwaysFreeMro))
+        // Only special members decide the rest, so a counter in a class does not slow down its instances.
+        if (!isSpecial)
             return;
         meter.Work(4 * Mro.Length);
         _traits = default;

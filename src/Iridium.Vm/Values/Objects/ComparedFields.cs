@@ -32,8 +32,7 @@ internal abstract class ComparedFields(ClassObject @class) : LibraryObject(@clas
         public ComparedFields? Hash { get; } = Find(type, "__hash__");
 
         private static ComparedFields? Find(ClassObject type, string name) =>
-            type.WorkToFind(name) == 0
-            && type.FindUserMember(name).Ref
+            type.FindUserMember(name).Ref
                 is FunctionObject { Cells: [{ Content.Ref: ComparedFields fields }, ..] } function
             && function.Code.Name == name
             && function.Body.Program.Modules[function.Code.Module].IsLibrary

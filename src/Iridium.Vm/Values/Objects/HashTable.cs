@@ -161,23 +161,6 @@ internal abstract partial class HashTable : HeapObject
     }
 
     /// <summary>
-    /// Returns an upper bound of the links that <see cref="Find(string)"/> follows, which is exact for a small table.
-    /// </summary>
-    [Bounded("It reads at most 64 buckets of MaxStringsInBucket strings.")]
-    internal int FindLongestStringChain()
-    {
-        if (_buckets is not { Length: <= 64 } buckets)
-            return _buckets is null ? 0 : MaxStringsInBucket;
-        int longest = 0;
-        for (int bucket = 0; bucket < buckets.Length; bucket++)
-        {
-            LinkAfterStrings(bucket, out int strings);
-            longest = Math.Max(longest, strings);
-        }
-        return longest;
-    }
-
-    /// <summary>
     /// Returns the first index after <paramref name="after"/> (initially -1) whose key has the given hash, or -1. Used
     /// for keys with user-defined equality.
     /// </summary>

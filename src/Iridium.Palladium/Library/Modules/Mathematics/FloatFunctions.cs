@@ -35,12 +35,12 @@ internal static class FloatFunctions
             return Check(ref call, result, isFinite, double.IsNaN(left) || double.IsNaN(right), mayOverflow);
         };
 
-    /// <summary>Adds a price to a function of floats. It is computed from the first and the last argument.</summary>
-    public static Native Priced(Func<double, double, int> price, Native function) =>
+    /// <summary>Adds a price to a function of floats. It is computed from the argument.</summary>
+    public static Native Priced(Func<double, int> price, Native function) =>
         (ref NativeCall call) =>
         {
-            if (!NeedsMethod(ref call, 0) && !NeedsMethod(ref call, call.Count - 1))
-                call.Work(price(call.Float(0), call.Float(call.Count - 1)));
+            if (!NeedsMethod(ref call, 0))
+                call.Work(price(call.Float(0)));
             return function(ref call);
         };
 

@@ -1,6 +1,7 @@
 using System.Numerics;
 using Iridium.Palladium.Library.Arithmetic;
 using Iridium.Vm.Values;
+using static Iridium.Palladium.Library.FloatPrices;
 using static Iridium.Palladium.Library.Modules.Mathematics.FloatFunctions;
 
 namespace Iridium.Palladium.Library.Modules.Mathematics;
@@ -19,46 +20,26 @@ internal static class MathModule
                 { "inf", double.PositiveInfinity },
                 { "nan", Math.Abs(double.NaN) },
                 { "sqrt", "x, /", Of(Math.Sqrt) },
-                { "cbrt", "x, /", Priced(FloatPrices.Elementary, Of(Cbrt)) },
-                { "exp", "x, /", Priced(FloatPrices.Elementary, Of(Exponentials.Exp, mayOverflow: true)) },
-                {
-                    "exp2",
-                    "x, /",
-                    Priced(FloatPrices.Elementary, Of(static x => Exponentials.Pow(2, x), mayOverflow: true))
-                },
-                {
-                    "expm1",
-                    "x, /",
-                    Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Exponentials.Expm1, mayOverflow: true))
-                },
-                { "log", "x, base=None, /", Priced(FloatPrices.Elementary, Log) },
-                {
-                    "log2",
-                    "x, /",
-                    Priced(FloatPrices.Elementary, (ref NativeCall call) => Log(ref call, Exponentials.Log2))
-                },
-                {
-                    "log10",
-                    "x, /",
-                    Priced(FloatPrices.Elementary, (ref NativeCall call) => Log(ref call, Exponentials.Log10))
-                },
-                { "log1p", "x, /", Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Exponentials.Log1p)) },
-                { "sin", "x, /", Priced(static (x, _) => FloatPrices.OfAngle(x), Of(Trigonometry.Sin)) },
-                { "cos", "x, /", Priced(static (x, _) => FloatPrices.OfAngle(x), Of(Trigonometry.Cos)) },
-                { "tan", "x, /", Priced(static (x, _) => FloatPrices.OfAngle(x), Of(Trigonometry.Tan)) },
-                { "asin", "x, /", Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Trigonometry.Asin)) },
-                { "acos", "x, /", Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Trigonometry.Acos)) },
-                { "atan", "x, /", Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Trigonometry.Atan)) },
-                {
-                    "sinh",
-                    "x, /",
-                    Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Exponentials.Sinh, mayOverflow: true))
-                },
-                { "cosh", "x, /", Priced(FloatPrices.Elementary, Of(Exponentials.Cosh, mayOverflow: true)) },
-                { "tanh", "x, /", Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Exponentials.Tanh)) },
-                { "asinh", "x, /", Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Asinh)) },
-                { "acosh", "x, /", Priced(FloatPrices.Elementary, Of(Acosh)) },
-                { "atanh", "x, /", Priced(static (x, _) => FloatPrices.OfSeries(x), Of(Atanh)) },
+                { "cbrt", "x, /", Priced(Elementary, Of(Cbrt)) },
+                { "exp", "x, /", Priced(Elementary, Of(Exponentials.Exp, mayOverflow: true)) },
+                { "exp2", "x, /", Priced(Elementary, Of(static x => Exponentials.Pow(2, x), mayOverflow: true)) },
+                { "expm1", "x, /", Priced(Elementary, Of(Exponentials.Expm1, mayOverflow: true)) },
+                { "log", "x, base=None, /", Priced(Elementary, Log) },
+                { "log2", "x, /", Priced(Elementary, (ref NativeCall call) => Log(ref call, Exponentials.Log2)) },
+                { "log10", "x, /", Priced(Elementary, (ref NativeCall call) => Log(ref call, Exponentials.Log10)) },
+                { "log1p", "x, /", Priced(Elementary, Of(Exponentials.Log1p)) },
+                { "sin", "x, /", Priced(OfAngle, Of(Trigonometry.Sin)) },
+                { "cos", "x, /", Priced(OfAngle, Of(Trigonometry.Cos)) },
+                { "tan", "x, /", Priced(OfAngle, Of(Trigonometry.Tan)) },
+                { "asin", "x, /", Priced(Elementary, Of(Trigonometry.Asin)) },
+                { "acos", "x, /", Priced(Elementary, Of(Trigonometry.Acos)) },
+                { "atan", "x, /", Priced(Elementary, Of(Trigonometry.Atan)) },
+                { "sinh", "x, /", Priced(Elementary, Of(Exponentials.Sinh, mayOverflow: true)) },
+                { "cosh", "x, /", Priced(Elementary, Of(Exponentials.Cosh, mayOverflow: true)) },
+                { "tanh", "x, /", Priced(Elementary, Of(Exponentials.Tanh)) },
+                { "asinh", "x, /", Priced(Elementary, Of(Asinh)) },
+                { "acosh", "x, /", Priced(Elementary, Of(Acosh)) },
+                { "atanh", "x, /", Priced(Elementary, Of(Atanh)) },
                 { "gamma", "x, /", Priced(FloatPrices.Special, Of(SpecialFunctions.Gamma, mayOverflow: true)) },
                 {
                     "lgamma",
@@ -67,8 +48,8 @@ internal static class MathModule
                         Of(SpecialFunctions.Lgamma, mayOverflow: call.Float(0) > 0)(ref call)
                     )
                 },
-                { "erf", "x, /", Priced(static (x, _) => FloatPrices.OfError(x), Of(SpecialFunctions.Erf)) },
-                { "erfc", "x, /", Priced(static (x, _) => FloatPrices.OfError(x), Of(SpecialFunctions.Erfc)) },
+                { "erf", "x, /", Priced(FloatPrices.Special, Of(SpecialFunctions.Erf)) },
+                { "erfc", "x, /", Priced(FloatPrices.Special, Of(SpecialFunctions.Erfc)) },
                 { "fabs", "x, /", Of(Math.Abs) },
                 { "degrees", "x, /", Of(static x => x * (180 / Math.PI)) },
                 { "radians", "x, /", Of(static x => x * (Math.PI / 180)) },
@@ -77,7 +58,7 @@ internal static class MathModule
                     "pow",
                     "x, y, /",
                     Priced(
-                        FloatPrices.Elementary,
+                        Elementary,
                         Of(
                             static (x, y) =>
                                 x == 0 && y < 0 && double.IsFinite(y) ? double.NaN : Exponentials.Pow(x, y),
@@ -85,9 +66,9 @@ internal static class MathModule
                         )
                     )
                 },
-                { "atan2", "y, x, /", Priced(FloatPrices.Elementary, Of(Trigonometry.Atan2)) },
-                { "fmod", "x, y, /", Priced(FloatPrices.OfRemainder, Of(static (x, y) => x % y)) },
-                { "remainder", "x, y, /", Priced(FloatPrices.OfRemainder, Of(Math.IEEERemainder)) },
+                { "atan2", "y, x, /", Priced(Elementary, Of(Trigonometry.Atan2)) },
+                { "fmod", "x, y, /", Priced(Elementary, Of(static (x, y) => x % y)) },
+                { "remainder", "x, y, /", Priced(Elementary, Of(Math.IEEERemainder)) },
                 { "copysign", "x, y, /", Of(Math.CopySign) },
                 { "fma", "x, y, z, /", MultiplyAndAdd },
                 { "nextafter", "x, y, /, *, steps=None", NextAfter },

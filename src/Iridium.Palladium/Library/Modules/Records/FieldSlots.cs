@@ -61,8 +61,7 @@ internal sealed class FieldSlots
     public static FieldSlots? Of(Meter meter, InstanceObject instance, TupleObject names)
     {
         ClassObject type = instance.Class;
-        bool isShallowUserClass = !type.IsBuiltIn && type.WorkToFind("") <= 0;
-        if (!isShallowUserClass || names.Count > MaxFields || instance.Payload.IsBound)
+        if (type.IsBuiltIn || names.Count > MaxFields || instance.Payload.IsBound)
             return null;
         meter.Work(1 + names.Count);
         var found = type.LibraryCache as FieldSlots;

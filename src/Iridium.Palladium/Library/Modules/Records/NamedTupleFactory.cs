@@ -36,9 +36,7 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
         ReadOnlySpan<Value> fields = _fields!.Items;
         if (arguments.Length <= keywords.Length || arguments[0].Ref is not ClassObject type)
             return default;
-        bool isSimpleTuple =
-            fields.Length <= FieldSlots.MaxFields && type.WorkToFind("") <= 0 && type.IsSubclassOf(Classes.Tuple);
-        if (!isSimpleTuple)
+        if (fields.Length > FieldSlots.MaxFields || !type.IsSubclassOf(Classes.Tuple))
             return default;
         machine.Meter.Work(
             1

@@ -49,15 +49,13 @@ internal static class FloatMembers
             table,
             "floordiv",
             static (left, right) => FloatArithmetic.DivMod(left, right).Quotient,
-            FloatPrices.OfRemainder,
-            "float floor division by zero"
+            byZero: "float floor division by zero"
         );
         AddOperation(
             table,
             "mod",
             static (left, right) => FloatArithmetic.DivMod(left, right).Remainder,
-            FloatPrices.OfRemainder,
-            "float modulo by zero"
+            byZero: "float modulo by zero"
         );
         AddOperation(table, "pow", FloatArithmetic.Power, FloatPrices.OfPower);
         AddOperation(
@@ -68,8 +66,7 @@ internal static class FloatMembers
                 (double quotient, double rest) = FloatArithmetic.DivMod(left, right);
                 return new TupleObject(quotient, rest);
             },
-            FloatPrices.OfRemainder,
-            "float divmod()"
+            byZero: "float divmod()"
         );
         Comparisons.AddTo(table, PlainData.IsNumber);
         Comparisons.AddHash(table);

@@ -16,17 +16,7 @@ internal static class FloatPrices
     /// <summary>A huge angle is reduced with big integers.</summary>
     private const int HugeAngle = 200;
 
-    public static int OfAngle(double angle) => Math.Abs(angle) > 1e9 ? HugeAngle : OfSeries(angle);
-
-    /// <summary>The powers of a tiny argument are subnormal, and processors compute with those slowly.</summary>
-    public static int OfSeries(double number) => Math.Abs(number) is > 0 and < 1e-7 ? 4 * Elementary : Elementary;
-
-    /// <summary>The series of the error functions is longest just below 3, where another method takes over.</summary>
-    public static int OfError(double number) => Math.Abs(number) is > 2 and < 3 ? 2 * Special : Special;
-
-    /// <summary>A remainder takes a step for each few bits by which the dividend is larger.</summary>
-    public static int OfRemainder(double left, double right) =>
-        (int)Math.Clamp((long)Math.ILogB(left) - Math.ILogB(right), 0, 2100) / 64;
+    public static int OfAngle(double angle) => Math.Abs(angle) > 1e9 ? HugeAngle : Elementary;
 
     public static int OfPower(double value, double exponent) =>
         value < 0 && exponent != Math.Floor(exponent) ? OfPower(exponent) : Elementary;
