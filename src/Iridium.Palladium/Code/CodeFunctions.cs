@@ -20,11 +20,7 @@ internal static class CodeFunctions
                 "source, /, globals=None, locals=None, *, closure=None",
                 static (ref call) => call.Defer("run_code", call[0], "exec", call[1], call[2])
             },
-            {
-                "eval",
-                "source, /, globals=None, locals=None",
-                Evaluate
-            },
+            { "eval", "source, /, globals=None, locals=None", Evaluate },
             { "_compile", "text, file, mode, /", Compile },
             { "_compile_cell", "text, file, /", CompileCell },
             { "_parse", "text, file, /", Parse },

@@ -46,7 +46,9 @@ public sealed class Meter
     /// <summary>The value of <see cref="Used"/> above which the live objects are recounted.</summary>
     private long _threshold;
 
-    /// <summary>The latest count within the limit, in KiB, and whether it found little more than the one before.</summary>
+    /// <summary>
+    /// The latest count within the limit, in KiB, and whether it found little more than the one before.
+    /// </summary>
     private (long Kibibytes, bool IsSteady) _counted;
     private long _nextCheck;
     private long _unpaidBytes;

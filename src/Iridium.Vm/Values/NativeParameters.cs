@@ -19,6 +19,10 @@ internal sealed record NativeParameters(
     /// </summary>
     public int Count => Names.Length;
 
+    private readonly Value[] _names = Array.ConvertAll(Names, name => (Value)name);
+
+    public ParameterList List => new(_names, Positional, PositionalOnly, TakesRest, TakesKeywords);
+
     /// <summary>The minimum number of positional arguments for which binding only has to append defaults.</summary>
     public int MinArguments { get; } =
         TakesRest || TakesKeywords ? int.MaxValue : Array.LastIndexOf(Required, true) + 1;

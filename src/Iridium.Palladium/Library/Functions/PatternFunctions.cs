@@ -95,7 +95,10 @@ internal static class PatternFunctions
         for (int place = total - 1; place >= 0; place--)
         {
             call.Work(2);
-            if (parts[place].String is not { Length: < 64 } name || FieldValues.IndexOf(parts[..place], name) >= 0)
+            if (
+                parts[place].String is not { Length: < 64 } name
+                || new ParameterList(parts[..place], place).PlaceOf(name) >= 0
+            )
                 return MatchClassInPrelude(ref call);
             parts[place] = PlainAttributes.Find(call.Machine, call[0], name);
             if (!parts[place].IsBound)

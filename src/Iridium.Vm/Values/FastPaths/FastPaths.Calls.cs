@@ -25,18 +25,6 @@ internal static unsafe partial class FastPaths
         generator is { Identity: not GeneratorObject.Anonymous, Body.Code.IsCoroutine: false };
 
     /// <summary>
-    /// Moves the arguments of a valid call into the parameters' registers, if that is free. Any other call is left
-    /// unchanged.
-    /// </summary>
-    [MethodImpl(Inlined)]
-    public static bool TryBind(Span<Value> stack, FunctionObject function, int count, TupleObject names)
-    {
-        FunctionBody body = function.Body;
-        return count == body.FirstCell && count == body.Positional && names.Count == 0
-            || body.BindsFreely && BindNames(stack, function, count, names.Items);
-    }
-
-    /// <summary>
     /// Sets the registers that follow the parameters: the captured cells, and variables that are not bound yet.
     /// </summary>
     [MethodImpl(Inlined)]
@@ -51,57 +39,25 @@ internal static unsafe partial class FastPaths
             registers[register++] = default;
     }
 
-    /// <remarks>
-    /// Arguments are reordered in the margin after the parameters, so a call that does not match is left unchanged.
-    /// </remarks>
-    [Bounded("The signature is short, or it would have KeywordFuel.")]
-    private static bool BindNames(Span<Value> stack, FunctionObject function, int count, ReadOnlySpan<Value> names)
+    /// <summary>Gives the unbound parameters from a place on their defaults.</summary>
+    /// <returns>False if one has none.</returns>
+    [Bounded("A function has at most 255 parameters.")]
+    public static bool FillDefaults(Span<Value> parameters, FunctionObject function, int place)
     {
-        int parameters = function.Body.FirstCell;
-        int positional = count - names.Length;
-        if (positional > function.Body.Positional || count > parameters)
-            return false;
-        // Without keywords, nothing is overwritten.
-        Span<Value> sorted = names.IsEmpty ? stack : stack[parameters..];
-        if (!TryFindParameters(sorted, function, positional, stack[positional..], names))
-            return false;
-        for (int place = positional; place < parameters && !names.IsEmpty; place++)
-            Copy(ref stack[place], ref sorted[place]);
-        return true;
-    }
-
-    /// <summary>
-    /// Sets the parameters that follow the positional arguments, from the keyword arguments and the defaults.
-    /// </summary>
-    /// <returns>False if one is missing, or a keyword is left over.</returns>
-    [Bounded("The signature is short, or it would have KeywordFuel, and there are no more names than parameters.")]
-    public static bool TryFindParameters(
-        Span<Value> parameters,
-        FunctionObject function,
-        int positional,
-        ReadOnlySpan<Value> named,
-        ReadOnlySpan<Value> names
-    )
-    {
-        FunctionCode code = function.Code;
+        FunctionBody body = function.Body;
         ReadOnlySpan<Value> defaults = function.Defaults.Items;
-        int found = 0;
-        for (int place = positional; place < code.Parameters.Length; place++)
+        bool isWhole = true;
+        for (; place < body.FirstCell; place++)
         {
-            int name = place < code.PositionalOnly ? -1 : names.Length - 1;
-            while (name >= 0 && names[name].String != code.Parameters[place])
-                name--;
-            if (name >= 0)
-                found++;
+            if (parameters[place].IsBound)
+                continue;
             Value value =
-                name >= 0 ? named[name]
-                : place >= code.Positional ? function.KeywordDefaults?.Get(code.Parameters[place]) ?? default
-                : code.Positional - place <= defaults.Length ? defaults[^(code.Positional - place)]
+                place >= body.Positional ? function.KeywordDefaults?.Get(body.Code.Parameters[place]) ?? default
+                : body.Positional - place <= defaults.Length ? defaults[^(body.Positional - place)]
                 : default;
-            if (!value.IsBound)
-                return false;
             Put(ref parameters[place], value);
+            isWhole &= value.IsBound;
         }
-        return found == names.Length;
+        return isWhole;
     }
 }

@@ -51,8 +51,7 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     /// Whether compiled code can bind the arguments and push a frame. Stars that collect must end the signature.
     /// </summary>
     public bool AllowsDirectCalls =>
-        !MakesGenerator
-        && (BindsFreely || Code.TakesRest && FirstCell == Positional + (Code.TakesKeywords ? 2 : 1));
+        !MakesGenerator && (BindsFreely || Code.TakesRest && FirstCell == Positional + (Code.TakesKeywords ? 2 : 1));
 
     /// <summary>Whether this is a generator that compiled code can resume.</summary>
     public bool AllowsDirectResumption => Code.IsGenerator && !Code.IsCoroutine;
@@ -68,6 +67,7 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     /// <summary>The pinned instructions of a function of the prelude.</summary>
     private Op[]? _ops;
 
+    private Value[]? _names;
     private RegisterSet[]? _live;
     private byte[]? _kept;
 
@@ -85,6 +85,20 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
 
     /// <summary>Whether binding arguments is free and allocates nothing, because no stars collect them.</summary>
     public readonly bool BindsFreely = !code.TakesRest && !code.TakesKeywords;
+
+    /// <summary>The parameters. They are known once the code is decoded.</summary>
+    public ParameterList Parameters => ParametersAfter(0);
+
+    /// <summary>The parameters without the first ones, which the caller binds itself.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public ParameterList ParametersAfter(int count) =>
+        new(
+            _names.AsSpan(count),
+            Positional - count,
+            Math.Max(0, Code.PositionalOnly - count),
+            Code.TakesRest,
+            Code.TakesKeywords
+        );
 
     public readonly bool MakesGenerator = code.IsGenerator || code.IsCoroutine;
 
@@ -131,6 +145,7 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
             CodeDecoder.Decode(Program.BytesOf(Code), ops, FirstCache);
             foreach (ref Op op in ops)
                 NameAssignments += op.Plain == Opcode.Setname ? 1 : 0;
+            _names = [.. Code.Parameters.Select(name => (Value)name)];
             _live = Liveness.Of(this);
             if (MakesGenerator && _live is not null)
                 _kept = CountKept(_live);

@@ -194,15 +194,33 @@ internal static unsafe class Calls
         FunctionBody body = function.Body;
         body.Prepare();
         machine.Stack.EnsureRoom(window + Math.Max(body.Registers, count));
-        if (!FastPaths.TryBind(machine.Stack.Values.AsSpan(window), function, count, names))
+        if (count != body.FirstCell || count != body.Positional || names.Count != 0)
         {
             if (
-                CallShortcuts.ShortcutOf(machine, function) is { } shortcut
+                !body.BindsFreely
+                && CallShortcuts.ShortcutOf(machine, function) is { } shortcut
                 && CallShortcuts.TryShortcut(machine, shortcut, kind, window, count, names) is { } isDone
             )
                 return isDone;
-            if (!machine.Binder.Bind(function, window, count, names))
-                return false;
+            int outcome = body.Parameters.BindOnStack(machine, window, count, names.Items);
+            Span<Value> bound = machine.Stack.Values.AsSpan(window);
+            int given = count - names.Count;
+            if (
+                outcome != ParameterList.Fits
+                || !FastPaths.FillDefaults(bound, function, Math.Min(given, body.Positional))
+            )
+                return machine.Throw(
+                    ErrorKind.TypeError,
+                    body.Parameters.Explain(
+                        machine,
+                        function.QualifiedName,
+                        outcome,
+                        given,
+                        names.Items,
+                        bound,
+                        function.Defaults.Count
+                    )
+                );
         }
         FastPaths.FillFrame(machine.Stack.Values.AsSpan(window), function);
         return body.MakesGenerator

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Runtime.InteropServices;
 using Iridium.Vm.Isa;
 
 namespace Iridium.Vm.Values;
@@ -322,26 +321,26 @@ internal static unsafe class CompiledSteps
         // Invoke counts the receiver, and the step from a bound method to its function, as arguments.
         if (self > 0 && count + (callee is BoundMethod ? 2 : 0) >= Calls.FreeArguments)
             return null;
-        if (function.Code.TakesRest)
+        if (body.Positional < self)
+            return null;
+        if (!body.BindsFreely)
         {
-            if (!names.IsEmpty || callee is ClassObject)
+            // Collecting must cost no fuel and cause no recount. It must not fail either, or it would be charged twice.
+            int rest = self + count - body.Positional;
+            bool isFree = names.IsEmpty && callee is not ClassObject && rest >= 0 && count < Calls.FreeArguments;
+            if (!isFree || !machine.Meter.HasRoom(TupleObject.BytesFor(rest) + HashTable.EmptyBytes))
                 return null;
-            if (!TryCollectRest(machine, locals, function, self, Locals.Range(arguments, count)))
+            if (CallShortcuts.ShortcutOf(machine, function) is not null)
                 return null;
+            machine.Meter.BeginStep();
         }
-        else
-        {
-            if (self + positional > body.Positional || self + count > body.FirstCell)
-                return null;
-            Locals.Load(locals + self, ref *arguments, positional);
-            if (self + positional < body.FirstCell)
-            {
-                Span<Value> parameters = Locals.Range(locals, body.Registers);
-                Span<Value> named = Locals.Range(arguments + positional, names.Length);
-                if (!FastPaths.TryFindParameters(parameters, function, self + positional, named, names))
-                    return null;
-            }
-        }
+        Span<Value> parameters = Locals.Range(locals, body.Registers);
+        if (
+            body.ParametersAfter(self).Bind(machine.Heap, Locals.Range(arguments, count), names, parameters[self..])
+                != ParameterList.Fits
+            || !FastPaths.FillDefaults(parameters, function, self + positional)
+        )
+            return null;
         if (callee is BoundMethod bound)
             Locals.Store(locals, bound.Self);
         else if (callee is ClassObject type)
@@ -353,35 +352,6 @@ internal static unsafe class CompiledSteps
             machine.Stack.SetRegister(call->A, instance);
         }
         return function;
-    }
-
-    /// <summary>Does what <see cref="FunctionBinder.CollectRest"/> does, if that costs no fuel.</summary>
-    private static bool TryCollectRest(
-        ValueMachine machine,
-        Value* locals,
-        FunctionObject function,
-        int self,
-        ReadOnlySpan<Value> arguments
-    )
-    {
-        int named = function.Body.Positional - self;
-        bool takesKeywords = function.Code.TakesKeywords;
-        bool argumentsFit = named >= 0 && arguments.Length >= named && arguments.Length < Calls.FreeArguments;
-        if (!argumentsFit || CallShortcuts.ShortcutOf(machine, function) is not null)
-            return false;
-        long bytes = TupleObject.BytesFor(arguments.Length - named);
-        if (!machine.Meter.HasRoom(bytes + HashTable.EmptyBytes))
-            return false;
-        machine.Meter.TakeFromRoom(bytes);
-        machine.Meter.BeginStep();
-        Locals.Load(locals + self, ref MemoryMarshal.GetReference(arguments), named);
-        Locals.Store(
-            locals + self + named,
-            arguments.Length == named ? TupleObject.Empty : new TupleObject(arguments[named..])
-        );
-        if (takesKeywords)
-            Locals.Store(locals + self + named + 1, new DictObject(machine.Heap));
-        return true;
     }
 
     /// <summary>

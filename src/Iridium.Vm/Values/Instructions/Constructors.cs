@@ -122,7 +122,7 @@ internal static unsafe class Constructors
         names.Items.Sort(StringComparer.Ordinal);
         ErrorText message =
             $"Can't instantiate abstract class {type.Name} without an implementation for abstract method"
-            + $"{(names.Count == 1 ? "" : "s")} {FunctionBinder.Quote(names.Items)}";
+            + $"{(names.Count == 1 ? "" : "s")} {ParameterList.Quote(names.Items)}";
         return message.ToString();
     }
 

@@ -137,6 +137,8 @@ internal static unsafe class NameAccess
         )
             return Calls.Invoke(machine, ReturnKind.Store, getter, [target]);
         Value found = target.Object is { } item ? cache.Read(machine, item) : default;
+        if (!found.IsBound && cache.Place == MemberPlace.Fallback)
+            return Calls.Invoke(machine, ReturnKind.Store, cache.Member, [target, machine.NameOf(op)]);
         return Results.Complete(
             machine,
             ReturnKind.Store,

@@ -44,7 +44,6 @@ internal static class HostControl
         machine.DeadRegisters.Clear(machine);
         machine.Members.InvalidateLookups();
         machine.CacheFiller.DropInlineCaches();
-        machine.Binder.ClearArguments();
         machine.Continuation.Release();
         machine.Heap.Caches.Drop();
     }

@@ -34,6 +34,9 @@ internal enum MemberPlace : byte
     /// <summary>In the tuple, as a field of a named tuple.</summary>
     TupleField,
 
+    /// <summary>Among the object's own attributes, or else behind the <c>__getattr__</c> that the cache has.</summary>
+    Fallback,
+
     /// <summary>In a module variable.</summary>
     Global,
 }

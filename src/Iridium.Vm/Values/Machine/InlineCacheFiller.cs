@@ -120,6 +120,14 @@ internal sealed unsafe class InlineCacheFiller(ValueMachine machine)
         }
         cache.Place = MemberPlace.Own;
         ResolveInClass(cache, shape.Class, found, hasReceiver: true);
+        // The general lookup supplies some special names, such as __class__, that no class has as members.
+        bool isAbsent = !member.IsBound && target.Ref is InstanceObject && name is not ['_', '_', ..];
+        if (
+            isAbsent
+            && OptionalAttributes.GetterOf(name) is null
+            && machine.Members.FindMember(shape.Class, "__getattr__") is { Ref: FunctionObject } fallback
+        )
+            (cache.Place, cache.Member) = (MemberPlace.Fallback, fallback);
         // A record's items do not hide its methods from a call, and other built-in data has no attributes.
         bool isUnhidden =
             cache.Place == MemberPlace.Method

@@ -6,127 +6,44 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
     private readonly NativeParameters _parameters = function.Parameters;
 
     /// <returns>False if the arguments do not match, after raising a TypeError.</returns>
+    [Bounded("The library declares the parameters.")]
     public bool Bind(int window, int count, TupleObject names)
     {
-        if (names.Count == 0 && _parameters.TakesRest && count >= _parameters.Positional)
-            return CollectRest(window, count);
-        if (names.Count > 0 && TryBindNames(window, count, names.Items))
-            return true;
-        return BindAny(window, count, names);
-    }
-
-    private bool CollectRest(int window, int count)
-    {
-        machine.DeadRegisters.HoldArguments(machine, window, Math.Max(count, _parameters.Count));
+        int outcome = _parameters.List.BindOnStack(machine, window, count, names.Items);
+        if (outcome != ParameterList.Fits)
+            return Reject(outcome, count, names);
         Span<Value> bound = machine.Stack.Values.AsSpan(window, _parameters.Count);
-        ReadOnlySpan<Value> rest = machine.Stack.Values.AsSpan(
-            window + _parameters.Positional,
-            count - _parameters.Positional
-        );
-        machine.Meter.Take(TupleObject.BytesFor(rest.Length));
-        bound[_parameters.Positional] = new TupleObject(rest);
-        for (int place = _parameters.Positional + 1; place < bound.Length; place++)
-            bound[place] = default;
-        if (_parameters.TakesKeywords)
-            bound[^1] = new DictObject(machine.Heap);
-        return FillDefaults(bound, bound.Length);
-    }
-
-    /// <summary>
-    /// Binds a valid call with keyword arguments that nothing collects. Any other call is left unchanged.
-    /// </summary>
-    [Bounded("The library declares the parameters, and there are no more arguments than those.")]
-    private bool TryBindNames(int window, int count, ReadOnlySpan<Value> names)
-    {
-        int positional = count - names.Length;
-        int found = 0;
-        if (_parameters.Collects || positional > _parameters.Positional || count > _parameters.Count)
-            return false;
-        // The caller has made room for the parameters behind the arguments.
-        Span<Value> given = machine.Stack.Values.AsSpan(window, count),
-            sorted = machine.Stack.Values.AsSpan(window + count, _parameters.Count - positional);
-        for (int place = positional; place < _parameters.Count; place++)
+        for (int place = 0; place < bound.Length; place++)
         {
-            int name = place < _parameters.PositionalOnly ? -1 : names.Length - 1;
-            while (name >= 0 && names[name].String != _parameters.Names[place])
-                name--;
-            if (name >= 0)
-                found++;
-            else if (_parameters.Required[place])
-                return false;
-            sorted[place - positional] = name >= 0 ? given[positional + name] : _parameters.Defaults[place];
+            if (bound[place].IsBound)
+                continue;
+            if (_parameters.Required[place])
+                return InvalidArgumentCount(place);
+            bound[place] = _parameters.Defaults[place];
         }
-        if (found < names.Length)
-            return false;
-        for (int index = 0; index < sorted.Length; index++)
-            machine.Stack.Values[window + positional + index] = sorted[index];
         return true;
     }
 
-    private bool BindAny(int window, int count, TupleObject names)
+    /// <summary>
+    /// CPython words these errors differently for a native function, and finds them in another order.
+    /// </summary>
+    private bool Reject(int outcome, int count, TupleObject names)
     {
-        if (names.Count == 0 && !_parameters.Collects && count <= _parameters.Positional)
-            return FillDefaults(machine.Stack.Values.AsSpan(window, _parameters.Count), count);
-
-        Span<Value> given = machine.Binder.CopyArguments(window, count, _parameters.Count);
-        int positional = count - names.Count;
-        Span<Value> bound = BindPositional(window, given[..positional]);
-        if (_parameters.TakesRest)
-        {
-            ReadOnlySpan<Value> rest =
-                positional > _parameters.Positional ? given[_parameters.Positional..positional] : default;
-            machine.Meter.Take(TupleObject.BytesFor(rest.Length));
-            bound[_parameters.Positional] = new TupleObject(rest);
-        }
-        else if (HasTooMany(count, names))
-            return Fail(
-                $"{Name}() takes at most {_parameters.Count - Self} "
-                    + $"argument{(_parameters.Count - Self == 1 ? "" : "s")} ({count - Self} given)"
-            );
-        else if (positional > _parameters.Positional)
-            return InvalidArgumentCount(positional);
-        DictObject? keywords = null;
-        if (_parameters.TakesKeywords)
-            bound[^1] = keywords = new DictObject(machine.Heap);
-        for (int index = 0; index < names.Count; index++)
-        {
-            string name = names[index].String!;
-            int place = Array.IndexOf(_parameters.Names, name, _parameters.PositionalOnly);
-            if (place >= 0 && !_parameters.IsCollector(place))
-            {
-                if (bound[place].IsBound)
-                    return Fail($"argument for {Name}() given by name ('{name}') and position ({place + 1 - Self})");
-                bound[place] = given[positional + index];
-            }
-            else if (keywords is not null)
-                keywords.Set(machine.Heap, name, given[positional + index]);
-            else if (machine.Library.NoteOnKeyword(FullName, name) is { } note)
-                return Fail($"{Name}() got an unexpected keyword argument '{name}'{note}");
-            else if (_parameters.Names.Length == _parameters.PositionalOnly)
-                return Fail($"{FullName}() takes no keyword arguments");
-            else
-                return Fail(
-                    $"{(Name == "sorted" ? "sort" : Name)}() got an unexpected keyword argument '{name}'"
-                        + $"{SuggestKeyword(name)}"
-                );
-        }
-        machine.Binder.ReleaseArguments();
-        return FillDefaults(bound, bound.Length);
+        int most = _parameters.Count - Self;
+        if (HasTooMany(count, names))
+            return Fail($"{Name}() takes at most {most} argument{(most == 1 ? "" : "s")} ({count - Self} given)");
+        if (count - names.Count > _parameters.Positional && !_parameters.TakesRest)
+            return InvalidArgumentCount(count - names.Count);
+        string name = names[outcome].String!;
+        if (_parameters.List.PlaceOf(name) is >= 0 and var place)
+            return Fail($"argument for {Name}() given by name ('{name}') and position ({place + 1 - Self})");
+        if (machine.Library.NoteOnKeyword(FullName, name) is { } note)
+            return Fail($"{Name}() got an unexpected keyword argument '{name}'{note}");
+        if (_parameters.Count == _parameters.PositionalOnly)
+            return Fail($"{FullName}() takes no keyword arguments");
+        string hint = _parameters.List.Suggest(machine.Meter, name);
+        return Fail($"{(Name == "sorted" ? "sort" : Name)}() got an unexpected keyword argument '{name}'{hint}");
     }
-
-    /// <summary>Returns the parameters, of which only the positional arguments are bound.</summary>
-    [Bounded("The library declares the parameters.")]
-    private Span<Value> BindPositional(int window, ReadOnlySpan<Value> given)
-    {
-        Span<Value> bound = machine.Stack.Values.AsSpan(window, _parameters.Count);
-        bound.Clear();
-        FastPaths.CopyAll(given[..Math.Min(given.Length, _parameters.Positional)], bound);
-        return bound;
-    }
-
-    [Bounded("The library declares the parameters, and a long name gets no suggestion.")]
-    private string SuggestKeyword(string name) =>
-        Suggestion.Sentence(name, _parameters.Names.Skip(_parameters.PositionalOnly));
 
     /// <summary>The name for errors. The caller of a type does not know about its <c>__new__</c>.</summary>
     private string Name => function.Name is "__new__" or "__init__" ? function.Owner : function.Name;
@@ -144,22 +61,6 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
         && !_parameters.Collects
         && _parameters.Count > _parameters.PositionalOnly
         && machine.Library.NoteOnKeyword(FullName, names[0].String!) is null;
-
-    [Bounded("The library declares the parameters.")]
-    private bool FillDefaults(Span<Value> bound, int given)
-    {
-        for (int place = given; place < bound.Length; place++)
-            bound[place] = default;
-        for (int place = 0; place < bound.Length; place++)
-        {
-            if (bound[place].IsBound)
-                continue;
-            if (_parameters.Required[place])
-                return InvalidArgumentCount(Math.Min(given, place));
-            bound[place] = _parameters.Defaults[place];
-        }
-        return true;
-    }
 
     /// <summary>As in CPython, the wording depends on the function's signature.</summary>
     [Bounded("The library declares the parameters and names the function.")]

@@ -93,8 +93,6 @@ internal sealed unsafe class Unwinder(ValueMachine machine)
     /// <param name="isAgain">Whether this is a re-raise, so the traceback already contains the current frame.</param>
     public bool Unwind(ExceptionObject exception, bool isAgain = false)
     {
-        if (machine.Binder.HoldsArguments)
-            machine.Binder.ReleaseArguments();
         if (!MayBeCaught(exception))
             return EndWithUncaught(exception, isAgain);
         while (machine.Stack.Depth > 0)

@@ -68,7 +68,6 @@ public sealed unsafe class ValueMachine
     internal DeadRegisters DeadRegisters;
     internal readonly MemberLookup Members;
     internal readonly AttributeAccess Attributes;
-    internal readonly FunctionBinder Binder;
     internal readonly InlineCacheFiller CacheFiller;
     internal readonly ModuleTable Modules;
     internal readonly Introspector Introspection;
@@ -110,7 +109,6 @@ public sealed unsafe class ValueMachine
     {
         Members = new MemberLookup(this);
         Attributes = new AttributeAccess(this);
-        Binder = new FunctionBinder(this);
         CacheFiller = new InlineCacheFiller(this);
         Modules = new ModuleTable(this);
         Introspection = new Introspector(this);
@@ -180,7 +178,6 @@ public sealed unsafe class ValueMachine
         Stopped = Execution.Stop.Crashed;
         // The limit might have aborted a native function that had already set its outcome.
         Continuation.Outcome = NativeOutcome.Nothing;
-        Binder.ReleaseArguments();
     }
 
     /// <summary>The effects of the current slice.</summary>

@@ -13,8 +13,8 @@ internal sealed class HashObject(ClassObject type, DigestState? state, int size)
     private int _size = size;
 
     /// <summary>
-    /// The only input of a SHA-256 so far, which the state has not absorbed. Most hashes have one input, and .NET hashes
-    /// that with the processor's own instructions (idiom <c>sha256_3kb</c>).
+    /// The only input of a SHA-256 so far, which the state has not absorbed. Most hashes have one input, and .NET
+    /// hashes that with the processor's own instructions (idiom <c>sha256_3kb</c>).
     /// </summary>
     private BytesObject? _only;
 

@@ -41,13 +41,16 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
         machine.Meter.Work(
             1
                 + keywords.Length
-                + (arguments.Length - 1 == fields.Length && keywords.IsEmpty ? 0 : ArgumentBinder.WorkFor(fields))
+                + (arguments.Length - 1 == fields.Length && keywords.IsEmpty ? 0 : RecordsModule.WorkFor(fields))
         );
         machine.Meter.Take(TupleObject.BytesFor(fields.Length));
         if (arguments.Length - 1 == fields.Length && keywords.IsEmpty)
             return new TupleObject(type, arguments[1..]);
         var values = new Value[fields.Length];
-        if (!FieldValues.TryBind(fields, fields.Length, arguments[1..], keywords, values))
+        if (
+            new ParameterList(fields, fields.Length).Bind(machine.Heap, arguments[1..], keywords, values)
+            != ParameterList.Fits
+        )
             return default;
         for (int index = arguments.Length - 1 - keywords.Length; index < values.Length; index++)
         {
@@ -85,7 +88,7 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
     {
         var maker = call.Object<NamedTupleFactory>(0);
         ReadOnlySpan<Value> values = call[1].IsNone ? [] : call.Object<TupleObject>(1).Items;
-        call.Work(values.Length + ArgumentBinder.WorkFor(maker._fields!.Items));
+        call.Work(values.Length + RecordsModule.WorkFor(maker._fields!.Items));
         maker._defaults = new DictObject(call.Heap);
         for (int back = Math.Min(values.Length, maker._fields!.Count); back > 0; back--)
             maker._defaults.Set(call.Heap, maker._fields.Items[^back].String!, values[^back]);
@@ -101,17 +104,16 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
                 ErrorKind.TypeError,
                 $"tuple.__new__({type.Name}): {type.Name} is not a subtype of tuple"
             );
-        ReadOnlySpan<Value> given = call.Object<TupleObject>(2).Items;
-        var named = call.Object<DictObject>(3);
-        Value[] values =
-            named.Count == 0 && given.Length == maker._fields!.Count
-                ? call.Meter.ScratchCopy(given)
-                : new ArgumentBinder(maker._name!, maker._fields!.Items, default, maker._defaults!).Bind(
-                    call.Heap,
-                    given,
-                    named
-                );
-        call.Meter.Take(TupleObject.BytesFor(values.Length));
+        ReadOnlySpan<Value> fields = maker._fields!.Items;
+        Value[] values = RecordsModule.Bind(
+            call.Machine,
+            maker._name!,
+            fields,
+            fields.Length,
+            maker._defaults!,
+            call.Object<TupleObject>(2),
+            call.Object<DictObject>(3)
+        );
         return new TupleObject(values, type);
     }
 }

@@ -46,7 +46,10 @@ internal sealed class RecordInitializer() : CallShortcut(Type)
             return default;
         FieldValues buffer = default;
         Span<Value> values = buffer[.._names!.Count];
-        if (!FieldValues.TryBind(_names.Items, _positional, arguments[1..], keywords, values))
+        if (
+            new ParameterList(_names.Items, _positional).Bind(machine.Heap, arguments[1..], keywords, values)
+            != ParameterList.Fits
+        )
             return default;
         for (int index = 0; index < values.Length; index++)
         {
@@ -80,15 +83,8 @@ internal sealed class RecordInitializer() : CallShortcut(Type)
             return Value.None;
         FieldValues buffer = default;
         Span<Value> values = buffer[..names.Count];
-        for (int index = 0; index < changes.End; index++)
-        {
-            if (
-                !changes.IsAt(index)
-                || FieldValues.IndexOf(names.Items, changes.KeyAt(index)) is not (>= 0 and var place)
-            )
-                return Value.None;
-            values[place] = changes.ItemAt(index);
-        }
+        if (!RecordsModule.TryChange(names.Items, changes, values))
+            return Value.None;
         for (int index = 0; index < values.Length; index++)
         {
             if (!values[index].IsBound)

@@ -92,34 +92,94 @@ internal static class RecordsModule
             && call.Machine.Program.Modules[make.Code.Module].IsLibrary;
         if (!usesLibraryMake)
             return Value.None;
-        call.Work(changes.End * (1 + ArgumentBinder.WorkFor(fields.Items)));
+        call.Work(changes.End * (1 + WorkFor(fields.Items)));
         Value[] items = call.Meter.Copy(tuple.Items);
-        for (int index = 0; index < changes.End; index++)
-        {
-            if (
-                !changes.IsAt(index)
-                || FieldValues.IndexOf(fields.Items, changes.KeyAt(index)) is not (>= 0 and var place)
-            )
-                return Value.None;
-            items[place] = changes.ItemAt(index);
-        }
-        return new TupleObject(items, tuple.Class);
+        return TryChange(fields.Items, changes, items) ? new TupleObject(items, tuple.Class) : Value.None;
     }
 
+    /// <returns>False if a change is not that of a field.</returns>
+    [Bounded("Callers pass at most FieldSlots.MaxFields fields and changes.")]
+    public static bool TryChange(ReadOnlySpan<Value> fields, DictObject changes, Span<Value> values)
+    {
+        var parameters = new ParameterList(fields, fields.Length);
+        for (int index = 0; index < changes.End; index++)
+        {
+            if (!changes.IsAt(index) || parameters.PlaceOf(changes.KeyAt(index).String) is not (>= 0 and var place))
+                return false;
+            values[place] = changes.ItemAt(index);
+        }
+        return true;
+    }
+
+    [Prepaid("It charges for the copy of the names, and Bind for the tuple.")]
     private static Value Bind(ref NativeCall call)
     {
+        ReadOnlySpan<Value> positional = call.Object<TupleObject>(1).Items;
         ReadOnlySpan<Value> keywordOnly = call.Has(5) ? call.Object<TupleObject>(5).Items : default;
-        CheckNames(call.Meter, keywordOnly);
-        CheckNames(call.Meter, call.Object<TupleObject>(1).Items);
-        var binder = new ArgumentBinder(
-            call.String(0),
-            call.Object<TupleObject>(1).Items,
-            keywordOnly,
-            call.Object<DictObject>(2)
+        call.Meter.TakeScratch(TupleObject.BytesFor(positional.Length + keywordOnly.Length));
+        ReadOnlySpan<Value> names = [.. positional, .. keywordOnly];
+        CheckNames(call.Meter, names);
+        return new TupleObject(
+            Bind(
+                call.Machine,
+                call.String(0),
+                names,
+                positional.Length,
+                call.Object<DictObject>(2),
+                call.Object<TupleObject>(3),
+                call.Object<DictObject>(4)
+            )
         );
-        Value[] values = binder.Bind(call.Heap, call.Object<TupleObject>(3).Items, call.Object<DictObject>(4));
-        call.Meter.Take(TupleObject.BytesFor(values.Length));
-        return new TupleObject(values);
+    }
+
+    /// <summary>Returns a record's fields, and charges for a tuple of them. The errors are those of a method.</summary>
+    /// <exception cref="ProgramError">TypeError: the arguments do not match.</exception>
+    [Prepaid("It charges for comparing each keyword with each name.")]
+    public static Value[] Bind(
+        ValueMachine machine,
+        string function,
+        ReadOnlySpan<Value> names,
+        int positional,
+        DictObject defaults,
+        TupleObject given,
+        DictObject named
+    )
+    {
+        machine.Meter.Work(WorkFor(names) * (8 + named.End) / 8 + named.End / 2);
+        machine.Meter.Take(TupleObject.BytesFor(names.Length));
+        Value[] keywords = machine.Meter.Scratch<Value>(named.Count);
+        Value[] arguments = machine.Meter.Scratch<Value>(given.Count + named.Count);
+        given.Items.CopyTo(arguments);
+        for (int index = 0, at = 0; index < named.End; index++)
+        {
+            if (!named.IsAt(index))
+                continue;
+            keywords[at] = PlainData.Unwrap(named.KeyAt(index)).String
+                ?? throw ProgramErrors.Type("keywords must be strings");
+            arguments[given.Count + at++] = named.ItemAt(index);
+        }
+        var values = new Value[names.Length];
+        var parameters = new ParameterList(names, positional);
+        int outcome = parameters.Bind(machine.Heap, arguments, keywords, values);
+        for (int place = 0; place < values.Length && outcome == ParameterList.Fits; place++)
+            if (!values[place].IsBound)
+                values[place] = defaults.Get(names[place].String!);
+        if (outcome == ParameterList.Fits && Array.TrueForAll(values, static value => value.IsBound))
+            return values;
+        int optional = names[..positional].ToArray().Count(name => defaults.Contains(name.String!));
+        throw ProgramErrors.Type(
+            parameters.Explain(machine, function, outcome, given.Count, keywords, values, optional, self: 1)
+        );
+    }
+
+    /// <summary>Returns the fuel for searching the names. A typical number of names is free.</summary>
+    [Bounded("Callers charge its result, which covers this loop too.")]
+    public static long WorkFor(ReadOnlySpan<Value> names)
+    {
+        long work = names.Length;
+        foreach (Value name in names)
+            work += (name.String?.Length ?? 0) / 8;
+        return work / 64 * 64;
     }
 
     /// <summary>
@@ -135,7 +195,7 @@ internal static class RecordsModule
         CheckNames(call.Meter, names);
         if (values.Length != names.Length)
             throw ProgramErrors.Value("the numbers of names and values differ");
-        call.Work(names.Length + ArgumentBinder.WorkFor(names));
+        call.Work(names.Length + WorkFor(names));
         foreach (Value name in names)
             if (!PlainAttributes.CanSet(call.Machine, instance.Class, name.String!, isRaw: call[3].Bits != 0))
                 return false;
