@@ -33,9 +33,25 @@ internal sealed class MembershipChecks(Simulation world)
 
     private readonly List<(SimulatedNode Node, TimeSpan At)> _revocations = [];
 
+    /// <summary>Each completes one lease after a delay has ended, when no transaction is left from it.</summary>
+    private readonly List<Task> _delays = [];
+
     private bool AreFaultsSurvivable => world.Settings.Faults.All(SurvivableFaults.Contains);
 
     public void NoteBrokenLink(Cut link) => _links.Add(link, null);
+
+    /// <param name="ended">Completes when the fault ends.</param>
+    public void NoteFault(Fault kind, Task ended)
+    {
+        if (Delays.Contains(kind))
+            _delays.Add(OutlastAsync());
+
+        async Task OutlastAsync()
+        {
+            await ended;
+            await world.Timeline.DelayAsync(Settings.Lease);
+        }
+    }
 
     /// <summary>Checks a removal that a node has just written.</summary>
     public void CheckRemoval(long uid, bool hadLease)
@@ -80,11 +96,12 @@ internal sealed class MembershipChecks(Simulation world)
     {
         SimulatedNode[] others = [.. world.Nodes.Where(node => node != lost && !node.Process.HasEnded)];
         bool hasSuccessor = others.Any(node => node.Membership.View.Self.Profile.AcceptsNamedPrograms);
+        int pastDelays = _delays.Count(delay => delay.IsCompleted);
         await world.Timeline.DelayAsync(MaxFailover);
         bool isExcused =
             !hasSuccessor
             || !AreFaultsSurvivable
-            || world.Settings.Faults.Any(Delays.Contains)
+            || _delays.Count > pastDelays
             || others.Any(node => node.Process.HasEnded || node.IsStopping);
         long owned = world.Store.Read("SELECT COUNT(*) FROM iridium_program WHERE owner = $1", lost.Id);
         world.Log.Check(

@@ -59,8 +59,15 @@ internal sealed class Nemesis(Simulation world)
         while (world.IsBusy && kinds.Length > 0)
         {
             await world.DelayAsync(0.1 * world.Settings.FaultInterval, 4 * world.Settings.FaultInterval);
-            if (Running is [_, ..] running)
-                _faults.Add(CauseAsync(Random.Pick(kinds), Random.Pick(running)));
+            if (Running is not [_, ..] running)
+                continue;
+            Fault kind = Random.Pick(kinds);
+            Task fault = CauseAsync(kind, Random.Pick(running));
+            _faults.Add(fault);
+            world.Membership.NoteFault(kind, fault);
+            // Most faults that follow a lost machine excuse a slow failover, so it is often left to itself.
+            if (kind == Fault.MachineLoss && Random.Chance(0.5))
+                await fault;
         }
         await Task.WhenAll(_faults);
     }

@@ -68,12 +68,17 @@ internal sealed class Settings(Random random, Fault[]? faults = null)
 
     /// <summary>
     /// Half of the seeds have few kinds, because a crash or a rewind excuses what other faults must not do. A
-    /// quarter have only those that the <see cref="MembershipChecks"/> need.
+    /// third have only those that the <see cref="MembershipChecks"/> need.
     /// </summary>
     private static Fault[] ChooseFaults(Random random)
     {
-        if (random.Chance(0.25))
-            return [.. MembershipChecks.SurvivableFaults.Where(_ => random.Chance(0.35))];
+        if (random.Chance(1.0 / 3))
+        {
+            return
+            [
+                .. MembershipChecks.SurvivableFaults.Where(one => random.Chance(one == Fault.MachineLoss ? 0.6 : 0.35)),
+            ];
+        }
         double share = random.Pick(0.15, 0.4);
         return [.. Enum.GetValues<Fault>().Where(one => random.Chance(one == Fault.PoisonousCall ? share / 4 : share))];
     }

@@ -192,7 +192,9 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
     /// does not count, because the request has then met that program, and is not for a successor.
     /// </summary>
     private static bool IsRefusal(Reply reply) =>
-        reply is { Body: Outdated or Resend } or { Body: Busy { IsSuspended: false }, Instance: 0 };
+        reply
+            is { Body: Outdated or Resend }
+                or { Body: Busy { IsSuspended: false, HasMetProgram: false }, Instance: 0 };
 
     /// <summary>Returns the call that a request asks about; null if it is another kind of request.</summary>
     private static CallKey? SubjectOf(IRequest request) =>

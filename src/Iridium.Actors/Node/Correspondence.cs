@@ -88,7 +88,11 @@ internal sealed class Correspondence(Activation activation, IActivationHost host
         Reply(to.Address!, to.Request.Correlation, to.Request.Attempt, response);
 
     /// <summary>Responds without inviting the sender to address this activation directly.</summary>
-    public void TurnAway(Requester to, IResponse response) => host.Tell(to.Address!, to.Request.ReplyWith(response));
+    public void TurnAway(Requester to, IResponse response) =>
+        host.Tell(
+            to.Address!,
+            to.Request.ReplyWith(response is Busy busy ? busy with { HasMetProgram = true } : response)
+        );
 
     /// <summary>Answers everyone who waits for the worker, because the program will never commit again.</summary>
     public void FailDelivered(Failed failure)

@@ -49,7 +49,7 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
         }
         else if (program?.Activation.Published is { Status: ProgramStatus.Stalled, Detail: { } reason })
         {
-            Respond(requester, new Busy(reason));
+            Respond(requester, new Busy(reason) { HasMetProgram = true });
         }
         else if (_attempts.TryGetValue(request.Program, out Attempt? attempt))
         {

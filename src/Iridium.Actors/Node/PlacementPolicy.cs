@@ -82,6 +82,9 @@ internal static class PlacementPolicy
             return ToOwner(request, owner, view);
         if (GivesUpName(record, request.Creation))
         {
+            // The replacement would overwrite the record of the deletion that makes this request outdated.
+            if (request.LatestDeletion < record.PreviousDeletion)
+                return new Placement.Refuse(new Outdated(record.PreviousDeletion));
             Coverage.Reach(RareBranch.EndedProgramReplaced);
             return new Placement.Delete();
         }

@@ -104,6 +104,8 @@ internal sealed class ProgramPlacer(
                 case Placement.Delete:
                     await store.DeleteProgramAsync(record.Instance, isReplacement: true).ConfigureAwait(false);
                     break;
+                case Placement.Refuse { Response: Busy busy }:
+                    return new Placement.Refuse(busy with { HasMetProgram = true });
                 default:
                     return placement;
             }

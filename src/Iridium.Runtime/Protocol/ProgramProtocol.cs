@@ -256,6 +256,9 @@ internal sealed record Busy(string Reason) : IResponse
     /// Whether the program waits for an operator to resume it. A client is told so, and another program keeps waiting.
     /// </summary>
     public bool IsSuspended { get; init; }
+
+    /// <summary>Whether the program exists. The request is then meant for it, and not for a successor.</summary>
+    public bool HasMetProgram { get; init; }
 }
 
 /// <summary>

@@ -175,6 +175,40 @@ public sealed class MultiNodeSpec : IAsyncLifetime
         Assert.Equal(["recovered a", "moved c"], moves[..2]);
     }
 
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_node_that_joins_gets_its_share_of_the_programs_that_never_become_idle()
+    {
+        TestNode first = await TestNode.StartAsync(_store.Location, "a", options =>
+            options.Node.PassivateAfter = TimeSpan.FromHours(1)
+        );
+        _nodes.Add(first);
+        await TestNode.JoinAsync(first);
+        await first.DeployAsync("counter", Sources.Counter);
+        IProgramHandle[] counters =
+        [
+            .. Enumerable.Range(0, 40).Select(key => first.Client.GetProgram("counter", $"{key}")),
+        ];
+        await Task.WhenAll(counters[..20].Select(counter => counter.StartAsync("a")));
+        await Task.WhenAll(counters.Select(counter => counter.Call("add", 1)));
+        TestNode second = await StartAsync("b");
+
+        await TestNode.JoinAsync(first, second);
+
+        int share = counters[20..]
+            .Count(counter =>
+                Actors.Delivery.Rendezvous.HomeOf(counter.Id, first.Services.Membership.View.Nodes)!.Profile.Alias
+                == "b"
+            );
+        Assert.InRange(share, 5, 15);
+        await TestNode.Until(() => first.Services.Memory.Programs == counters.Length - share);
+        Assert.All(await Task.WhenAll(counters.Select(counter => counter.Call<int>("add", 1))), total =>
+            Assert.Equal(2, total)
+        );
+        // A program that was started on a node stays there.
+        Assert.Equal(share, second.Services.Memory.Programs);
+    }
+
     /// <summary>Case 8, and row 23 of the reliability table.</summary>
     [Fact]
     [Trait("Category", "Long")]

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Tests.Archives;
 using Iridium.Palladium;
@@ -177,6 +178,47 @@ public sealed class SuccessorTests : IAsyncLifetime
 
         Assert.Contains("was deleted", failure.Message, StringComparison.Ordinal);
         Assert.False(await ExistsAsync(Client, "temp"));
+    }
+
+    [Fact]
+    public async Task A_start_from_before_a_deletion_does_not_replace_a_successor_that_has_ended()
+    {
+        IProgramHandle temp = Client.GetProgram("temp");
+        await Client.GetProgram("parent").Call("hire");
+        await temp.DeleteAsync();
+        await Client.GetProgram("parent").Call("hire");
+        await temp.TerminateAsync();
+        await PassivateAsync();
+        ProgramRecord successor = (await _other.FindProgramAsync(temp.Id))!;
+        var copy = new Request(temp.Id, new Invoke("", [], CallMode.Call))
+        {
+            Sender = 7,
+            Number = 1,
+            Creation = new Creation(successor.Origin.Template.Hex, Node: null),
+        };
+
+        Reply reply = await _node.Services.Routes.LocalNode.Ask<Reply>(copy, TestNode.Patience);
+
+        Assert.IsType<Outdated>(reply.Body);
+        Assert.Equal(successor.Instance, (await _other.FindProgramAsync(temp.Id))?.Instance);
+    }
+
+    [Fact]
+    public async Task A_call_that_waits_for_a_program_which_cannot_run_does_not_outlive_it()
+    {
+        await Client.GetProgram("child").Call("ping");
+        await PassivateAsync();
+        _store.Execute($"UPDATE iridium_program SET reserved_until = {TimeSpan.TicksPerDay * 100_000}");
+        _faults.Operations.Clear();
+        Task call = Client.GetProgram("child").Call("ping");
+        await TestNode.Until(() =>
+            _faults.Operations.Count(one => one.Name == nameof(IProgramStore.FindNameAsync)) > 1
+        );
+
+        await Client.GetProgram("child").DeleteAsync();
+
+        await Assert.ThrowsAsync<ProgramEndedException>(() => call);
+        Assert.False(await ExistsAsync(Client, "child"));
     }
 
     [Theory]

@@ -8,7 +8,7 @@ namespace Iridium.Benchmarks.Instances;
 /// </summary>
 internal sealed class FailoverBenchmark : IBenchmark
 {
-    // Enough for their shards to be spread over all nodes.
+    // Enough for their homes to be spread over all nodes.
     private const int Counters = 12;
 
     public string Verb => "failover";
