@@ -1,4 +1,6 @@
+using System.Reflection;
 using System.Text.Json;
+using Iridium.Actors.HostModules;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Host;
@@ -11,6 +13,12 @@ namespace Iridium.AI;
 public static class AIFunctions
 {
     private static readonly object NotGiven = new();
+
+    private static readonly ValueWriter SchemaWriter = new(Naming.Default, followsSchema: true);
+
+    /// <param name="Key">Its name in JSON.</param>
+    /// <param name="Schema">Checks the argument; null if the type of a method's parameter does.</param>
+    private sealed record Declared(string Key, HostParameter Parameter, ToolSchema? Schema);
 
     /// <summary>Adds a tool to the <c>host</c> module. The tool's JSON schema defines the parameters.</summary>
     /// <remarks>
@@ -34,7 +42,7 @@ public static class AIFunctions
                 nameof(function)
             );
         }
-        (string Key, HostParameter Parameter)[] declared = [.. ParametersOf(function)];
+        Declared[] declared = [.. ParametersOf(function)];
         HostParameter[] parameters = Array.ConvertAll(declared, one => one.Parameter);
         return host.Add(
             new HostFunction(
@@ -55,8 +63,17 @@ public static class AIFunctions
         {
             AIFunctionArguments arguments = ArgumentsFor(context);
             for (int index = 0; index < given.Length; index++)
-                if (given[index] != NotGiven)
-                    arguments[declared[index].Key] = given[index];
+            {
+                if (given[index] == NotGiven)
+                    continue;
+                (string key, HostParameter parameter, ToolSchema? schema) = declared[index];
+                if (
+                    (schema, given[index]) is ({ } expected, JsonElement value)
+                    && ToolArguments.FindMismatch(expected, [value], parameter.Name) is { } mismatch
+                )
+                    throw new HostException($"{function.Name}() was not called: {mismatch}. Correct the call");
+                arguments[key] = given[index];
+            }
             object? result = await function.InvokeAsync(arguments, cancellationToken).ConfigureAwait(false);
             JsonElement json = ToolResults.ToJson(result, function.JsonSerializerOptions);
             return json.ValueKind == JsonValueKind.Undefined ? null : json;
@@ -97,7 +114,7 @@ public static class AIFunctions
         return identifier;
     }
 
-    private static IEnumerable<(string Key, HostParameter Parameter)> ParametersOf(AIFunction function)
+    private static IEnumerable<Declared> ParametersOf(AIFunction function)
     {
         JsonElement schema = function.JsonSchema;
         ILookup<string, string> former = FormerParameterNamesOf(function).ToLookup(one => one.Value, one => one.Key);
@@ -110,18 +127,37 @@ public static class AIFunctions
             ? [.. names.EnumerateArray().Select(name => name.GetString()!)]
             : [];
         HashSet<string> taken = [];
+        var writer = new ValueWriter(function.JsonSerializerOptions, followsSchema: true);
         // Python needs required parameters before optional ones.
-        return from property in properties.EnumerateObject()
-            let isRequired = required.Contains(property.Name)
-            orderby isRequired descending
-            select (
+        return properties.EnumerateObject().OrderByDescending(one => required.Contains(one.Name)).Select(Declare);
+
+        // A method gets objects that are already checked. From JSON, it would drop unknown fields and default others.
+        Declared Declare(JsonProperty property)
+        {
+            ParameterInfo? typed = function
+                .UnderlyingMethod?.GetParameters()
+                .FirstOrDefault(one => one.Name == property.Name && PythonTypes.Of(one.ParameterType) != "Any");
+            Type type = typed?.ParameterType ?? ClrTypeOf(property.Value);
+            NullabilityInfo? nullability = typed is null ? null : new NullabilityInfoContext().Create(typed);
+            var parameter = new HostParameter(
+                ToIdentifier(property.Name, taken),
+                type,
+                required.Contains(property.Name),
+                NotGiven
+            )
+            {
+                FormerNames = [.. former[property.Name].Select(name => ToIdentifier(name, []))],
+                StubType = TypeOf(property.Value),
+                Nullability = nullability,
+                MayBeNone = typed is null ? type == typeof(JsonElement) : new HostParameter(typed, null).MayBeNone,
+                Writer = typed is null ? SchemaWriter : writer,
+            };
+            return new Declared(
                 property.Name,
-                new HostParameter(ToIdentifier(property.Name, taken), ClrTypeOf(property.Value), isRequired, NotGiven)
-                {
-                    FormerNames = [.. former[property.Name].Select(name => ToIdentifier(name, []))],
-                    StubType = TypeOf(property.Value),
-                }
+                parameter,
+                typed is null ? new ToolSchema(property.Value, schema) : null
             );
+        }
     }
 
     private static string? KindOf(JsonElement schema) =>

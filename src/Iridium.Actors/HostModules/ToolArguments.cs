@@ -40,7 +40,7 @@ internal static class ToolArguments
         new($"{tool.Name}() was not called: {mismatch}. Its signature is now {ToolStubs.SignatureOf(tool)}");
 
     /// <param name="values">All that one node of the schema describes, so that a long list reads the node once.</param>
-    private static string? FindMismatch(ToolSchema schema, JsonElement[] values, string path)
+    public static string? FindMismatch(ToolSchema schema, JsonElement[] values, string path)
     {
         if (values.Length == 0)
             return null;

@@ -64,10 +64,10 @@ internal static class HostModule
     {
         return DeclaredParameter.Format(
             from one in parameters
-            select new DeclaredParameter(
+            select DeclaredParameter.OfStub(
                 one.Name,
                 one.Kind == ParameterKind.Star,
-                DeclaredParameter.TypeOf(TextOf(one.Annotation)),
+                TextOf(one.Annotation),
                 TextOf(one.Default)
             )
         );

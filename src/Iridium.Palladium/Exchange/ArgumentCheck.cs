@@ -4,6 +4,7 @@ using System.Numerics;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Host;
@@ -21,7 +22,11 @@ namespace Iridium.Palladium.Exchange;
 /// <remarks>
 /// It has no bounds of its own, so it must see only values that <see cref="ValueWriter"/> has walked.
 /// </remarks>
-internal sealed class ArgumentCheck(JsonSerializerOptions options)
+/// <param name="followsSchema">
+/// Whether the program knows the type by its JSON schema. It may then pass what it gets in results, such as a string
+/// for a date and a list for a set, but no bytes where the type is open.
+/// </param>
+internal sealed class ArgumentCheck(JsonSerializerOptions options, bool followsSchema)
 {
     private readonly ConcurrentDictionary<Type, Shape> _shapes = new();
 
@@ -33,16 +38,18 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options)
     /// <param name="Check">Gets a value that is not None, and the nullability of the type's elements.</param>
     private sealed record Shape(string Name, Func<Value, NullabilityInfo?, Mismatch?> Check);
 
-    /// <param name="IsSet">
+    /// <param name="IsChecked">
     /// False for a computed property, which a record from the host has when it is passed back.
     /// </param>
+    /// <param name="IsDropped">Whether the record stores it, but the serializer cannot set it.</param>
     private sealed record Field(
         int Index,
         string Name,
         Type Type,
         NullabilityInfo? Nullability,
         bool IsRequired,
-        bool IsSet
+        bool IsChecked,
+        bool IsDropped
     )
     {
         /// <summary>It is found at its first use, because a record can contain its own type.</summary>
@@ -73,6 +80,12 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options)
         string name = PythonTypes.Of(type);
         Assembly converter = info.Converter.GetType().Assembly;
         bool isOfApplication = converter != typeof(JsonSerializer).Assembly && converter != GetType().Assembly;
+        if (name == "Any" && followsSchema)
+            return new Shape(name, (value, _) =>
+                HasBytes(value)
+                    ? new Mismatch("", "has bytes, which JSON lacks; decode them, or encode them as text")
+                    : null
+            );
         // The application's own converter, or its discriminator, decides what such a type is made from.
         if (name == "Any" || isOfApplication || info.PolymorphismOptions is not null)
             return new Shape(name, (_, _) => null);
@@ -87,7 +100,14 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options)
             return new Shape(name, (value, nullability) => FindInDict(value, name, info, nullability));
         if (info.Kind == JsonTypeInfoKind.Enumerable || type.IsAssignableTo(typeof(ITuple)))
             return new Shape(name, (value, nullability) => FindInItems(value, name, info, nullability));
-        return name switch
+        Shape scalar = ShapeOfScalar(type, name);
+        return followsSchema && name is "bytes" or "date" or "time" or "timedelta" or "datetime"
+            ? new Shape(scalar.Name, (value, _) => value.String is null ? scalar.Check(value, null) : null)
+            : scalar;
+    }
+
+    private static Shape ShapeOfScalar(Type type, string name) =>
+        name switch
         {
             "str" => Simple(name, value => value.String is not null),
             "bool" => Simple(name, value => value.IsBoolean),
@@ -109,7 +129,6 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options)
             ),
             _ => new Shape(name, (_, _) => null),
         };
-    }
 
     private static Shape Simple(string name, Func<Value, bool> accepts) =>
         new(name, (value, _) => accepts(value) ? null : Wrong(name, value));
@@ -124,14 +143,18 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options)
     /// </summary>
     private Shape ShapeOfEnum(Type type)
     {
-        object? member = Enum.GetValues(type).Cast<object>().FirstOrDefault();
-        if (
-            member is null
-            || JsonSerializer.SerializeToElement(member, type, options).ValueKind != JsonValueKind.String
-        )
+        JsonElement[] members =
+        [
+            .. Enum.GetValues(type).Cast<object>().Select(one => JsonSerializer.SerializeToElement(one, type, options)),
+        ];
+        if (members is not [{ ValueKind: JsonValueKind.String }, ..])
             return Simple("int", IsInteger);
+        // The serializer combines "Low, High" for any enum, which gives a third member or none.
+        bool isFlags = type.IsDefined(typeof(FlagsAttribute));
         return Simple($"the name of a {type.Name}", value =>
-            value.String is { } text && !long.TryParse(text, CultureInfo.InvariantCulture, out _)
+            value.String is { } text
+            && !long.TryParse(text, CultureInfo.InvariantCulture, out _)
+            && (isFlags || !text.Contains(',') || members.Any(member => member.ToString() == text))
         );
     }
 
@@ -170,18 +193,9 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options)
     private Mismatch? FindInItems(Value value, string name, JsonTypeInfo info, NullabilityInfo? nullability)
     {
         // A set would drop the duplicates of any other collection.
-        if (value.Ref is not SetObject && name is ['s', 'e', 't', ..])
+        if (value.Ref is not SetObject && name is ['s', 'e', 't', ..] && !followsSchema)
             return Wrong(name, value);
-        ReadOnlySpan<Value> items;
-        if (value.Ref is ListObject list)
-            items = list.Items;
-        else if (value.Ref is TupleObject tuple)
-            items = tuple.Items;
-        else if (value.Ref is DequeObject deque)
-            items = deque.ToArray(Meter.Unlimited());
-        else if (value.Ref is SetObject set && info.ElementType is not null)
-            items = Enumerable.Range(0, set.End).Where(set.IsAt).Select(index => set.KeyAt(index)).ToArray();
-        else
+        if (!TryGetItems(value, out ReadOnlySpan<Value> items) || value.Ref is SetObject && info.ElementType is null)
             return Wrong(name, value);
         Type[] ofTuple = info.ElementType is null ? info.Type.GenericTypeArguments : [];
         if (info.ElementType is null && items.Length != ofTuple.Length)
@@ -209,7 +223,9 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options)
             if (!entries.IsAt(index))
                 continue;
             (Value key, Value item) = (entries.KeyAt(index), entries.ItemAt(index));
-            if ((key.IsNone ? Wrong(PythonTypes.Of(info.KeyType!), key) : Find(key, info.KeyType!, null)) is { } ofKey)
+            Type keyType =
+                followsSchema && key.String is not null && !info.KeyType!.IsEnum ? typeof(string) : info.KeyType!;
+            if ((key.IsNone ? Wrong(PythonTypes.Of(keyType), key) : Find(key, keyType, null)) is { } ofKey)
                 return new Mismatch("", $"has a key that {ofKey.Problem}");
             if (Find(item, info.ElementType!, ofItems) is { } inner)
                 return inner with { Path = $".{NameOf(key)}{inner.Path}" };
@@ -236,8 +252,14 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options)
             if (isGiven[field.Index])
                 return new Mismatch("", $"has the field '{field.Name}' in two spellings");
             isGiven[field.Index] = true;
+            if (field.IsDropped)
+                return new Mismatch(
+                    "",
+                    $"has the field '{field.Name}', which the host's {info.Type.Name} cannot set; leave it out, or "
+                        + "give it a public setter"
+                );
             if (
-                field.IsSet
+                field.IsChecked
                 && Find(item, field.Shape ??= ShapeOf(field.Type), field.Type, field.Nullability) is { } inner
             )
                 return inner with { Path = $".{field.Name}{inner.Path}" };
@@ -262,7 +284,11 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options)
             // The serializer ignores the constructor of a struct, which still says what a record struct requires.
             if (info.Type.IsValueType && info.Type.GetConstructors() is [var only])
                 parameter ??= Array.Find(only.GetParameters(), one =>
-                    one.Name == (property.AttributeProvider as MemberInfo)?.Name
+                    string.Equals(
+                        one.Name,
+                        (property.AttributeProvider as MemberInfo)?.Name,
+                        StringComparison.OrdinalIgnoreCase
+                    )
                 );
             NullabilityInfo? nullability = (parameter ?? property.AttributeProvider) switch
             {
@@ -271,16 +297,59 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options)
                 FieldInfo one => context.Create(one),
                 _ => null,
             };
+            bool isSet =
+                property.Set is not null || property.AssociatedParameter is not null || IsPopulated(property, info);
             fields[property.Name] = new Field(
                 fields.Count,
                 property.Name,
                 property.PropertyType,
                 nullability,
                 IsRequired: property.IsRequired || parameter is { HasDefaultValue: false },
-                IsSet: (property.Set is not null || parameter is not null) && property.CustomConverter is null
+                IsChecked: isSet && property.CustomConverter is null,
+                IsDropped: !isSet && (parameter is not null || IsStored(property))
             );
         }
         return fields;
+    }
+
+    private bool IsPopulated(JsonPropertyInfo property, JsonTypeInfo owner) =>
+        (
+            property.ObjectCreationHandling
+            ?? owner.PreferredPropertyObjectCreationHandling
+            ?? options.PreferredObjectCreationHandling
+        ) == JsonObjectCreationHandling.Populate
+        && !property.PropertyType.IsValueType
+        && options.GetTypeInfo(property.PropertyType).CreateObject is not null;
+
+    /// <summary>A property counts as computed if it has only a getter, and that has a body.</summary>
+    private static bool IsStored(JsonPropertyInfo property) =>
+        property.AttributeProvider is FieldInfo or PropertyInfo { CanWrite: true }
+        || (property.AttributeProvider as PropertyInfo)?.GetMethod?.IsDefined(typeof(CompilerGeneratedAttribute))
+            == true;
+
+    private static bool HasBytes(Value value)
+    {
+        value = ValueWriter.PlainOf(value);
+        if (EntriesOf(value) is { } entries)
+            return Enumerable
+                .Range(0, entries.End)
+                .Any(index => entries.IsAt(index) && HasBytes(entries.ItemAt(index)));
+        return TryGetItems(value, out ReadOnlySpan<Value> items)
+            ? items.ToArray().Any(HasBytes)
+            : value.Ref is BytesObject;
+    }
+
+    private static bool TryGetItems(Value value, out ReadOnlySpan<Value> items)
+    {
+        items = value.Ref switch
+        {
+            ListObject list => list.Items,
+            TupleObject tuple => tuple.Items,
+            DequeObject deque => deque.ToArray(Meter.Unlimited()),
+            SetObject set => Enumerable.Range(0, set.End).Where(set.IsAt).Select(index => set.KeyAt(index)).ToArray(),
+            _ => default(ReadOnlySpan<Value>),
+        };
+        return value.Ref is ListObject or TupleObject or DequeObject or SetObject;
     }
 
     private static NullabilityInfo? ElementOf(NullabilityInfo? collection, JsonTypeInfo info) =>

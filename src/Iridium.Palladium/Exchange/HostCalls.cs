@@ -100,7 +100,7 @@ internal sealed class HostCalls(
         return read is LoopRequest.StartFunction start
             ? start with
             {
-                Signature = SignatureOf(start.Name, null),
+                Signature = start.Signature ?? SignatureOf(start.Name, null),
             }
             : read;
     }

@@ -163,7 +163,7 @@ internal sealed class HostFunction(
                 arguments[index] =
                     parameter.IsRest ? ConvertAll(writer, parameter, given[index..])
                     : given[index].Ref == SingletonObject.Ellipsis ? parameter.Default
-                    : Convert(writer, parameter, given[index]);
+                    : Convert(parameter.Writer ?? writer, parameter, given[index]);
             }
             catch (ProgramError)
             {

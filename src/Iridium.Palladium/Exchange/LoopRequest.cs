@@ -104,8 +104,9 @@ internal abstract record LoopRequest : HostCallRequest
                     [
                         { String: { } name },
                         { Ref: TupleObject { Items: [{ Ref: TupleObject }, { Ref: DictObject }] } arguments },
+                        .. var older,
                     ]
-                ) => new StartFunction(name, arguments),
+                ) => new StartFunction(name, arguments) { Signature = older is [var only] ? only.String : null },
                 ("call", [{ String: { } program }, { String: { } function }, var arguments]) => new StartCall(
                     program,
                     function,

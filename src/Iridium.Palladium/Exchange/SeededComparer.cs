@@ -25,7 +25,7 @@ internal static class SeededComparer
 {
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Seeded = [];
 
-    /// <summary>Returns a copy of the options whose sets and dictionaries use this comparer.</summary>
+    /// <summary>Returns a copy of the options whose collections use this comparer, and that reads UTC.</summary>
     public static JsonSerializerOptions AddTo(JsonSerializerOptions options) =>
         Seeded.GetValue(options, static options =>
             new(options)
@@ -33,7 +33,7 @@ internal static class SeededComparer
                 TypeInfoResolver = (options.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(
                     UseComparer
                 ),
-                Converters = { new ReadOnlyDictionaries() },
+                Converters = { new ReadOnlyDictionaries(), new UtcConverter() },
             }
         );
 

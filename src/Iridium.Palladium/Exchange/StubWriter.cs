@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Iridium.Palladium.Host;
+using Iridium.Palladium.Linkage;
 
 namespace Iridium.Palladium.Exchange;
 
@@ -70,6 +71,9 @@ internal static class StubWriter
             "from datetime import date, datetime, time, timedelta\nfrom decimal import Decimal\n"
                 + "from typing import Any\n"
         );
+        IEnumerable<HostFunction> all = functions.Concat(offered.SelectMany(one => one.Methods));
+        if (all.SelectMany(function => function.Parameters).Any(parameter => parameter.FormerNames.Length > 0))
+            text.Append("from typing import Annotated\n");
         foreach (string module in within)
             text.Append(CultureInfo.InvariantCulture, $"from . import {module} as {module}\n");
         if (functions.Any(function => function.IsAwaitedInCoroutines))
@@ -86,7 +90,7 @@ internal static class StubWriter
 
     private static string Write(HostParameter parameter, PythonTypes types)
     {
-        string type = TypeOf(parameter, types);
+        string type = DeclaredParameter.Annotate(TypeOf(parameter, types), parameter.FormerNames);
         return parameter.IsRest
             ? $"*{parameter.Name}: {type}"
             : $"{parameter.Name}: {type}{(parameter.HasDefault ? $" = {Write(parameter.Default)}" : "")}";

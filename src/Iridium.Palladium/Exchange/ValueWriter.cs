@@ -13,7 +13,8 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Exchange;
 
 /// <summary>Copies Python values into .NET objects. Uncommon types go through the host's JSON serializer.</summary>
-internal sealed class ValueWriter(JsonSerializerOptions options)
+/// <param name="followsSchema">As in <see cref="ArgumentCheck"/>.</param>
+internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSchema = false)
 {
     private const int MaxDepth = 64;
 
@@ -44,7 +45,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options)
 
     public JsonSerializerOptions Options => options;
 
-    public ArgumentCheck Check => field ??= new ArgumentCheck(options);
+    public ArgumentCheck Check => field ??= new ArgumentCheck(options, followsSchema);
 
     private JsonSerializerOptions Seeded => field ??= SeededComparer.AddTo(options);
 

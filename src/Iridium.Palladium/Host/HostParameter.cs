@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Text.Json;
+using Iridium.Palladium.Exchange;
 
 namespace Iridium.Palladium.Host;
 
@@ -43,7 +44,7 @@ internal sealed class HostParameter
     public Type Type { get; }
 
     /// <summary>The annotations of <see cref="Type"/>; null if it does not come from a method.</summary>
-    public NullabilityInfo? Nullability { get; }
+    public NullabilityInfo? Nullability { get; init; }
 
     /// <summary>Whether this is a <c>params</c> parameter, which takes the remaining arguments.</summary>
     public bool IsRest { get; }
@@ -52,7 +53,10 @@ internal sealed class HostParameter
 
     public object? Default { get; }
 
-    public bool MayBeNone { get; }
+    public bool MayBeNone { get; init; }
+
+    /// <summary>Replaces the host's writer if the function has its own JSON options.</summary>
+    public ValueWriter? Writer { get; init; }
 
     /// <summary>A reference type allows it unless it is annotated otherwise. JSON has a null of its own.</summary>
     public static bool AllowsNone(Type type, NullabilityInfo? nullability) =>

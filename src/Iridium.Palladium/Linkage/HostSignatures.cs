@@ -42,6 +42,21 @@ internal static class HostSignatures
         return table.ByName.GetValueOrDefault(name);
     }
 
+    /// <summary>Returns the signature of a stub that is older than the version's; null for any other.</summary>
+    public static string? OfRetained(FunctionBody stub) =>
+        TableOf(stub.Program).Retained.GetValueOrDefault((HostImports.NameOf(stub.Program, stub.Code), stub.Number));
+
+    /// <summary>
+    /// Whether both are stubs, and an argument for one could reach another parameter of the other, or none.
+    /// </summary>
+    public static bool HaveOtherParameters(FunctionBody old, FunctionBody fresh) =>
+        HostImports.IsHostFunction(old.Program, old.Code)
+        && HostImports.IsHostFunction(fresh.Program, fresh.Code)
+        && !NamesOf(fresh.Code)
+            .Split('\n')
+            .AsSpan()
+            .StartsWith(NamesOf(old.Code).Split('\n', StringSplitOptions.RemoveEmptyEntries));
+
     private static Table TableOf(ProgramCode program) => Tables.GetValue(program.Base, Read);
 
     private static Table Read(ProgramCode program)

@@ -1,4 +1,5 @@
 using Iridium.Palladium.Analysis;
+using Iridium.Palladium.Linkage;
 using Iridium.Vm.Linking;
 using Iridium.Vm.Values;
 
@@ -73,6 +74,7 @@ internal sealed class DefinitionMap
             item is FunctionObject function
             && IsNamed(function)
             && _byQualifiedName[KeyOf(function)].Take(2).ToArray() is [var only]
+            && !MustStay(function, only)
                 ? only
                 : null
         );
@@ -91,7 +93,7 @@ internal sealed class DefinitionMap
     {
         if (item.Mark == HeapObject.Shared || _counterparts.ContainsKey(item))
             return;
-        if (counterpart.Ref is not HeapObject other)
+        if (counterpart.Ref is not HeapObject other || MustStay(item, other))
             return;
         // A decorator can return anything. Frames, instances and closures rely on the type and the state of these
         // objects.
@@ -122,6 +124,14 @@ internal sealed class DefinitionMap
                     && _runner.Named(before).All(member => after.Contains(member.Name)),
             _ => false,
         };
+
+    /// <summary>
+    /// The state keeps the stub that it holds if the host has changed its parameters. With the new stub, a stored
+    /// <c>partial(move, 1)</c> would fill whichever parameter is now the first.
+    /// </summary>
+    private static bool MustStay(HeapObject item, HeapObject counterpart) =>
+        (item, counterpart) is (FunctionObject old, FunctionObject fresh)
+        && HostSignatures.HaveOtherParameters(old.Body, fresh.Body);
 
     private static bool IsNamed(FunctionObject function) =>
         !function.Code.FindsGlobalsByName

@@ -1,5 +1,6 @@
 using Iridium.Palladium.Linkage;
 using Iridium.Vm.Isa;
+using Iridium.Vm.Linking;
 using Iridium.Vm.Values;
 
 namespace Iridium.Palladium.Upgrades;
@@ -8,6 +9,7 @@ namespace Iridium.Palladium.Upgrades;
 /// Rejects an upgrade that would change what a host call in unfinished code means. Such code calls the new version's
 /// stubs, so <c>transfer(a, b)</c> would be reversed if the host had swapped the two parameters between the versions.
 /// </summary>
+/// <remarks>A stub that the state already holds is safe, because <see cref="DefinitionMap"/> keeps it.</remarks>
 /// <param name="machine">The merged machine.</param>
 /// <param name="before">The image that the program is leaving.</param>
 internal sealed class HostCallReview(ValueMachine machine, ProgramCode before, UpgradeRunner runner)
@@ -17,16 +19,25 @@ internal sealed class HostCallReview(ValueMachine machine, ProgramCode before, U
         .. from old in HostSignatures.Of(before)
         let current = HostSignatures.Of(machine.Program).GetValueOrDefault(old.Key, old.Value)
         where current != old.Value
-        let change = new Change(old.Key, NamesIn(old.Value), NamesIn(current))
-        where change.Unmoved < change.Before.Length
+        let change = new Change(old.Key, DeclaredParameter.Parse(old.Value), DeclaredParameter.Parse(current))
+        where !change.After.AsSpan().StartsWith(change.Before)
         select change,
     ];
 
     /// <param name="Name">As in <see cref="HostSignatures.Of"/>.</param>
-    private sealed record Change(string Name, string[] Before, string[] After)
+    private sealed record Change(string Name, DeclaredParameter[] Old, DeclaredParameter[] New)
     {
-        /// <summary>The number of leading positions that have kept their meaning.</summary>
-        public int Unmoved { get; } = Before.AsSpan().CommonPrefixLength(After);
+        public string[] Before { get; } = NamesIn(Old);
+
+        public string[] After { get; } = NamesIn(New);
+
+        /// <summary>The number of leading positions that have kept their meaning, also under another name.</summary>
+        public int Unmoved { get; } =
+            Old.Zip(New, (old, now) =>
+                    old.IsRest == now.IsRest && (old.Name == now.Name || now.FormerNames.Contains(old.Name))
+                )
+                .TakeWhile(isSame => isSame)
+                .Count();
 
         public override string ToString() =>
             $"the parameters of {Name.Replace(':', '.')}() have changed from ({string.Join(", ", Before)}) to "
@@ -41,11 +52,13 @@ internal sealed class HostCallReview(ValueMachine machine, ProgramCode before, U
     {
         foreach (Change change in _changes)
         {
-            report.Warnings.Add($"{change}; check the calls that pass them by position");
+            if (change.Unmoved < change.Before.Length)
+                report.Warnings.Add($"{change}; check the calls that pass them by position");
+            var finder = new StubFinder(machine, change.Name, runner);
             foreach (FunctionBody function in unfinished.Where(one => !machine.Program.SourceOf(one.Code).IsLibrary))
             {
                 runner.Charge(4 + function.Code.Length / 4);
-                if (FindUnsafeUse(function, change) is { } index)
+                if (FindUnsafeUse(function, change, finder) is { } index)
                     throw new UpgradeRejection(
                         $"{change}, and {function.Code.QualifiedName}(), which has not finished, relies on the old "
                             + $"ones at line {function.PositionOf(index).Line}; let it finish, or cancel it in a "
@@ -55,15 +68,15 @@ internal sealed class HostCallReview(ValueMachine machine, ProgramCode before, U
         }
     }
 
-    private static string[] NamesIn(string signature) =>
-        Array.ConvertAll(DeclaredParameter.Parse(signature), one => one.IsRest ? $"*{one.Name}" : one.Name);
+    private static string[] NamesIn(DeclaredParameter[] signature) =>
+        Array.ConvertAll(signature, one => one.IsRest ? $"*{one.Name}" : one.Name);
 
     /// <summary>
     /// A use is safe only if it is a call, also through <c>call(f, …)</c>, whose arguments keep their meaning. Where
     /// the function is stored or gets unpacked arguments, nobody can tell.
     /// </summary>
     /// <returns>The index of an instruction that loads the function; null if all uses are safe.</returns>
-    private int? FindUnsafeUse(FunctionBody function, Change change)
+    private int? FindUnsafeUse(FunctionBody function, Change change, StubFinder finder)
     {
         var loaded = new Value[byte.MaxValue + 2];
         Dictionary<int, int> open = [];
@@ -83,7 +96,10 @@ internal sealed class HostCallReview(ValueMachine machine, ProgramCode before, U
                 if (hasKnownNames && positional - 1 <= change.Unmoved && IsAwaitedCall(loaded[target]))
                     open.Remove(target + 1 + instruction.C);
             }
-            string? attribute = instruction.Opcode is Opcode.Getattr or Opcode.Method
+            // A script's own `from host import move` only fills a variable, whose loads are checked.
+            if (instruction.Opcode == Opcode.Setglobal && finder.IsStub(machine.Globals[instruction.D]))
+                open.Remove(target);
+            string? attribute = instruction.Opcode is Opcode.Getattr or Opcode.Method or Opcode.Importfrom
                 ? ConstantOf(instruction).String
                 : null;
             loaded[target] =
@@ -91,7 +107,12 @@ internal sealed class HostCallReview(ValueMachine machine, ProgramCode before, U
                 : attribute is not null && loaded[instruction.B].Ref is ModuleObject module
                     ? machine.Modules.GetVariable(module, attribute)
                 : default;
-            if (IsUse(change, loaded[target], attribute) && !open.TryAdd(target, index))
+            if (finder.IsHeldBy(loaded[target]))
+                return index;
+            bool isUse =
+                finder.IsStub(loaded[target])
+                || loaded[target].Ref is not FunctionObject && attribute is not null && finder.HasName(attribute);
+            if (isUse && !open.TryAdd(target, index))
                 break;
         }
         return open.Count == 0 ? null : open.Values.Min();
@@ -102,11 +123,41 @@ internal sealed class HostCallReview(ValueMachine machine, ProgramCode before, U
     private static bool IsAwaitedCall(Value callee) =>
         callee.Ref is NativeFunction { Name: "call" } or FunctionObject { Code.Name: "to_thread" };
 
-    /// <summary>The class of an object in old code is not known, so a method is judged by its name.</summary>
-    private bool IsUse(Change change, Value value, string? attribute) =>
-        value.Ref is FunctionObject { Code: var code }
-            ? HostImports.IsHostFunction(machine.Program, code)
-                && HostImports.NameOf(machine.Program, code) == change.Name
-            : attribute is not null
-                && change.Name.EndsWith(HostSignatures.NameOfMethod("", attribute), StringComparison.Ordinal);
+    /// <summary>Recognizes the ways to the new version's stub of one function, or to one method.</summary>
+    private sealed class StubFinder(ValueMachine machine, string name, UpgradeRunner runner)
+    {
+        private readonly HeapWalker _walker = new(machine) { StopsAt = item => item is ModuleObject };
+
+        /// <summary>A module can export the stub under another name.</summary>
+        private HashSet<string> Names =>
+            field ??= [
+                name[(name.LastIndexOfAny(['.', ':']) + 1)..],
+                .. from global in machine.Program.Globals.Index()
+                where IsStub(machine.Globals[global.Index])
+                select global.Item.Name,
+            ];
+
+        public bool IsStub(Value value) =>
+            value.Ref is FunctionObject { Code: { Retained: null } code }
+            && HostImports.IsHostFunction(machine.Program, code)
+            && HostImports.NameOf(machine.Program, code) == name;
+
+        /// <summary>The object or module in a local variable is not known, so an attribute is judged by name.</summary>
+        public bool HasName(string attribute) => Names.Contains(attribute);
+
+        /// <summary>
+        /// Whether the stub is inside a value, as in <c>ACTIONS = {"move": move}</c>. Each object is visited once, so
+        /// the answer is valid only until it has been true.
+        /// </summary>
+        public bool IsHeldBy(Value value)
+        {
+            if (IsStub(value))
+                return false;
+            int seen = _walker.Objects.Count;
+            _walker.Add(value);
+            _walker.Walk();
+            runner.Charge((_walker.Objects.Count - seen) / 4);
+            return _walker.Objects.Skip(seen).Any(item => IsStub(item));
+        }
+    }
 }

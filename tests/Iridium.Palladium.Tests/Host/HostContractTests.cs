@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Iridium.Palladium.Tests.Upgrades;
 
 namespace Iridium.Palladium.Tests.Host;
@@ -24,6 +25,12 @@ public sealed class HostContractTests
         .Add("point", (Point value) => value.X + value.Y)
         .Add("order", (Order value) => value)
         .Add("lines", (params string[] value) => value.Length)
+        .Add("ticket", (Ticket value) => value)
+        .Add("price", (Price value) => value.Cents)
+        .Add("access", (FileAccess value) => $"{value}")
+        .Add("due", (DateTime? value) => $"{value:O}")
+        .Add("dues", (List<DateTime> value) => $"{value[0]:O}")
+        .Add("agenda", (Dictionary<DateTime, Meeting> value) => $"{value.Keys.First():O} {value.Values.First().At:O}")
         .Add("anything", (JsonElement value) => value);
 
     private enum Color
@@ -40,6 +47,23 @@ public sealed class HostContractTests
     }
 
     private sealed record Line(string Article);
+
+    private sealed record Meeting(DateTime At);
+
+    private readonly struct Price(int cents)
+    {
+        public int Cents => cents;
+    }
+
+    private sealed class Ticket
+    {
+        public List<string> Tags { get; } = [];
+
+        public int Votes { get; private set; }
+
+        [JsonObjectCreationHandling(JsonObjectCreationHandling.Populate)]
+        public List<string> Notes { get; } = [];
+    }
 
     [Theory]
     [InlineData("text(b'abc')", "'value' must be str, not bytes")]
@@ -65,6 +89,10 @@ public sealed class HostContractTests
     [InlineData("order({'id': 'a', 'Id': 'b', 'lines': []})", "'value' has the field 'id' in two spellings")]
     [InlineData("order({'id': 'a', 'lines': [{}]})", "'value.lines[0]' lacks the field 'article'")]
     [InlineData("order({'id': 'a', 'lines': [], 'rush': 1})", "has the field 'rush', which the host's Order lacks")]
+    [InlineData("ticket({'tags': ['a']})", "'value' has the field 'tags', which the host's Ticket cannot set")]
+    [InlineData("ticket({'votes': 1})", "'value' has the field 'votes', which the host's Ticket cannot set")]
+    [InlineData("price({'cents': 1})", "'value' has the field 'cents', which the host's Price cannot set")]
+    [InlineData("color('Red, Green')", "'value' must be the name of a Color")]
     public void A_value_that_would_be_changed_is_rejected(string call, string error)
     {
         string message = Assert.Throws<UncaughtException>(() => Evaluate(call, Typed, Typed)).Message;
@@ -81,6 +109,14 @@ public sealed class HostContractTests
     [InlineData("color(), color('Red'), color(None)", "('Green', 'Red', '')")]
     [InlineData("notes(('a', None)), names({'a'}), unique({1, 2}), anything(None)", "(2, 1, 2, None)")]
     [InlineData("order(order({'id': 'a', 'lines': [{'article': 'b'}]})).priority", "3")]
+    [InlineData("ticket({'notes': ['a']}).notes, access('Read, Write')", "(['a'], 'ReadWrite')")]
+    [InlineData("due(datetime.fromisoformat('2026-01-02T03:00+02:00'))", "'2026-01-02T01:00:00.0000000Z'")]
+    [InlineData("dues([datetime.fromisoformat('2026-01-02T03:00+02:00')])", "'2026-01-02T01:00:00.0000000Z'")]
+    [InlineData("dues([datetime(2026, 1, 2)])", "'2026-01-02T00:00:00.0000000'")]
+    [InlineData(
+        "agenda({(at := datetime.fromisoformat('2026-01-02T03:00+02:00')): {'at': at}})",
+        "'2026-01-02T01:00:00.0000000Z 2026-01-02T01:00:00.0000000Z'"
+    )]
     public void A_value_that_stays_the_same_is_accepted(string calls, string result) =>
         Assert.Equal(result, Evaluate(calls, Typed, Typed));
 

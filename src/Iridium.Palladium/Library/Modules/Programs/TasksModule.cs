@@ -101,11 +101,15 @@ internal static class TasksModule
         return call[0].Ref switch
         {
             string name when call[3].Bits != 0 => Ask(ref call, "start", name, arguments),
-            FunctionObject { Code: var code } when HostImports.IsHostFunction(program, code) => Ask(
+            FunctionObject { Code: var code } stub when HostImports.IsHostFunction(program, code) => Ask(
                 ref call,
                 "start",
-                call.Meter.Interpolate($"{program.Modules[code.Module].Name}.{code.Name}"),
-                arguments
+                [
+                    call.Meter.Interpolate($"{program.Modules[code.Module].Name}.{code.Name}"),
+                    arguments,
+                    // The call bypasses the stub, so the host cannot see that an upgrade has retained it.
+                    .. HostSignatures.OfRetained(stub.Body) is { } older ? (Value[])[older] : [],
+                ]
             ),
             ProgramFunction other => Ask(ref call, "call", other.Program, other.Name, arguments),
             _ => Value.None,
