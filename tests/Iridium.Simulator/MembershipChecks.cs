@@ -18,13 +18,14 @@ internal sealed class MembershipChecks(Simulation world)
         Fault.MachineLoss,
         Fault.NodeCrash,
         Fault.NodeStutter,
+        Fault.NodeStall,
         Fault.Starvation,
         Fault.SlowCommits,
         Fault.StoreStall,
     ];
 
     /// <summary>Revoking a lease has to wait for these.</summary>
-    private static readonly Fault[] Delays = [Fault.Starvation, Fault.SlowCommits, Fault.StoreStall];
+    private static readonly Fault[] Delays = [Fault.NodeStall, Fault.Starvation, Fault.SlowCommits, Fault.StoreStall];
 
     private static readonly TimeSpan MaxFailover = TimeSpan.FromSeconds(12);
 

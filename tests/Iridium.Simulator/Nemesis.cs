@@ -12,6 +12,7 @@ internal enum Fault
     MachineLoss,
     NodePause,
     NodeStutter,
+    NodeStall,
     Starvation,
     PoisonousCall,
     ViolatedInvariant,
@@ -84,6 +85,8 @@ internal sealed class Nemesis(Simulation world)
             Fault.MachineLoss => LoseMachineAsync(node),
             Fault.NodePause => DuringAsync(fault, $"{node} is paused", node.Process.Pause, node.Process.Resume, Long),
             Fault.NodeStutter => RepeatAsync(fault, $"{node} stutters", [() => StutterAsync(node, (1, 2.5), (3, 6))]),
+            // Long enough to cost a lease, and too short to cost a place.
+            Fault.NodeStall => RepeatAsync(fault, $"{node} stalls", [() => StutterAsync(node, (10, 16), (15, 20))]),
             Fault.Starvation => RepeatAsync(
                 fault,
                 "all nodes are starved",

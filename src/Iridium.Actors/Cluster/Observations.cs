@@ -84,8 +84,9 @@ internal sealed record Observations
         {
             if (_nodes?.GetValueOrDefault(node.Id) is not { } before)
                 return new Sighting(node.RenewedAt, default, _nodes is null ? node.Age : default, default);
-            bool isReachable = view.Find(node.Member) is { IsReachable: true };
-            TimeSpan unreachable = isReachable ? TimeSpan.Zero : before.Unreachable + elapsed;
+            // An observer that has yet to join reaches nobody, which says nothing about them.
+            bool isUnreachable = view.IsMember && view.Find(node.Member) is not { IsReachable: true };
+            TimeSpan unreachable = isUnreachable ? before.Unreachable + elapsed : TimeSpan.Zero;
             return before.RenewedAt == node.RenewedAt
                 ? before with
                 {

@@ -17,6 +17,7 @@ public sealed class MembershipPolicyTests
     private readonly HashSet<long> _unreachable = [];
     private Observations _seen = new();
     private bool _mayRemove = true;
+    private bool _isMember = true;
     private int _second;
 
     [Theory]
@@ -159,6 +160,20 @@ public sealed class MembershipPolicyTests
         Assert.Equal("31 s: remove 3", NextVerdicts());
     }
 
+    [Fact]
+    public void The_time_before_a_node_has_joined_does_not_count_against_the_others()
+    {
+        Form(3);
+        Lose(3);
+        _isMember = false;
+        for (; _second < 40; _second++)
+            Read(elapsed: 1);
+        _isMember = true;
+
+        Assert.Equal("41 s: revoke 3 crashed", NextVerdicts());
+        Assert.Equal("70 s: remove 3", NextVerdicts());
+    }
+
     /// <summary>Each pair of digits is a broken link.</summary>
     [Theory]
     [InlineData(3, "12", "remove 2")]
@@ -245,7 +260,7 @@ public sealed class MembershipPolicyTests
     private ClusterView View =>
         new(PeerOf(1))
         {
-            IsMember = true,
+            IsMember = _isMember,
             Nodes = [.. _members.Select(PeerOf)],
             Members = [.. _members.Select(id => new GossipMember(Row(id).Member, !_unreachable.Contains(id)))],
         };

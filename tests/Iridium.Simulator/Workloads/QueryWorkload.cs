@@ -28,7 +28,12 @@ internal sealed class QueryWorkload(Simulation world, Clients clients) : Workloa
         await Clients.CallOnceAsync<object?>(GaugeId, "lift", 0);
     }
 
-    public override Task RunAsync() => Task.WhenAll(LiftAsync(), WhileBusyAsync(0.3, QueryAsync));
+    public override Task RunAsync() =>
+        Task.WhenAll(
+            LiftAsync(),
+            WhileBusyAsync(0.3, async () => await QueryAsync(await Clients.PickNodeAsync())),
+            WhileBusyAsync(0.3, QueryPausedNodeAsync)
+        );
 
     public override Task CheckAsync()
     {
@@ -48,9 +53,21 @@ internal sealed class QueryWorkload(Simulation world, Clients clients) : Workloa
         }
     }
 
-    private async Task QueryAsync()
+    /// <summary>A node that wakes has yet to notice that its lease has ended, and reads this query first.</summary>
+    private async Task QueryPausedNodeAsync()
     {
-        SimulatedNode node = await Clients.PickNodeAsync();
+        SimulatedNode node = Random.Pick(World.Nodes);
+        if (!node.Process.IsPaused || node.IsStopping || !node.Membership.View.IsMember)
+            return;
+        var woken = new TaskCompletionSource();
+        node.Process.Post(TimeSpan.Zero, woken.SetResult);
+        await Task.WhenAny(woken.Task, node.Process.Ended);
+        if (node.TakesRequests)
+            await QueryAsync(node);
+    }
+
+    private async Task QueryAsync(SimulatedNode node)
+    {
         (int expected, TimeSpan began) = (_acknowledged, Now);
         try
         {

@@ -45,7 +45,10 @@ internal abstract partial class Workload(Simulation world, Clients clients)
         ];
         if (world.Focus.Workloads is [_, ..] named)
             return Array.FindAll(all, one => named.Contains(NameOf(one.GetType())));
-        Workload[] chosen = [.. all.Where(one => world.Random.Chance(one is LedgerWorkload ? 0.7 : 0.3))];
+        Workload[] chosen =
+        [
+            .. all.Where(one => world.Random.Chance(one is LedgerWorkload or QueryWorkload ? 0.7 : 0.3)),
+        ];
         return chosen.Length > 0 ? chosen : all[..1];
     }
 
