@@ -96,7 +96,7 @@ internal sealed class Nemesis(Simulation world)
             Fault.WorkerCrash or Fault.WorkerPause => Disturb(node, fault),
             Fault.Partition => PartitionAsync(node),
             Fault.BrokenLink or Fault.OneWayLink or Fault.FlappingLink => BreakLinkAsync(fault, node),
-            Fault.Firewall => SetAsync(fault, true, isOn => node.RefusesNewConnections = isOn, node),
+            Fault.Firewall => SetAsync(fault, true, isOn => SetFirewall(node, isOn), node),
             Fault.LossyNetwork => SetAsync(fault, Random.Pick(0.01, 0.1, 0.3), rate => world.Network.FaultRate = rate),
             Fault.StaleViews => SetAsync(fault, 0.3, rate => world.StaleViewRate = rate),
             Fault.SlowActors => SetAsync(fault, Random.Pick(0.02, 0.3), rate => world.SlowActorRate = rate),
@@ -153,6 +153,14 @@ internal sealed class Nemesis(Simulation world)
         node.IsMachineLost = true;
         node.Crash("is lost with its machine");
         return world.Membership.CheckFailoverAsync(node);
+    }
+
+    /// <summary>Nobody probes a node until one of its connections ends, so a new rule often ends some.</summary>
+    private void SetFirewall(SimulatedNode node, bool isOn)
+    {
+        node.RefusesNewConnections = isOn;
+        if (isOn && Random.Chance(0.5))
+            node.Gossip.Disconnect();
     }
 
     /// <summary>Pauses a node and lets it run, each for a time between two bounds in seconds.</summary>

@@ -55,6 +55,14 @@ internal sealed record ClusterView(Peer Self)
     /// <summary>Returns whether a node has said Hello to this one, and is reachable.</summary>
     public bool Reaches(NodeRecord node) => Find(node.Id) is { IsReachable: true };
 
+    /// <summary>Returns whether a member is reachable and, if it has written a row, has also said Hello.</summary>
+    /// <remarks>
+    /// Akka.Cluster ignores gossip from unknown members. So a node whose known members were all lost before they told
+    /// it of the new ones keeps replying to heartbeats, but never to Hello. A member without a row need not be a node.
+    /// </remarks>
+    public bool IsInContact(NodeRecord node) =>
+        Find(node.Member) is { IsReachable: true } && (node.RenewedAt == default || Find(node.Id) is not null);
+
     /// <summary>Finds a node by alias, preferring one that is reachable and not leaving, then the oldest.</summary>
     public Peer? Find(string alias) =>
         Nodes.FirstOrDefault(node => node.Profile.Alias == alias && node.IsAvailable)

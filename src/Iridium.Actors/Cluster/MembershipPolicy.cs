@@ -137,13 +137,12 @@ internal sealed record MembershipPolicy(ClusterView View, Observations Seen, Mem
     {
         if (HasExited(node))
             return "its process has ended";
-        if (member is { IsReachable: true })
-            return null;
-        if (node.IsStopping)
+        bool isUnreachable = member is not { IsReachable: true };
+        if (isUnreachable && node.IsStopping)
             return "it has stopped";
-        if (nodes.Any(other => other.HasLease && other.Alias == node.Alias))
+        if (isUnreachable && nodes.Any(other => other.HasLease && other.Alias == node.Alias))
             return "a new node has its alias";
-        return Seen.Of(node).Unreachable >= Options.UnreachableTimeout
+        return !View.IsInContact(node) && Seen.Of(node).Unreachable >= Options.UnreachableTimeout
             ? $"it has no lease, and has been unreachable for {Options.UnreachableTimeout.TotalSeconds} s"
             : null;
     }

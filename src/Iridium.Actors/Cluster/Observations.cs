@@ -85,7 +85,7 @@ internal sealed record Observations
             if (_nodes?.GetValueOrDefault(node.Id) is not { } before)
                 return new Sighting(node.RenewedAt, default, _nodes is null ? node.Age : default, default);
             // An observer that has yet to join reaches nobody, which says nothing about them.
-            bool isUnreachable = view.IsMember && view.Find(node.Member) is not { IsReachable: true };
+            bool isUnreachable = view.IsMember && !view.IsInContact(node);
             TimeSpan unreachable = isUnreachable ? before.Unreachable + elapsed : TimeSpan.Zero;
             return before.RenewedAt == node.RenewedAt
                 ? before with

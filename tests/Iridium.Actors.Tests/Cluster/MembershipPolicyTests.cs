@@ -15,6 +15,7 @@ public sealed class MembershipPolicyTests
     private readonly HashSet<long> _members = [];
     private readonly HashSet<long> _silent = [];
     private readonly HashSet<long> _unreachable = [];
+    private readonly HashSet<long> _withoutHello = [];
     private Observations _seen = new();
     private bool _mayRemove = true;
     private bool _isMember = true;
@@ -174,6 +175,19 @@ public sealed class MembershipPolicyTests
         Assert.Equal("70 s: remove 3", NextVerdicts());
     }
 
+    [Fact]
+    public void A_node_that_replies_to_heartbeats_but_does_not_know_the_members_is_removed()
+    {
+        Form(3);
+        _table[3] = _table[3] with { HasLease = false };
+        // The fourth member belongs to the application, and has neither a row nor a reason to say Hello.
+        _members.Add(4);
+        _withoutHello.UnionWith([3, 4]);
+
+        Assert.Equal("30 s: remove 3", NextVerdicts());
+        Assert.Null(NextVerdicts());
+    }
+
     /// <summary>Each pair of digits is a broken link.</summary>
     [Theory]
     [InlineData(3, "12", "remove 2")]
@@ -261,7 +275,7 @@ public sealed class MembershipPolicyTests
         new(PeerOf(1))
         {
             IsMember = _isMember,
-            Nodes = [.. _members.Select(PeerOf)],
+            Nodes = [.. _members.Except(_withoutHello).Select(PeerOf)],
             Members = [.. _members.Select(id => new GossipMember(Row(id).Member, !_unreachable.Contains(id)))],
         };
 
