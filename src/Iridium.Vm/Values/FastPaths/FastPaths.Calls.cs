@@ -42,6 +42,7 @@ internal static unsafe partial class FastPaths
     /// <summary>Gives the unbound parameters from a place on their defaults.</summary>
     /// <returns>False if one has none.</returns>
     [Bounded("A function has at most 255 parameters.")]
+    [MethodImpl(Inlined)]
     public static bool FillDefaults(Span<Value> parameters, FunctionObject function, int place)
     {
         FunctionBody body = function.Body;
@@ -55,7 +56,7 @@ internal static unsafe partial class FastPaths
                 place >= body.Positional ? function.KeywordDefaults?.Get(body.Code.Parameters[place]) ?? default
                 : body.Positional - place <= defaults.Length ? defaults[^(body.Positional - place)]
                 : default;
-            Put(ref parameters[place], value);
+            Initialize(ref parameters[place], value);
             isWhole &= value.IsBound;
         }
         return isWhole;

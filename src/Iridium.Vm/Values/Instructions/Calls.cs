@@ -202,30 +202,34 @@ internal static unsafe class Calls
                 && CallShortcuts.TryShortcut(machine, shortcut, kind, window, count, names) is { } isDone
             )
                 return isDone;
-            int outcome = body.Parameters.BindOnStack(machine, window, count, names.Items);
-            Span<Value> bound = machine.Stack.Values.AsSpan(window);
-            int given = count - names.Count;
-            if (
-                outcome != ParameterList.Fits
-                || !FastPaths.FillDefaults(bound, function, Math.Min(given, body.Positional))
-            )
-                return machine.Throw(
-                    ErrorKind.TypeError,
-                    body.Parameters.Explain(
-                        machine,
-                        function.QualifiedName,
-                        outcome,
-                        given,
-                        names.Items,
-                        bound,
-                        function.Defaults.Count
-                    )
-                );
+            if (!Bind(machine, function, window, count, names))
+                return false;
         }
         FastPaths.FillFrame(machine.Stack.Values.AsSpan(window), function);
         return body.MakesGenerator
             ? Generators.MakeGenerator(machine, kind, body, window)
             : Push(machine, kind, window, body.Registers) && Begin(machine, body);
+    }
+
+    /// <returns>False if the arguments do not match, after raising a TypeError.</returns>
+    /// <remarks>It is not inlined, because every call would then have to clear its many locals.</remarks>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static bool Bind(ValueMachine machine, FunctionObject function, int window, int count, TupleObject names)
+    {
+        ParameterList parameters = function.Body.Parameters;
+        int outcome = parameters.BindOnStack(machine, window, count, names.Items);
+        Span<Value> bound = machine.Stack.Values.AsSpan(window);
+        int given = count - names.Count;
+        if (
+            outcome == ParameterList.Fits
+            && FastPaths.FillDefaults(bound, function, Math.Min(given, function.Body.Positional))
+        )
+            return true;
+        int optional = function.Defaults.Count;
+        return machine.Throw(
+            ErrorKind.TypeError,
+            parameters.Explain(machine, function.QualifiedName, outcome, given, names.Items, bound, optional)
+        );
     }
 
     /// <summary>Pushes a frame whose registers begin at <paramref name="window"/>.</summary>

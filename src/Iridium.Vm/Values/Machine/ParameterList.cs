@@ -47,6 +47,7 @@ internal readonly ref struct ParameterList(
     /// <param name="heap">Is charged for <c>*args</c> and <c>**kwargs</c>. Without them, binding is free.</param>
     /// <param name="arguments">The positional arguments, followed by one for each keyword.</param>
     /// <param name="bound">Can begin at the arguments only if there are no keywords.</param>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public int Bind(Heap heap, ReadOnlySpan<Value> arguments, ReadOnlySpan<Value> keywords, Span<Value> bound)
     {
         int given = arguments.Length - keywords.Length;
@@ -55,7 +56,7 @@ internal readonly ref struct ParameterList(
         DictObject? others = takesKeywords ? CollectKeywords(heap, arguments[given..], keywords) : null;
         int place = 0;
         for (; place < Math.Min(given, positional); place++)
-            FastPaths.Put(ref bound[place], arguments[place]);
+            FastPaths.Initialize(ref bound[place], arguments[place]);
         for (; place < _names.Length; place++)
             bound[place] = default;
         if (rest is not null)
@@ -68,22 +69,29 @@ internal readonly ref struct ParameterList(
             if (place >= 0 ? bound[place].IsBound : others is null)
                 return index;
             if (place >= 0)
-                FastPaths.Put(ref bound[place], arguments[given + index]);
+                FastPaths.Initialize(ref bound[place], arguments[given + index]);
         }
         return given > positional && !takesRest ? TooMany : Fits;
     }
 
     /// <summary>Returns the place of a parameter that can be passed by keyword, or -1.</summary>
     /// <param name="likely">Keywords usually come in the order of their parameters.</param>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public int PlaceOf(string? keyword, int likely = 0)
     {
-        if (likely >= positionalOnly && likely < positional && _names[likely].String == keyword)
+        if (keyword is null)
+            return -1;
+        if (likely >= positionalOnly && likely < positional && IsAt(likely, keyword))
             return likely;
         for (int place = positionalOnly; place < End; place++)
-            if (_names[place].String == keyword && (place != positional || !takesRest))
+            if ((place != positional || !takesRest) && IsAt(place, keyword))
                 return place;
         return -1;
     }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private bool IsAt(int place, string keyword) =>
+        _names[place].Ref is string name && FastPaths.AreEqual(name, keyword);
 
     private static TupleObject CollectRest(Meter meter, ReadOnlySpan<Value> rest)
     {
@@ -91,6 +99,7 @@ internal readonly ref struct ParameterList(
         return rest.IsEmpty ? TupleObject.Empty : new TupleObject(rest);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private DictObject CollectKeywords(Heap heap, ReadOnlySpan<Value> values, ReadOnlySpan<Value> keywords)
     {
         var others = new DictObject(heap);
