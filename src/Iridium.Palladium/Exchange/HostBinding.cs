@@ -1,5 +1,4 @@
 using Iridium.Palladium.Errors;
-using Iridium.Palladium.Host;
 using Iridium.Palladium.Linkage;
 using Iridium.Vm.Values;
 

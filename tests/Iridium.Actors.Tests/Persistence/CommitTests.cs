@@ -203,16 +203,10 @@ public sealed class CommitTests : StoreTest
         CommitOutcome[] outcomes = await Task.WhenAll(
             await QueueTogetherAsync([.. names.Select(name => Creation(NewProgram(name)) with { MaxPrograms = 3 })])
         );
-        Assert.Equal(
-            [
-                CommitOutcome.Fenced,
-                CommitOutcome.Committed,
-                CommitOutcome.Committed,
-                CommitOutcome.TooManyPrograms,
-                CommitOutcome.Fenced,
-            ],
-            outcomes
-        );
+        Assert.Equal([CommitOutcome.Fenced, CommitOutcome.Fenced], [outcomes[0], outcomes[^1]]);
+        // On PostgreSQL, a tenant's commits have two lanes, so any of the three can be the last.
+        Assert.Equal(2, outcomes.Count(outcome => outcome == CommitOutcome.Committed));
+        Assert.Contains(CommitOutcome.TooManyPrograms, outcomes);
 
         IProgramStore[] nodes = [Store, Connect(), Connect()];
         outcomes = await Task.WhenAll(

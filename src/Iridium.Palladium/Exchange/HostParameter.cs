@@ -1,8 +1,7 @@
 using System.Reflection;
 using System.Text.Json;
-using Iridium.Palladium.Exchange;
 
-namespace Iridium.Palladium.Host;
+namespace Iridium.Palladium.Exchange;
 
 /// <summary>A parameter of a host function, as a program sees it.</summary>
 internal sealed class HostParameter
