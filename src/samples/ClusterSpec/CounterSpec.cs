@@ -84,6 +84,8 @@ public sealed class CounterSpec : TestKit, IAsyncLifetime
                 .WithClustering()
                 .WithIridium()
                 .WithFastFailover()
+                // Of two nodes, the default resolver keeps the lower address, even if that node has failed.
+                .WithStoreDowning()
         );
         IHost host = builder.Build();
         _hosts.Add(host);
