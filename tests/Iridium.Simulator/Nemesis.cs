@@ -19,6 +19,7 @@ internal enum Fault
     WorkerCrash,
     WorkerPause,
     Partition,
+    Isolation,
     BrokenLink,
     OneWayLink,
     FlappingLink,
@@ -95,6 +96,7 @@ internal sealed class Nemesis(Simulation world)
             Fault.PoisonousCall => PoisonAsync(),
             Fault.WorkerCrash or Fault.WorkerPause => Disturb(node, fault),
             Fault.Partition => PartitionAsync(node),
+            Fault.Isolation => IsolateAsync(node),
             Fault.BrokenLink or Fault.OneWayLink or Fault.FlappingLink => BreakLinkAsync(fault, node),
             Fault.Firewall => SetAsync(fault, true, isOn => SetFirewall(node, isOn), node),
             Fault.LossyNetwork => SetAsync(fault, Random.Pick(0.01, 0.1, 0.3), rate => world.Network.FaultRate = rate),
@@ -180,6 +182,25 @@ internal sealed class Nemesis(Simulation world)
             IsRefusing = Random.Chance(0.2),
         };
         return CutAsync(Fault.Partition, cut);
+    }
+
+    /// <summary>Unplugs a machine from the other nodes and the store. Its own clients can still reach it.</summary>
+    private Task IsolateAsync(SimulatedNode node)
+    {
+        var cut = new Cut([node.Alias], [.. world.Nodes.Where(other => other != node).Select(other => other.Alias)]);
+        return DuringAsync(Fault.Isolation, $"{node} is isolated", Begin, End, Long);
+
+        void Begin()
+        {
+            world.Network.Cuts.Add(cut);
+            node.StoreOutage = SimulatedStore.Outage.Silent;
+        }
+
+        void End()
+        {
+            world.Network.Cuts.Remove(cut);
+            node.StoreOutage = SimulatedStore.Outage.None;
+        }
     }
 
     private Task BreakLinkAsync(Fault fault, SimulatedNode node)

@@ -84,8 +84,9 @@ internal sealed record Observations
         {
             if (_nodes?.GetValueOrDefault(node.Id) is not { } before)
                 return new Sighting(node.RenewedAt, default, _nodes is null ? node.Age : default, default);
-            // An observer that has yet to join reaches nobody, which says nothing about them.
-            bool isUnreachable = view.IsMember && !view.IsInContact(node);
+            // Until both have joined they cannot be in contact. If that time counted, a node that has waited long
+            // would be removed between its join and its Hello.
+            bool isUnreachable = view.IsMember && node.Member.Uid != 0 && !view.IsInContact(node);
             TimeSpan unreachable = isUnreachable ? before.Unreachable + elapsed : TimeSpan.Zero;
             return before.RenewedAt == node.RenewedAt
                 ? before with

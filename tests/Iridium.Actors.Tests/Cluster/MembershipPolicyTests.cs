@@ -47,6 +47,18 @@ public sealed class MembershipPolicyTests
     }
 
     [Fact]
+    public void The_time_that_a_node_has_waited_to_join_does_not_count_against_it()
+    {
+        Form(2);
+        _table[3] = Row(3) with { HasLease = false, Member = Row(3).Member with { Uid = 0 } };
+        Assert.Null(NextVerdicts(limit: 40));
+
+        _table[3] = _table[3] with { Member = Row(3).Member };
+
+        Assert.Equal("70 s: remove 3", NextVerdicts());
+    }
+
+    [Fact]
     public void A_lost_machine_is_removed_much_later_than_it_loses_its_lease()
     {
         Form(3);

@@ -76,7 +76,7 @@ internal static class SimulatedActorSystem
         ) => InternalScheduleRepeatedly(initialDelay, interval, action.Run, cancelable);
 
         protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable cancelable) =>
-            _process.Post(delay, () =>
+            _process.PostTimer(delay, () =>
             {
                 if (cancelable?.IsCancellationRequested != true)
                     action();

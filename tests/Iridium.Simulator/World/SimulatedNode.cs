@@ -41,7 +41,7 @@ internal sealed class SimulatedNode : ILogger
         _name = $"{alias}-{life}";
         Alias = alias;
         Id = world.Random.NextInt64(1, long.MaxValue);
-        Process = new SimulatedProcess(world.Timeline);
+        Process = new SimulatedProcess(world.Timeline, world.Random);
         _system = SimulatedActorSystem.Create(_name, Process, world.MailboxDelay);
         _system.EventStream.Subscribe(new CallbackRef("errors", OnActorError), typeof(Error));
         _provider = BuildServices();

@@ -4,7 +4,7 @@ namespace Iridium.Simulator.World;
 /// The life and the clock of one process. Everything that it does is an event that goes through here, so a pause holds
 /// all of it, and a crash drops all of it.
 /// </summary>
-internal sealed class SimulatedProcess(Timeline timeline) : TimeProvider
+internal sealed class SimulatedProcess(Timeline timeline, Random random) : TimeProvider
 {
     /// <summary>The true time at the beginning of each run.</summary>
     public static readonly DateTimeOffset Origin = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
@@ -12,6 +12,7 @@ internal sealed class SimulatedProcess(Timeline timeline) : TimeProvider
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<Action> _held = [];
     private int _pauses;
+    private TimeSpan _timersWakeAt;
 
     public Task Ended => _ended.Task;
 
@@ -46,12 +47,25 @@ internal sealed class SimulatedProcess(Timeline timeline) : TimeProvider
                 _held.Add(action);
         });
 
+    /// <summary>
+    /// Posts what a timer does. After a pause its thread can wake later than the others, which then act as if no time
+    /// had passed.
+    /// </summary>
+    public void PostTimer(TimeSpan delay, Action action) => Post(delay, () =>
+        {
+            if (timeline.Now < _timersWakeAt)
+                Post(_timersWakeAt - timeline.Now, action);
+            else
+                action();
+        });
+
     /// <summary>Several faults can pause it at once, and each resumes it once.</summary>
     public void Pause() => _pauses++;
 
     public void Resume()
     {
         _pauses--;
+        _timersWakeAt = timeline.Now + TimeSpan.FromMilliseconds(random.Pick(0, 50));
         foreach (Action action in _held)
             Post(TimeSpan.Zero, action);
         _held.Clear();
@@ -69,7 +83,7 @@ internal sealed class SimulatedProcess(Timeline timeline) : TimeProvider
             _changes++;
             int change = _changes;
             if (dueTime != Timeout.InfiniteTimeSpan)
-                process.Post(dueTime, () => Fire(change, period));
+                process.PostTimer(dueTime, () => Fire(change, period));
             return true;
         }
 
