@@ -100,7 +100,8 @@ internal sealed class NotebookCode(NotebookOptions options)
     /// Stored code is held for a day, unless a deletion removes it, so it is stored again every hour.
     /// </summary>
     private static string KeyOf(NodeServices node, string tenant) =>
-        $"{tenant}/{node.Catalog.Generation}/{node.Environment.Time.GetUtcNow().Ticks / TimeSpan.TicksPerHour}";
+        $"{tenant}/{node.Catalog.GenerationOf(tenant)}/"
+        + $"{node.Environment.Time.GetUtcNow().Ticks / TimeSpan.TicksPerHour}";
 
     private static ProgramFiles CollectPackages(string path)
     {

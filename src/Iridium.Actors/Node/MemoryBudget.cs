@@ -408,19 +408,15 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         bytes = bytes > 0 ? bytes + account.Limit / 50 : 0;
         programs = programs > 0 ? programs + slack : 0;
         bool isContended = _waiting.Count > 0 || requester is not null;
-        Reservation[] members = [.. _admitted.Where(one => account == _node || one.Tenant == account)];
         // Passivating small programs makes no room for a large one, unless there are many of them.
         bool sparesSmall = account == _node && _smallBytes < account.Limit / 4;
-        IEnumerable<Reservation> victims = members
-            .Where(one => one != requester && !one.IsLeaving && one.Activity != Activity.Pinned)
-            .Where(one =>
-                one.Activity == Activity.Idle
-                || (isContended && now - one.AdmittedAt >= MinResidenceMilliseconds)
-                || (one.IsWaiting && account.Used - account.Limit > account.Limit / 4)
-            )
-            .OrderByDescending(one => one.Activity)
-            .ThenByDescending(one => (double)(now - one.UsedAt + 1) * one.Bytes);
-        foreach (Reservation victim in victims)
+        // Only the first few are needed, so a heap saves sorting the rest (benchmark `instances`).
+        PriorityQueue<Reservation, (bool IsBusy, double Value)> victims = new(
+            from one in _admitted
+            where (account == _node || one.Tenant == account) && MayLeave(one)
+            select (one, (one.Activity != Activity.Idle, -(double)(now - one.UsedAt + 1) * one.Bytes))
+        );
+        while (victims.TryDequeue(out Reservation? victim, out _))
         {
             if (bytes <= 0 && programs <= 0)
                 return;
@@ -433,6 +429,16 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         }
         if (_admitted.Count > 100)
             account.SearchedAt = now;
+
+        bool MayLeave(Reservation one) =>
+            one != requester
+            && !one.IsLeaving
+            && one.Activity != Activity.Pinned
+            && (
+                one.Activity == Activity.Idle
+                || (isContended && now - one.AdmittedAt >= MinResidenceMilliseconds)
+                || (one.IsWaiting && account.Used - account.Limit > account.Limit / 4)
+            );
     }
 
     private void Resize(Reservation reservation, long bytes)

@@ -49,7 +49,7 @@ internal sealed class ModuleTemplates(ProgramCatalog catalog, StoreSession sessi
             parent.Deployment,
             parent.Version
         );
-        (long, long) generation = catalog.Generation;
+        (long, long) generation = catalog.GenerationOf(starter.Tenant);
         lock (known)
         {
             if (known.TryGetValue(key, out StoredModule? stored) && stored.Generation == generation)

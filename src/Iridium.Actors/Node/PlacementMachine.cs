@@ -18,12 +18,10 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
     private readonly AuditSchedule _audits = new();
     private readonly Rebalancer _rebalancer = new();
 
-    /// <summary>
-    /// The store's revision when the activations were last offered their versions; null to do it again.
-    /// </summary>
-    private long? _offeredRevision = 0;
+    /// <summary>Those for which the activations were last offered their versions; null to offer all again.</summary>
+    private Revisions? _offered = Revisions.None;
 
-    /// <summary>The same for the search for deleted programs.</summary>
+    /// <summary>The store's revision at the last search for deleted programs; null to search again.</summary>
     private long? _evictedRevision;
 
     /// <summary>Whether the node is shutting down, and starts no further activation.</summary>
@@ -127,12 +125,14 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
     public void OnTick()
     {
         StoreStatus store = host.Store;
-        if (_offeredRevision != store.Revision)
+        if (_offered?.Latest != store.Revisions.Latest)
         {
-            _offeredRevision = store.Revision;
-            host.OfferUpgrades([.. programs.Named]);
+            host.OfferUpgrades([
+                .. programs.Named.Where(one => _offered?.Of(one.Id.Tenant) != store.Revisions.Of(one.Id.Tenant)),
+            ]);
+            _offered = store.Revisions;
         }
-        if (_evictedRevision != store.Revision)
+        if (_evictedRevision != store.Revisions.Latest)
             EvictDeleted(done: null);
         if (store is { HasLease: true, IsUsable: true } && _audits.TryStart(host.Milliseconds))
             host.ListOwned();
@@ -151,12 +151,12 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
             attempt.IsObsolete |= id.Tenant == tenant;
     }
 
-    public void OnOffersFailed() => _offeredRevision = null;
+    public void OnOffersFailed() => _offered = null;
 
     /// <summary>Ends the activations whose deployment or tenant the store shows to be deleted.</summary>
     public void EvictDeleted(Acknowledgement? done)
     {
-        _evictedRevision = host.Store.Revision;
+        _evictedRevision = host.Store.Revisions.Latest;
         host.FindDeleted([.. programs.Named], done);
     }
 
@@ -255,16 +255,16 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
         );
         attempt.IsInFlight = true;
         attempt.IsObsolete = false;
-        attempt.Revision = host.Store.Revision;
+        attempt.Revision = host.Store.Revisions.Of(request.Program.Tenant);
         host.Place(request);
     }
 
     private void StartPlaced(Activation activation, Attempt attempt)
     {
         // The checks for announcements that this node has missed did not include the program.
-        if (attempt.Revision != host.Store.Revision)
+        if (attempt.Revision != host.Store.Revisions.Of(activation.Id.Tenant))
         {
-            _offeredRevision = null;
+            _offered = null;
             _evictedRevision = null;
         }
         Requester[] waiting = attempt.Requests.TakeAll(host.Milliseconds);
@@ -313,7 +313,7 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
         /// <summary>Whether what it has read may have been replaced since.</summary>
         public bool IsObsolete { get; set; }
 
-        /// <summary>The store's revision when it began.</summary>
+        /// <summary>Its tenant's revision when it began.</summary>
         public long Revision { get; set; }
     }
 }

@@ -28,8 +28,11 @@ internal sealed class ProgramCatalog(StoreSession session)
     /// </summary>
     public TenantRegistry Tenants { get; set; } = null!;
 
-    /// <summary>Changes whenever a deployment or a tenant may have been changed or deleted.</summary>
-    public (long Revision, long Invalidations) Generation => (session.Revision, Volatile.Read(ref _generation));
+    /// <summary>
+    /// Returns what changes whenever a tenant or one of its deployments may have been changed or deleted.
+    /// </summary>
+    public (long Revision, long Invalidations) GenerationOf(string tenant) =>
+        (session.Revisions.Of(tenant), Volatile.Read(ref _generation));
 
     /// <summary>Returns an image if it is in memory: in the cache, or in use by one of a tenant's programs.</summary>
     public Blob? FindImage(string tenant, string hash) =>
@@ -89,7 +92,7 @@ internal sealed class ProgramCatalog(StoreSession session)
     public async ValueTask<Rollout?> FindRolloutAsync(string tenant, string name)
     {
         // A read that was in flight during InvalidateDeployments must not be used after it.
-        (long, long) now = Generation;
+        (long, long) now = GenerationOf(tenant);
         string key = $"{tenant}/{name}";
         if (_deployments.Find(key) is { } known && known.ReadAt == now)
             return known.Rollout;

@@ -64,7 +64,7 @@ internal sealed class TenantRegistry(
                 return;
             if (session.ReachableStore is null)
                 return;
-            long revision = session.Revision;
+            long revision = session.Revisions.Of(tenant.Name);
             TenantDescription? found = await session
                 .ReadAsync(store => store.FindTenantAsync(tenant.Name), CancellationToken.None)
                 .ConfigureAwait(false);
@@ -85,14 +85,17 @@ internal sealed class TenantRegistry(
     }
 
     /// <summary>
-    /// Reloads the tenants with active programs if the store has changed, in case this node missed the notification.
+    /// Reloads the tenants with active programs that have changed, in case this node missed the announcement.
     /// </summary>
     public void RefreshActive()
     {
-        if (_checkedRevision == session.Revision)
+        Revisions revisions = session.Revisions;
+        if (_checkedRevision == revisions.Latest)
             return;
-        _checkedRevision = session.Revision;
-        foreach (Tenant tenant in _tenants.Values.Where(tenant => tenant.Memory.Used > 0))
+        _checkedRevision = revisions.Latest;
+        foreach (
+            Tenant tenant in _tenants.Values.Where(one => one.Memory.Used > 0 && one.Revision != revisions.Of(one.Name))
+        )
             _ = ReloadAsync(tenant, onlyIfStale: true);
     }
 
@@ -113,7 +116,7 @@ internal sealed class TenantRegistry(
         if (session.ReachableStore is null)
             return false;
         bool needsUsage = tenant.Limits.MaxStoredBytes is not null && IsOld(tenant);
-        return tenant.Revision != session.Revision || needsUsage;
+        return tenant.Revision != session.Revisions.Of(tenant.Name) || needsUsage;
     }
 
     private bool IsOld(Tenant tenant) => environment.Milliseconds - tenant.LoadedAt > MaxAgeMilliseconds;

@@ -252,7 +252,7 @@ internal sealed class BatchTable(SqlDatabase database)
                 Deletions.Delete(transaction, locked);
                 // A node that is not told in time finds the activations of deleted programs with its next lease.
                 if (locked.Exists(program => program.Record.State.Owner is not null))
-                    LeaseTable.AdvanceRevision(transaction);
+                    Revisions.Advance(transaction, job.Description.Tenant);
                 break;
             case JobAction.Dismiss:
                 foreach (LockedProgram program in locked)

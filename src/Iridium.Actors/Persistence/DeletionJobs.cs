@@ -143,7 +143,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
     private static JobRecord Start(SqlTransaction transaction, JobRecord job)
     {
         JobTable.Insert(transaction, job);
-        LeaseTable.AdvanceRevision(transaction);
+        Revisions.Advance(transaction, job.Description.Tenant);
         bool isOfTenant = job.Description.Action == JobAction.DeleteTenant;
         DeletionLog.Add(transaction, job.Description.Tenant, isOfTenant ? DeletionLog.WholeTenant : job.Id);
         return job;
@@ -228,7 +228,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
         }
 
         // Nodes look again for activations whose creation was in flight when the job was started.
-        LeaseTable.AdvanceRevision(transaction);
+        Revisions.Advance(transaction, job.Description.Tenant);
         return true;
     }
 }

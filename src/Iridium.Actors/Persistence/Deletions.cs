@@ -21,7 +21,7 @@ internal static class Deletions
         database.DeleteAsync(async transaction =>
         {
             Delete(transaction, await CatalogTable.LockAsync(transaction, instances).ConfigureAwait(false));
-            return LeaseTable.AdvanceRevision(transaction);
+            return Revisions.Advance(transaction, tenant: null);
         });
 
     /// <summary>Removes the data of a deleted program, and the sources that only it used.</summary>
@@ -127,8 +127,8 @@ internal static class Deletions
             TenantTable.Lock(transaction, script.Record.Id.Tenant);
             DeploymentTable.Delete(transaction, script.Tenant, script.Record.Origin.Deployment);
         }
-        if (scripts.Count > 0)
-            LeaseTable.AdvanceRevision(transaction);
+        foreach (string tenant in scripts.Select(script => script.Record.Id.Tenant).Distinct())
+            Revisions.Advance(transaction, tenant);
     }
 
     /// <summary>Notifies the program's watchers, and drops the calls that a successor would otherwise get.</summary>

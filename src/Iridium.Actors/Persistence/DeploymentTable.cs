@@ -48,7 +48,7 @@ internal static class DeploymentTable
                 await transaction.FlushAsync().ConfigureAwait(false);
                 if (insert.Changes > 0)
                     VersionPruning.Schedule(transaction, tenant.Id, deployment, keptVersions);
-                return await AdvanceIfChangedAsync(transaction, insert).ConfigureAwait(false);
+                return await AdvanceIfChangedAsync(transaction, deployment.Tenant, insert).ConfigureAwait(false);
             })
             .ConfigureAwait(false);
 
@@ -92,7 +92,7 @@ internal static class DeploymentTable
                 deployment.Version,
                 percent ?? 0
             );
-            return await AdvanceIfChangedAsync(transaction, update).ConfigureAwait(false);
+            return await AdvanceIfChangedAsync(transaction, deployment.Tenant, update).ConfigureAwait(false);
         });
 
     public static Task<DeploymentRecord?> FindAsync(SqlDatabase database, string tenant, string name, int? version) =>
@@ -194,11 +194,15 @@ internal static class DeploymentTable
         return deletion;
     }
 
-    private static async ValueTask<bool> AdvanceIfChangedAsync(SqlTransaction transaction, SqlStatement change)
+    private static async ValueTask<bool> AdvanceIfChangedAsync(
+        SqlTransaction transaction,
+        string tenant,
+        SqlStatement change
+    )
     {
         await transaction.FlushAsync().ConfigureAwait(false);
         if (change.Changes > 0)
-            LeaseTable.AdvanceRevision(transaction);
+            Revisions.Advance(transaction, tenant);
         return change.Changes > 0;
     }
 

@@ -63,7 +63,7 @@ internal interface IProgramStore : IAsyncDisposable
     /// Reads from one snapshot which program has a name, even if its import has not been published, and which deletions
     /// a new one would come after.
     /// </summary>
-    Task<(ProgramRecord? Program, NameDeletions Deletions)> FindNameAsync(ProgramId id);
+    Task<NameLookup> FindNameAsync(ProgramId id);
 
     /// <summary>Returns those of the instances that have not been deleted.</summary>
     Task<IReadOnlyList<long>> FindInstancesAsync(long[] instances);

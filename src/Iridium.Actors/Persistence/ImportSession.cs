@@ -95,7 +95,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         if (hasLostVersions)
             throw DeploymentDeleted();
         ImportTable.Delete(transaction, Id, _tenantId);
-        LeaseTable.AdvanceRevision(transaction);
+        Revisions.Advance(transaction, tenant);
         return true;
     }
 

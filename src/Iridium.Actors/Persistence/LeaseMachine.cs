@@ -59,7 +59,7 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
     private List<object> _waiters = [];
     private Step _step;
     private LeaseStatus _lease;
-    private NodeReading _table = new([], default, 0);
+    private NodeReading _table = new([], default, Revisions.None);
     private TimeSpan _roundBegan;
     private TimeSpan _writeBegan;
     private TimeSpan _expiresAt;
@@ -511,7 +511,7 @@ internal sealed class LeaseMachine(LeaseOptions settings, ILeaseHost host)
             IsProblemLasting = Mismatch is not null || IsRivalAlive,
             WriteProblem = _writeProblem,
             Nodes = _table.Nodes,
-            Revision = _table.Revision,
+            Revisions = _table.Revisions,
         };
         IEnumerable<NodeRecord> holders = _table.Nodes.Where(node => node.HasLease && (isHeld || node.Id != Self.Id));
         host.Publish(status, IsUsable ? [.. holders.Select(node => node.Id)] : []);

@@ -8,8 +8,7 @@ namespace Iridium.Actors.Persistence;
 
 /// <summary>One reading of the table of nodes.</summary>
 /// <param name="Now">The database's clock.</param>
-/// <param name="Revision">Changes whenever a tenant's limits or suspension or any deployment changes.</param>
-internal sealed record NodeReading(IReadOnlyList<NodeRecord> Nodes, DateTimeOffset Now, long Revision);
+internal sealed record NodeReading(IReadOnlyList<NodeRecord> Nodes, DateTimeOffset Now, Revisions Revisions);
 
 /// <summary>
 /// The table of nodes, which alone decides who holds a lease and who is a member. A renewal locks only its node's row,
@@ -27,8 +26,8 @@ internal sealed class LeaseTable(SqlDatabase database)
         .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!
         .InformationalVersion;
 
-    public static SqlStatement AdvanceRevision(SqlTransaction transaction) =>
-        transaction.Add("UPDATE iridium_store SET revision = revision + 1");
+    /// <summary>Those of some earlier reading, so that the next reads only the changes since.</summary>
+    private volatile Revisions _revisions = Revisions.None;
 
     /// <summary>Lists the nodes that host programs, and those that are still joining.</summary>
     public static ValueTask<List<RegisteredNode>> DescribeAsync(SqlTransaction transaction) =>
@@ -51,11 +50,11 @@ internal sealed class LeaseTable(SqlDatabase database)
         );
 
     public async Task<NodeReading> ReadAsync() =>
-        (
+        Remember(
             await database
-                .ReadAsync(transaction => ValueTask.FromResult(new Reading(transaction)))
+                .ReadAsync(transaction => ValueTask.FromResult(new Reading(transaction, _revisions)))
                 .ConfigureAwait(false)
-        ).Result;
+        );
 
     /// <summary>Writes a node's heartbeat in one round trip. That extends a lease, and never grants one.</summary>
     /// <param name="registers">Whether a node that has no row gets one, without a lease.</param>
@@ -65,7 +64,7 @@ internal sealed class LeaseTable(SqlDatabase database)
             if (registers)
                 Register(transaction, node);
             Renew(transaction, node);
-            return ValueTask.FromResult(new Reading(transaction));
+            return ValueTask.FromResult(new Reading(transaction, _revisions));
         });
 
     /// <summary>Grants a node a lease, if a decision from the whole table allows it.</summary>
@@ -81,7 +80,7 @@ internal sealed class LeaseTable(SqlDatabase database)
                 node.Id
             );
             Renew(transaction, node);
-            return new Reading(transaction);
+            return new Reading(transaction, _revisions);
         });
 
     /// <summary>
@@ -195,10 +194,10 @@ internal sealed class LeaseTable(SqlDatabase database)
             _ => OwnerStatus.Crashed,
         };
 
-    private static async ValueTask<Reading> LockAsync(SqlTransaction transaction)
+    private async ValueTask<Reading> LockAsync(SqlTransaction transaction)
     {
         transaction.Lock(AdvisoryLock.Members);
-        var table = new Reading(transaction);
+        var table = new Reading(transaction, _revisions);
         await transaction.FlushAsync().ConfigureAwait(false);
         return table;
     }
@@ -257,10 +256,17 @@ internal sealed class LeaseTable(SqlDatabase database)
     }
 
     private async Task<NodeReading> WriteAsync(Func<SqlTransaction, ValueTask<Reading>> body) =>
-        (await database.WriteAsync(Operation, body).ConfigureAwait(false)).Result;
+        Remember(await database.WriteAsync(Operation, body).ConfigureAwait(false));
+
+    private NodeReading Remember(Reading reading)
+    {
+        NodeReading result = reading.Result;
+        _revisions = result.Revisions;
+        return result;
+    }
 
     /// <summary>Adds the queries of a <see cref="NodeReading"/> to a transaction.</summary>
-    private sealed class Reading(SqlTransaction transaction)
+    private sealed class Reading(SqlTransaction transaction, Revisions known)
     {
         /// <summary>
         /// The claim of a dying node can commit after its row has been deleted. An owner without a row therefore counts
@@ -289,6 +295,8 @@ internal sealed class LeaseTable(SqlDatabase database)
             row => (row.Long(), row.Time())
         );
 
+        private readonly SqlQuery<(long Revision, string Tenant)> _changes = known.ReadLog(transaction);
+
         public NodeReading Result
         {
             get
@@ -301,7 +309,7 @@ internal sealed class LeaseTable(SqlDatabase database)
                         Age = (now - node.RenewedAt).Duration(),
                     }
                 );
-                return new NodeReading(nodes, now, revision);
+                return new NodeReading(nodes, now, known.With(revision, _changes.Rows));
             }
         }
 

@@ -11,6 +11,7 @@ internal sealed class SqlProgramStore : IProgramStore
 {
     private readonly SqlDatabase _database;
     private readonly CommitWriter _writer;
+    private readonly NameLookups _names;
     private readonly HistoryReader _history;
     private readonly Sweeper _sweeper;
     private readonly StoreOptions _options;
@@ -26,6 +27,7 @@ internal sealed class SqlProgramStore : IProgramStore
     {
         _database = database;
         _writer = new CommitWriter(database, options, logger);
+        _names = new NameLookups(database);
         _history = new HistoryReader(database, logger);
         _options = options;
         _logger = logger;
@@ -82,16 +84,7 @@ internal sealed class SqlProgramStore : IProgramStore
                 .ConfigureAwait(false)
         ).Rows.SingleOrDefault(program => !program.IsStaged);
 
-    public async Task<(ProgramRecord? Program, NameDeletions Deletions)> FindNameAsync(ProgramId id)
-    {
-        var (programs, deletions) = await _database
-            .ReadAsync(transaction =>
-                ValueTask.FromResult((CatalogTable.Find(transaction, id), DeletionLog.Find(transaction, id)))
-            )
-            .ConfigureAwait(false);
-        _database.LatestDeletion.Raise(deletions.Rows[0].Latest);
-        return (programs.Rows.SingleOrDefault(), deletions.Rows[0].OfName);
-    }
+    public Task<NameLookup> FindNameAsync(ProgramId id) => _names.FindAsync(id);
 
     public Task<IReadOnlyList<long>> FindInstancesAsync(long[] instances) =>
         CatalogQueries.FindInstancesAsync(_database, instances);

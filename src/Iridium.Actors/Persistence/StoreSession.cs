@@ -64,8 +64,8 @@ internal sealed class StoreSession(
     /// <inheritdoc cref="StoreStatus.IsProblemLasting"/>
     public bool IsProblemLasting => _status.IsProblemLasting;
 
-    /// <inheritdoc cref="NodeReading.Revision"/>
-    public long Revision => _status.Revision;
+    /// <inheritdoc cref="StoreStatus.Revisions"/>
+    public Revisions Revisions => _status.Revisions;
 
     /// <inheritdoc cref="IProgramStore.Generation"/>
     public long Generation => store?.Generation ?? 0;

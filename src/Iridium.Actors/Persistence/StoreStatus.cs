@@ -65,8 +65,8 @@ internal sealed record StoreStatus
     /// <summary>The table of nodes, as it was last read.</summary>
     public IReadOnlyList<NodeRecord> Nodes { get; init; } = [];
 
-    /// <inheritdoc cref="NodeReading.Revision"/>
-    public long Revision { get; init; }
+    /// <summary>Which tenants have changed, as far as the latest reading shows.</summary>
+    public Revisions Revisions { get; init; } = Revisions.None;
 }
 
 /// <summary>Published on the event stream when the status of the node's lease has changed.</summary>

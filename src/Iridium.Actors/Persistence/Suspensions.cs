@@ -142,7 +142,7 @@ internal static class Suspensions
                     );
                     await transaction.FlushAsync().ConfigureAwait(false);
                     if (update.Changes > 0)
-                        LeaseTable.AdvanceRevision(transaction);
+                        Revisions.Advance(transaction, tenant);
                     return update.Changes;
                 })
                 .ConfigureAwait(false);

@@ -238,7 +238,7 @@ internal static class TenantTable
                     (long?)limits.MaxConcurrentJobs
                 );
             }
-            return LeaseTable.AdvanceRevision(transaction);
+            return Revisions.Advance(transaction, tenant);
         });
 
     private static SqlValue[] UsageArguments(SqlValue tenant, TenantUsage usage, long[] billed, long[]? created) =>

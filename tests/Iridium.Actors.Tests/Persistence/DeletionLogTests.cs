@@ -68,6 +68,23 @@ public sealed class DeletionLogTests : StoreTest
     }
 
     [Fact]
+    public async Task Lookups_that_share_a_transaction_get_their_own_rows_and_deletions()
+    {
+        ProgramRecord kept = await CreateAsync("kept");
+        await Store.DeleteProgramAsync((await CreateAsync("gone")).Instance);
+        string[] names = [.. Enumerable.Repeat<string[]>(["kept", "gone", "new"], 200).SelectMany(three => three)];
+
+        NameLookup[] found = await Task.WhenAll(
+            names.Select(name => Store.FindNameAsync(ProgramId.Parse(Tenant, name)))
+        );
+
+        Assert.Equal(
+            names.Select(name => (name == "kept" ? kept.Instance : 0, name == "gone")),
+            found.Select(one => (one.Program?.Instance ?? 0, one.Deletions.Latest > 0))
+        );
+    }
+
+    [Fact]
     public async Task A_node_learns_the_latest_deletion_when_it_opens_the_store_and_with_its_lease()
     {
         IProgramStore node = Connect();

@@ -67,10 +67,29 @@ public sealed class LeaseTests : StoreTest
         foreach (Func<Task> change in changes)
         {
             await change();
-            Assert.True(revisions.Add((await AcquireAsync(1)).Revision));
+            Assert.True(revisions.Add((await AcquireAsync(1)).Revisions.Of(Tenant)));
         }
         await CreateAsync("p");
-        Assert.Contains((await AcquireAsync(1)).Revision, revisions);
+        Assert.Contains((await AcquireAsync(1)).Revisions.Of(Tenant), revisions);
+    }
+
+    [Fact]
+    public async Task A_change_concerns_only_its_tenant_unless_the_log_has_a_gap()
+    {
+        Revisions before = (await Leases.ReadAsync()).Revisions;
+        await DeployAsync("cart");
+        Revisions deployed = (await Leases.ReadAsync()).Revisions;
+        Assert.NotEqual(before.Of(Tenant), deployed.Of(Tenant));
+        Assert.Equal(before.Of("other"), deployed.Of("other"));
+
+        await Store.UpdateTenantAsync("other", new() { IsSuspended = true });
+        await Store.Database.WriteAsync("test", transaction =>
+        {
+            for (int change = 0; change < Revisions.MaxLogged; change++)
+                Revisions.Advance(transaction, Tenant);
+            return ValueTask.FromResult(true);
+        });
+        Assert.NotEqual(deployed.Of("other"), (await Leases.ReadAsync()).Revisions.Of("other"));
     }
 
     [Fact]

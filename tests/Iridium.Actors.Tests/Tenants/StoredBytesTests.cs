@@ -29,6 +29,7 @@ public sealed class StoredBytesTests : IDisposable
         "iridium_schema",
         "iridium_store",
         "iridium_receipt",
+        "iridium_revision",
         "iridium_node",
         // A tenant has one row, or one for each concurrent transaction.
         "iridium_tenant",

@@ -6,7 +6,7 @@ namespace Iridium.Actors.Persistence.Sql;
 /// <remarks>Scripts use the placeholders of <see cref="SqlDialect"/>, and semicolons only between statements.</remarks>
 internal static class StoreMigrations
 {
-    public static string[] All { get; } = [Version1, Version2, Version3];
+    public static string[] All { get; } = [Version1, Version2, Version3, Version4];
 
     // Large values are in the last column and outside the primary key's b-tree, so that SQLite finds a row without
     // reading them.
@@ -267,5 +267,10 @@ internal static class StoreMigrations
         ALTER TABLE iridium_node ADD COLUMN is_removed BIGINT NOT NULL DEFAULT 0;
         ALTER TABLE iridium_node ADD COLUMN unreachable TEXT NOT NULL DEFAULT '';
         ALTER TABLE iridium_node ADD COLUMN problem TEXT;
+        """;
+
+    private const string Version4 = """
+        -- The tenant that each of the store's latest revisions has changed.
+        CREATE TABLE iridium_revision (revision {key}, tenant {name} NOT NULL);
         """;
 }
