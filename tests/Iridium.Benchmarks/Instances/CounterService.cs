@@ -58,14 +58,11 @@ internal abstract class CounterService : IDisposable
         }
     }
 
-    /// <param name="hasIdempotencyKey">Whether the call gets a new idempotency key.</param>
-    public async Task<long> AddAsync(string key, bool hasIdempotencyKey = false)
+    public async Task<long> AddAsync(string key)
     {
         (string path, byte[] json) = AddRequest(key);
         using var body = new ByteArrayContent(json) { Headers = { ContentType = Json } };
         using var request = new HttpRequestMessage(HttpMethod.Post, path) { Content = body };
-        if (hasIdempotencyKey)
-            request.Headers.Add("Idempotency-Key", $"{Guid.NewGuid()}");
         using HttpResponseMessage response = await Http.SendAsync(request);
         string text = await response.Content.ReadAsStringAsync();
         return response.IsSuccessStatusCode
@@ -83,18 +80,28 @@ internal abstract class CounterService : IDisposable
 
     /// <summary>Calls existing counters in turn, until either limit is reached.</summary>
     /// <param name="pick">Maps the number of a call to the number of a counter.</param>
-    public Load Call(
-        int clients,
-        int count,
-        Func<int, int> pick,
-        TimeSpan? duration = null,
-        bool hasIdempotencyKeys = false
-    ) => Run(clients, count, duration, async call =>
+    public Load Call(int clients, int count, Func<int, int> pick, TimeSpan? duration = null) =>
+        Run(clients, count, duration, async call =>
         {
             string key = Key(pick(call));
-            if (await AddAsync(key, hasIdempotencyKeys) < 2)
+            if (await AddAsync(key) < 2)
                 throw new InvalidOperationException($"The counter {key} has lost its state.");
         });
+
+    /// <summary>Has <c>wrk</c> make the calls.</summary>
+    public Load Run(Wrk round)
+    {
+        (string path, byte[] body) = AddRequest("%s");
+        double cpu = CpuMilliseconds();
+        bool creates = round.Keys == 0;
+        Wrk.Result result = round.Run(Http, path, System.Text.Encoding.UTF8.GetString(body), creates ? _created : 0);
+        _created += creates ? result.Sent : 0;
+        return new Load(
+            result.Completed / result.Seconds,
+            (CpuMilliseconds() - cpu) / result.Completed,
+            result.MedianMilliseconds
+        );
+    }
 
     public virtual void Dispose()
     {

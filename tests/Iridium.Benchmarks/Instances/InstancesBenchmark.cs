@@ -1,15 +1,20 @@
-using Iridium.Actors;
 using Iridium.Benchmarks.Durable;
+using Iridium.Benchmarks.Operations;
 
 namespace Iridium.Benchmarks.Instances;
 
 /// <summary>
-/// A tenant's durable counters, called with a token through the HTTP API of one node, beside Restate if it runs under
-/// <c>scripts/restate</c>.
+/// A tenant's durable counters, which <c>wrk</c> calls with a token through the HTTP API of the tool, beside Restate if
+/// it runs under <c>scripts/restate</c>.
 /// </summary>
 internal sealed class InstancesBenchmark : IBenchmark
 {
     private const int Keys = 1000;
+
+    /// <summary>
+    /// Under load on two cores, .NET optimizes the hot code for this long. Both systems get the same time.
+    /// </summary>
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(20);
 
     public string Verb => "instances";
 
@@ -19,45 +24,44 @@ internal sealed class InstancesBenchmark : IBenchmark
     public IEnumerable<Figure> Run(BenchmarkOptions options)
     {
         using var store = new BenchmarkStore();
-        using var iridium = new IridiumService(new ServerSettings(store.Location) { Tenant = IridiumService.Customer });
+        using var iridium = new ToolService(store.Location, store.Folder, "node1");
         using RestateService? restate = RestateService.TryStart();
+        iridium.WaitUntilReady();
+        iridium.UseTenant(IridiumService.Customer);
         iridium.Deploy();
         iridium.Create(CounterService.Clients, Keys);
         restate?.Create(CounterService.Clients, Keys);
 
-        bool isInProcess = BenchmarkIsolation.Choose() == $"{TenantIsolation.InProcess}";
-
         // Creations are last, because the passivations that follow them would slow the other rounds.
         TimeSpan round = TimeSpan.FromSeconds(3) * options.Scale;
-        (string Filter, string Name, string? Target, Func<CounterService, Load> Round)[] workloads =
+        (string Filter, string Name, string Target, Wrk Round)[] workloads =
         [
             (
                 "calls",
                 $"calls on {Keys} keys",
-                BenchmarkStore.IsPostgreSql ? "8 x"
-                : isInProcess ? "12 x"
-                : "10 x",
-                service => service.Call(CounterService.Clients, int.MaxValue, call => call % Keys, round)
+                BenchmarkStore.IsPostgreSql ? "8 x" : "12 x",
+                new(CounterService.Clients, Keys, round)
             ),
-            ("keyed", "calls with idempotency keys", "8 x", service =>
-                service.Call(CounterService.Clients, int.MaxValue, call => call % Keys, round, hasIdempotencyKeys: true)
+            (
+                "keyed",
+                "calls with idempotency keys",
+                "8 x",
+                new(CounterService.Clients, Keys, round, HasIdempotencyKeys: true)
             ),
-            ("one", "calls of one client", "7 x", service => service.Call(1, int.MaxValue, _ => 0, round / 4)),
-            ("new", "new instances", isInProcess ? "3 x" : "2.5 x", service =>
-                service.Create(CounterService.Clients, int.MaxValue, round)
-            ),
+            ("one", "calls of one client", "6 x", new(Clients: 1, Keys: 1, round / 3)),
+            ("new", "new instances", "4.5 x", new(CounterService.Clients, Keys: 0, round)),
         ];
-        foreach ((string filter, string name, string? target, Func<CounterService, Load> run) in workloads)
+        bool isWarm = false;
+        foreach ((string filter, string name, string target, Wrk load) in workloads)
         {
             if (!options.Wants(filter))
                 continue;
             List<Load> ours = [],
                 theirs = [];
-
-            // One more round than the duel's own warm-up, because the first ones measure the JIT compilers.
-            run(iridium);
-            if (restate is not null)
-                run(restate);
+            Wrk warmUp = isWarm ? load : load with { Duration = WarmUp * options.Scale };
+            isWarm = true;
+            restate?.Run(warmUp);
+            iridium.Run(warmUp);
             yield return Duel.Run(
                     $"{name}, {BenchmarkStore.Kind}",
                     "1/s",
@@ -67,12 +71,12 @@ internal sealed class InstancesBenchmark : IBenchmark
                     restate is null ? [] : [("Restate", () => Record(theirs, restate))]
                 )
                 .Single();
-            yield return Compare($"{name}, server CPU", load => load.CpuMilliseconds);
-            yield return Compare($"{name}, p50", load => load.MedianMilliseconds);
+            yield return Compare($"{name}, server CPU", one => one.CpuMilliseconds);
+            yield return Compare($"{name}, p50", one => one.MedianMilliseconds);
 
             double Record(List<Load> loads, CounterService service)
             {
-                loads.Add(run(service));
+                loads.Add(service.Run(load));
                 return loads[^1].PerSecond;
             }
 

@@ -56,6 +56,35 @@ internal sealed class ToolService : CounterService
                 .Count(member => member.GetProperty("status").GetString() == "up") == count
         );
 
+    /// <summary>
+    /// Makes all further requests with a tenant's token. Its limits are checked, but are never reached.
+    /// </summary>
+    public void UseTenant(string tenant)
+    {
+        UseToken(new { name = "operator", roles = (string[])["admin"] });
+        Http.PutAsJsonAsync(
+                $"/api/tenants/{tenant}/limits",
+                new { maxPrograms = 100_000_000, maxStoredBytes = 1L << 40 }
+            )
+            .Result.EnsureSuccessStatusCode();
+        UseToken(
+            new
+            {
+                name = tenant,
+                roles = (string[])["call", "deploy"],
+                tenant,
+            }
+        );
+
+        void UseToken(object request)
+        {
+            using HttpResponseMessage response = Http.PostAsJsonAsync("/api/tokens", request)
+                .Result.EnsureSuccessStatusCode();
+            string? secret = response.Content.ReadFromJsonAsync<JsonElement>().Result.GetProperty("secret").GetString();
+            Http.DefaultRequestHeaders.Authorization = new("Bearer", secret);
+        }
+    }
+
     public void Deploy() =>
         Http.PutAsJsonAsync("/api/deployments/counter", new { source = CallsBenchmark.Counter })
             .Result.EnsureSuccessStatusCode();
