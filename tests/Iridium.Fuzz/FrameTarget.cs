@@ -54,7 +54,7 @@ internal sealed class FrameTarget : IFuzzTarget
                 [
                     new StepEffect.Respond(1, 1, new Failed(FailureKind.Raised, "no")),
                     new StepEffect.Send(1, "cart/ada", new Invoke("add", [3], CallMode.Call) { Chain = ["shop"] }, 0),
-                    new StepEffect.WakeCaller("shop"),
+                    new StepEffect.Abandon(1),
                 ],
                 [new StepNotice.TimerFired(TimeSpan.Zero), new StepNotice.Failed(1, failure)],
                 new ProgramState { Status = ProgramStatus.Waiting, NextWakeUp = DateTimeOffset.UnixEpoch }

@@ -182,7 +182,6 @@ internal sealed class Simulation : IDisposable
         cutOff?.StoreOutage = Random.Pick(SimulatedStore.Outage.Refused, SimulatedStore.Outage.Silent);
         if (cutOff is not null)
             Log.Write("fault", $"{cutOff} loses the store for good");
-        cutOff?.CutOff.SetResult();
         await work;
         cutOff?.StoreOutage = SimulatedStore.Outage.None;
         await UntilAsync("all nodes are back", () =>

@@ -28,6 +28,7 @@ internal sealed class ArchiveRules
     private ArchiveHeader? _header;
     private ArchiveEnd? _end;
     private ProgramRules? _program;
+    private bool _hasDeletions;
 
     public long Programs { get; private set; }
 
@@ -95,6 +96,14 @@ internal sealed class ArchiveRules
                 break;
             case ArchiveRecord.KindOneofCase.Program:
                 CheckProgram(record.Program);
+                break;
+            case ArchiveRecord.KindOneofCase.Deletions:
+                Require(
+                    !_hasDeletions && record.Deletions.Items.Count <= DeletionLog.MaxExported,
+                    "it has too many deletions"
+                );
+                Require(record.Deletions.Items.All(one => one.Number > 0), "a deletion has no number");
+                _hasDeletions = true;
                 break;
             case ArchiveRecord.KindOneofCase.End:
                 CheckEnd(record.End);

@@ -36,6 +36,8 @@ internal sealed partial class ArchivedProgram
         {
             Name = record.Id.Name,
             Sender = record.Sender,
+            PreviousDeletion = record.PreviousDeletion,
+            StartedBy = record.StartedBy,
             Template = record.Origin.Template.Hex,
             CreatedAt = ArchiveFormat.TimeOf(record.Origin.CreatedAt),
             Status = (int)(state.Status < StoredStatus.Passivated ? StoredStatus.Passivated : state.Status),

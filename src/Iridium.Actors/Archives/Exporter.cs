@@ -14,6 +14,9 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
     private readonly HashSet<BlobHash> _blobs = [];
     private readonly Dictionary<string, int> _latestVersions = [];
 
+    /// <summary>Whether any program of the archive may have an undelivered request.</summary>
+    private bool _mayRepeatRequests;
+
     /// <param name="announce">
     /// Tells the nodes that a move has suspended deployments, or has taken the given programs from their owners.
     /// </param>
@@ -132,6 +135,8 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
                 await WriteProgramAsync(rows, now, cancellationToken).ConfigureAwait(false);
             options.Progress?.Report(new StoreProgress(_rules.Programs, Math.Max(total, _rules.Programs)));
         }
+        if (_mayRepeatRequests)
+            await WriteDeletionsAsync(cancellationToken).ConfigureAwait(false);
         if (!options.Move)
             return;
         var late = await ListAsync(cancellationToken)
@@ -141,6 +146,23 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
             throw new ProgramRejectedException(
                 $"'{late.Id}' was created or resumed during the move, so two copies could act. Export again."
             );
+    }
+
+    /// <remarks>They come last, so that they include a callee that was deleted before its turn.</remarks>
+    private async Task WriteDeletionsAsync(CancellationToken cancellationToken)
+    {
+        var deletions = new ArchivedDeletions();
+        foreach (Deletion one in await DeletionLog.ExportAsync(store.Database, tenant).ConfigureAwait(false))
+            deletions.Items.Add(
+                new ArchivedDeletion
+                {
+                    Subject = one.Subject,
+                    Number = one.Number,
+                    IsReplacement = one.IsReplacement,
+                }
+            );
+        if (deletions.Items.Count > 0)
+            await WriteAsync(new() { Deletions = deletions }, cancellationToken).ConfigureAwait(false);
     }
 
     private IAsyncEnumerable<ProgramRecord> ListAsync(CancellationToken cancellationToken) =>
@@ -223,6 +245,8 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
         // An archive has no pending calls and no decisions. The program is woken, so that it asks for them again.
         if (rows.HasPendingCalls && program.State.Status < ProgramStatus.Faulted)
             record.WakeAt = ArchiveFormat.TimeOf(now);
+        // One that cannot run has no wake-up time until it is resumed or restored.
+        _mayRepeatRequests |= record.HasWakeAt || record.HasDetail || program.State.Status == ProgramStatus.Faulted;
         foreach (HostCallRow started in rows.StartedHostCalls.OrderBy(row => row.Number))
             record.StartedHostCalls[started.Id] = started.Number;
         await WriteAsync(new() { Program = record }, cancellationToken).ConfigureAwait(false);
@@ -260,7 +284,8 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
                 Watched = row.Watched.Name,
                 Function = row.Function,
                 Arguments = row.Arguments.ToByteString(),
-                IsDue = isDue,
+                // An awaited call can end between the export of its caller and that of its callee.
+                IsDue = isDue || row.Notice is not null,
             };
             await WriteAsync(new() { Watch = watch }, cancellationToken).ConfigureAwait(false);
         }

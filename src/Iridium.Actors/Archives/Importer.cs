@@ -92,6 +92,12 @@ internal sealed class Importer(IProgramStore store, string tenant, TenantLimits 
             return false;
         CheckSize(record, length);
         Add(record, reader.Rules);
+        foreach (ArchivedDeletion deletion in record.Deletions?.Items ?? [])
+        {
+            _batch.AddDeletion(new Deletion(deletion.Subject, deletion.Number, deletion.IsReplacement));
+            if (_batch.IsFull)
+                await StageAsync(cancellationToken).ConfigureAwait(false);
+        }
         if (_batch.IsFull || turn is not null)
             await StageAsync(cancellationToken).ConfigureAwait(false);
         return true;
@@ -213,6 +219,8 @@ internal sealed class Importer(IProgramStore store, string tenant, TenantLimits 
         )
         {
             ImportedSender = program.Sender,
+            PreviousDeletion = program.PreviousDeletion,
+            StartedBy = program.StartedBy,
         };
         _program = new StagedProgram(record, program.LastSequence, program.OutputEnd);
         _historyBytes = 0;

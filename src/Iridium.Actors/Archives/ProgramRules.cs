@@ -44,6 +44,7 @@ internal sealed class ProgramRules
             program.HeldVersion,
             program.LastSequence,
             program.OutputEnd,
+            program.PreviousDeletion,
         ];
         Require(Array.TrueForAll(counters, count => count is >= 0 and <= MaxCounter), "has a count out of range");
         foreach (
@@ -132,7 +133,8 @@ internal sealed class ProgramRules
         ArchiveRules.RequireName("a watch", () =>
         {
             Names.ValidateNonEmpty(watch.Key, "", "key");
-            Names.ValidateNonEmpty(watch.Function, "", "function's name");
+            if (watch.Function.Length > 0 || watch.Arguments.Length != WatchRecord.CallBytes)
+                Names.ValidateNonEmpty(watch.Function, "", "function's name");
             ProgramId.Parse(ProgramId.DefaultTenant, watch.Watched);
         });
         Require(string.CompareOrdinal(watch.Key, _watchKey) > 0, "has watches that are repeated or out of order");

@@ -447,22 +447,28 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         await turn.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            if (node.Session.ReachableStore is not { } store)
-                return null;
-            ProgramRecord? record = await store
-                .FindProgramAsync(new ProgramId(tenant, id.Program))
-                .WaitAsync(cancellationToken)
-                .ConfigureAwait(false);
-            if (record is null)
+            return node.Session.ReachableStore is null
+                ? null
+                : await node.Session.ReadAsync(ReadAsync, cancellationToken).ConfigureAwait(false);
+        }
+        // The program's node has the result too, and may still reach the store.
+        catch (StoreUnavailableException)
+        {
+            return null;
+        }
+        finally
+        {
+            turn.Release();
+        }
+
+        async Task<IResponse?> ReadAsync(IProgramStore store)
+        {
+            if (await store.FindProgramAsync(new ProgramId(tenant, id.Program)).ConfigureAwait(false) is not { } record)
                 return null;
             StoredResult? stored = await store
                 .FindResultAsync(record.Instance, id.Key, node.Clock.Now)
                 .ConfigureAwait(false);
             return stored is null ? null : CallResult.Parser.ParseFrom(stored.Data.Span).ToResponse();
-        }
-        finally
-        {
-            turn.Release();
         }
     }
 

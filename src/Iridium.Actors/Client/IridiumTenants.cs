@@ -128,9 +128,7 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
     public Task ReloadHostFunctionsAsync(string tenant, CancellationToken cancellationToken = default)
     {
         Names.ValidateTenant(tenant, nameof(tenant));
-        return context.BroadcastAsync(tenant, new RefreshTenant(), cancellationToken, _ =>
-            context.Options.Limits.CallTimeout
-        );
+        return context.AnnounceAsync(tenant, new RefreshTenant(), cancellationToken);
     }
 
     public async Task<SecretRotation> RotateSecretsAsync(CancellationToken cancellationToken = default)
@@ -170,7 +168,7 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
         {
             // Unnamed scripts are not in the store, so no other node could find them if this one failed afterwards.
             if (await store.FindTenantAsync(tenant).ConfigureAwait(false) is not null)
-                await context.BroadcastAsync(tenant, new EvictScripts(), CancellationToken.None).ConfigureAwait(false);
+                await context.AnnounceAsync(tenant, new EvictScripts(), CancellationToken.None).ConfigureAwait(false);
             JobRecord? job = await store
                 .DeletionJobs.DeleteTenantAsync(tenant, programsPerSecond, node.Clock.Now)
                 .ConfigureAwait(false);
@@ -190,6 +188,7 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
         Names.ValidateTenant(tenant, nameof(tenant));
         (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         await store.UpdateTenantAsync(tenant, change).WaitAsync(cancellationToken).ConfigureAwait(false);
+        // A node that misses this reads the change with its lease.
         await context
             .BroadcastAsync(tenant, new RefreshTenant(), cancellationToken, _ => context.Options.Limits.CallTimeout)
             .ConfigureAwait(false);

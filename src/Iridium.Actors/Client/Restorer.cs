@@ -42,6 +42,7 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
             ProgramRecord fenced = await FenceAsync(program.Instance, cancellationToken).ConfigureAwait(false);
             try
             {
+                // An activation that misses this finds out before it commits, and within seconds before it answers.
                 await context
                     .BroadcastAsync(id.Tenant, new Release(id.Name), CancellationToken.None)
                     .ConfigureAwait(false);
@@ -143,6 +144,7 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
             PreviousEpoch = fenced.Epoch,
             OriginBlobs = [],
             DeletesPendingCalls = true,
+            WakesCallers = true,
             State = fenced.State with
             {
                 Status = StoredStatus.Passivated,

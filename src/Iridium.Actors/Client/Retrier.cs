@@ -325,6 +325,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
             PreviousFuel = program.State.Fuel,
             OriginBlobs = blobs,
             PinsHistory = true,
+            WakesCallers = true,
             ReopenedCall = prepared.Summary.Call.Length > 0 ? prepared.Summary.Call : null,
             ClosesFailure = prepared.Summary.IsUnobserved,
             State = ActivationFailure.Interrupted(program.State, now) with

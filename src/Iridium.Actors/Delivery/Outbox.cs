@@ -61,6 +61,10 @@ internal sealed class Outbox(long node, int actors, NodeEnvironment environment)
     public void Withdraw(PendingRequest request) =>
         LaneOf(request).Actor.Tell(new OutboxActor.Withdraw(request), ActorRefs.NoSender);
 
+    /// <summary>Asks for the result of a call whose watch has become due.</summary>
+    public void AskAgain(PendingRequest request) =>
+        LaneOf(request).Actor.Tell(new OutboxActor.AskAgain(request), ActorRefs.NoSender);
+
     /// <summary>Submits a request and waits for its final response. It is withdrawn if the wait ends first.</summary>
     /// <exception cref="IridiumTimeoutException">There was no final response in time.</exception>
     public async Task<IResponse> SendAsync(

@@ -29,6 +29,7 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers, IOutboxHost
         Receive<Deactivated>(deactivated => _machine.OnDeactivated(deactivated.Program));
         Receive<Detach>(detach => _machine.OnDetach(detach.Request));
         Receive<Withdraw>(withdraw => _machine.OnWithdraw(withdraw.Request));
+        Receive<AskAgain>(ask => _machine.OnAskAgain(ask.Request));
         Receive<Tick>(_ => _machine.OnTick());
         Receive<ClusterView>(_machine.OnClusterChanged);
     }
@@ -36,6 +37,8 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers, IOutboxHost
     public sealed record Detach(PendingRequest Request);
 
     public sealed record Withdraw(PendingRequest Request);
+
+    public sealed record AskAgain(PendingRequest Request);
 
     private sealed record Tick;
 

@@ -50,6 +50,9 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
     /// <summary>How often an accepted request is repeated, in case its activation has ended without notice.</summary>
     private const int ReminderMilliseconds = 3000;
 
+    /// <summary>How long a call counts as just made; see <see cref="MayHaveRunElsewhere"/>.</summary>
+    private const int FreshMilliseconds = 2000;
+
     private readonly Dictionary<long, PendingRequest> _pending = [];
     private readonly Dictionary<ProgramId, Recipient> _recipients = [];
     private int _maxRecipients = MaxCachedRoutes;
@@ -89,13 +92,14 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
             original.Merge(request);
             return;
         }
+        request.SubmittedAt = Now;
         Correlate(request);
         recipient.Add(request);
         if (!_isTicking)
             ScheduleTick();
         // An earlier activation of its sender has had it accepted.
         if (request is { IsOrdered: true, Instance: not 0 })
-            OnAccepted(request, request.Instance);
+            OnAccepted(request, request.Instance, wakesCaller: false);
         if (request is { IsAccepted: false, Channel: { } channel })
             Pump(channel);
         else
@@ -122,8 +126,8 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
                 request.RetryAt = Now + RetryMilliseconds + TransferMilliseconds(large.Length);
                 host.Fetch(reply, large, sender);
                 break;
-            case Accepted when request.AwaitsResult:
-                OnAccepted(request, reply.Instance);
+            case Accepted accepted when request.AwaitsResult:
+                OnAccepted(request, reply.Instance, accepted.WakesCaller);
                 break;
             case Busy { IsSuspended: true } busy when request.FailsWhenSuspended:
                 Finish(request, request.SuspendedFailure(busy));
@@ -213,13 +217,14 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
         reply.Attempt <= request.LastAttemptBeforeCall
         || (SubjectOf(request.Body) is { } call && request.Recipient!.IsUndelivered(call));
 
-    private void OnAccepted(PendingRequest request, long instance)
+    private void OnAccepted(PendingRequest request, long instance, bool wakesCaller)
     {
         Channel? channel = request.Channel;
         channel?.Accepted(request);
         request.IsAccepted = true;
-        bool isNews = request.Instance == 0;
+        bool isNews = request.Instance == 0 || (wakesCaller && !request.WakesCaller);
         request.Instance = instance;
+        request.WakesCaller |= wakesCaller;
         if (isNews)
             request.WhenAccepted?.Invoke(request);
         request.RetryAt = Now + ReminderMilliseconds;
@@ -243,7 +248,11 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
         {
             Finish(request, new Busy("it has been deleted meanwhile"));
         }
-        else if (request is { HasNeverRun: true, HasTimedOut: false } && !followsFailedOne)
+        else if (
+            request is { HasNeverRun: true, HasTimedOut: false }
+            && !followsFailedOne
+            && !MayHaveRunElsewhere(request)
+        )
         {
             Coverage.Reach(RareBranch.RequestPassedToSuccessor);
             request.LatestDeletion = deletion;
@@ -258,6 +267,15 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
             Finish(request, Failed.Deleted(request.Program));
         }
     }
+
+    /// <summary>
+    /// Returns whether a client may have given up on a call, and have made it through another node with the same
+    /// idempotency key. A fresh call is exempt: it could as well have reached this node a moment later, and would then
+    /// be a new one. So is that of a node that knew of no deletion, which could otherwise call no deleted name.
+    /// </summary>
+    private bool MayHaveRunElsewhere(PendingRequest request) =>
+        request is { Body: Invoke { IdempotencyKey: not null }, LatestDeletion: not null }
+        && Now - request.SubmittedAt > FreshMilliseconds;
 
     private void OnResend(PendingRequest request)
     {
@@ -331,8 +349,16 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
         recipient.Activation = null;
         if (recipient.IsIdle)
             _recipients.Remove(program);
+        // Asking for a watched call would activate its program again, although its node may need the memory.
         else
-            Retransmit([.. recipient.Requests]);
+            Retransmit([.. recipient.Requests.Where(request => !request.WakesCaller)]);
+    }
+
+    /// <summary>The watch of a call has become due.</summary>
+    public void OnAskAgain(PendingRequest request)
+    {
+        if (request.WakesCaller)
+            Transmit(request);
     }
 
     public void OnTick()

@@ -41,14 +41,11 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
     /// <summary>How many of its transmissions, from the first on, are known not to have been accepted.</summary>
     public int RefusedAttempts { get; set; }
 
-    /// <summary>
-    /// Whether it cannot have run anywhere. With an idempotency key, it may have run as a call through another node. A
-    /// node that knew of no deletion must disregard that, or it could not call any name that was ever deleted.
-    /// </summary>
-    public bool HasNeverRun =>
-        RefusedAttempts == Attempt
-        && !HasOtherCopies
-        && (Body is not Invoke { IdempotencyKey: not null } || LatestDeletion is null);
+    /// <summary>Whether none of its copies has been accepted, or can still be.</summary>
+    public bool HasNeverRun => RefusedAttempts == Attempt && !HasOtherCopies;
+
+    /// <summary>When its outbox got it, in milliseconds of the node's monotonic clock.</summary>
+    public long SubmittedAt { get; set; }
 
     /// <summary>The activation that numbers the request; null if the node does.</summary>
     public object? Owner { get; init; }
@@ -72,7 +69,7 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
     /// <summary>Whether the node's own client makes it, which may call the programs that have reserved names.</summary>
     public bool IsTrusted { get; init; }
 
-    /// <summary>Called on the outbox's thread when the request gets its <see cref="Instance"/>.</summary>
+    /// <summary>Called on the outbox's thread when the request gets its <see cref="Instance"/>, or its watch.</summary>
     public Action<PendingRequest>? WhenAccepted { get; init; }
 
     /// <summary>Released with the final response.</summary>
@@ -131,6 +128,9 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
     public long Instance { get; set; }
 
     public bool IsAccepted { get; set; }
+
+    /// <inheritdoc cref="Accepted.WakesCaller"/>
+    public bool WakesCaller { get; set; }
 
     public Recipient? Recipient { get; set; }
 

@@ -33,6 +33,7 @@ internal enum RareBranch
     RequestsPutBack,
     ActivationDropped,
     ActivationDiscarded,
+    RowFoundTaken,
     WorkerLostAtRest,
     WorkerLostInStep,
     WorkerLostWhilePassivating,

@@ -133,13 +133,14 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
         Blob? image,
         Tenant tenant,
         ClusterClock clock,
-        string? preferredNode = null,
+        Creation? creation = null,
         long previousDeletion = 0
     ) =>
         new(
-            NewRecord(id, template, templateHash, preferredNode, clock) with
+            NewRecord(id, template, templateHash, creation?.Node, clock) with
             {
                 PreviousDeletion = previousDeletion,
+                StartedBy = creation?.StartId ?? 0,
             },
             IsNew: true,
             template,

@@ -63,7 +63,7 @@ internal sealed class ActivationMachine
 
     /// <summary>
     /// How long after its acceptance a call's callee is journaled. Most calls end sooner, and cost no commit for that.
-    /// Until then only the <see cref="DeletionLog"/> protects the call, and an archive does not have that.
+    /// Until then only the <see cref="DeletionLog"/> protects the call.
     /// </summary>
     private static readonly TimeSpan CalleeDelay = TimeSpan.FromMilliseconds(100);
 
@@ -85,6 +85,9 @@ internal sealed class ActivationMachine
     /// The characters that may wait for a commit, where neither the rate limit nor a subscriber can slow the program.
     /// </summary>
     private const int MaxHeldOutput = 64 << 10;
+
+    /// <summary>How long a commit shows that the row is still this activation's; see <see cref="CheckRow"/>.</summary>
+    private const int OwnershipMilliseconds = 2000;
 
     private const int MaxRequestsPerStep = 256;
 
@@ -122,6 +125,8 @@ internal sealed class ActivationMachine
     private Func<CatalogState, CatalogState>? _release;
     private DateTimeOffset _callersDueAt;
     private long _usedAt;
+    private long _ownedAt;
+    private bool _isCheckingRow;
     private bool _isLoading;
     private bool _mustCommitFirst;
     private bool _isClaimDue;
@@ -135,6 +140,7 @@ internal sealed class ActivationMachine
         _host = host;
         _row = new CatalogRow(activation, record, node.NodeId, node.Options.Store, node.Logger);
         _usedAt = host.Milliseconds;
+        _ownedAt = host.Milliseconds;
         _requests = new RequestQueue(activation.IsNew);
         _callers = new Correspondence(activation, host);
         _inputs = new StepInputs(activation);
@@ -259,10 +265,29 @@ internal sealed class ActivationMachine
         // A retry may have taken the row and left work in it. Only a commit reveals that, and ends this activation.
         if (request.Body is Wake && IsNamed && _row.IsClaimed)
             _row.RequireWrite();
+        if (request.Body is CheckCall check)
+            _host.AskAgain(check.Message);
         if (FindRejection(requester) is { } rejection)
+        {
             _callers.TurnAway(requester, rejection);
-        else
-            Continue();
+            return;
+        }
+        if (request.Body is not Invoke)
+            CheckRow();
+        Continue();
+    }
+
+    /// <param name="isTaken">False also if the store could not be read. The node's lease covers that case.</param>
+    public void OnRowChecked(bool isTaken)
+    {
+        _isCheckingRow = false;
+        _ownedAt = _host.Milliseconds;
+        if (isTaken && !IsClosed)
+        {
+            Coverage.Reach(RareBranch.RowFoundTaken);
+            Deactivate();
+        }
+        Continue();
     }
 
     /// <param name="results">What the store held for the first lookups of the batch.</param>
@@ -394,6 +419,7 @@ internal sealed class ActivationMachine
         _gate.Complete();
         _activation.IsCommitting = false;
         _row.NoteClaimed();
+        _ownedAt = _host.Milliseconds;
         _mustCommitFirst = false;
         _inputs.HasConfirmation = true;
         // The next suspect starts only when this one's marker is cleared.
@@ -406,6 +432,8 @@ internal sealed class ActivationMachine
         // A caller that gets its reply may describe the program at once.
         Describe();
         ReleaseHeldEffects();
+        if (commit.CallWatches.Any(watch => watch.IsDue))
+            _host.DeliverWatches();
         if (commit.State is { Owner: null })
             Deactivate();
         else
@@ -582,6 +610,20 @@ internal sealed class ActivationMachine
             : null;
     }
 
+    /// <summary>
+    /// Has the requests wait for a look at the row, unless a recent commit vouches for it. A deletion, a restore, a
+    /// retry or a move takes the row, and its node can fail before it has told this one. No commit would reveal that to
+    /// a program that only answers queries, or says that a call is still pending.
+    /// </summary>
+    private void CheckRow()
+    {
+        bool isInDoubt = _host.Milliseconds - _ownedAt > OwnershipMilliseconds && !IsCommitting;
+        if (!isInDoubt || _isCheckingRow || !IsNamed || !_row.IsClaimed || !_host.HasLease)
+            return;
+        _isCheckingRow = true;
+        _host.CheckRow(_row.Claim);
+    }
+
     private IResponse AnswerRetired(Requester requester) =>
         requester.Request.Body switch
         {
@@ -719,7 +761,7 @@ internal sealed class ActivationMachine
     /// </summary>
     private ImmutableArray<DeliveredRequest> TakeRequests()
     {
-        if (_requests.IsEmpty)
+        if (_requests.IsEmpty || _isCheckingRow)
             return [];
         ImmutableArray<DeliveredRequest>.Builder batch = ImmutableArray.CreateBuilder<DeliveredRequest>();
         long bytes = 0;
@@ -733,7 +775,7 @@ internal sealed class ActivationMachine
             bytes += (next.Stored?.Size ?? 0) + ((first.Body as Invoke)?.Arguments.Length ?? 0);
             if (isForNode)
                 HandleHere(next.Requester);
-            else if (ForWorker(next.Requester.Request.Body) is { } body)
+            else if (ForWorker(next.Requester.Request) is { } body)
                 batch.Add(Deliver(next, body));
             else
                 _callers.Respond(next.Requester, Failed.CannotHandle(_activation.Id, first.Body));
@@ -743,12 +785,20 @@ internal sealed class ActivationMachine
 
     private bool NeedsAnotherActivation(Request request) =>
         (request.Body is MoveTo move && move.Node != _node.Alias && IsNamed)
-        || (_program?.End is not null && request.ReplacesEnded(_activation.Template.ProgramKind));
+        || (
+            _program?.End is not null
+            && request.ReplacesEnded(_activation.Template.ProgramKind)
+            && !HasEndedSinceStart(request)
+        );
+
+    /// <summary>Returns whether a request repeats the <c>start()</c> of this program, which has ended.</summary>
+    private bool HasEndedSinceStart(Request request) =>
+        _program?.End is { HasFailedToInitialize: false } && _activation.Record.WasStartedBy(request.Creation);
 
     /// <returns>Null for a request that no program handles.</returns>
-    private static IRequest? ForWorker(IRequest body) =>
-        body is MoveTo ? new Wake()
-        : body.GetType().Assembly == typeof(Wake).Assembly ? body
+    private IRequest? ForWorker(Request request) =>
+        request.Body is MoveTo || HasEndedSinceStart(request) ? new Wake()
+        : request.Body.GetType().Assembly == typeof(Wake).Assembly ? request.Body
         : null;
 
     private DeliveredRequest Deliver(RequestQueue.Ready ready, IRequest body)
@@ -921,6 +971,8 @@ internal sealed class ActivationMachine
             case StepEffect.Exited exited:
                 _subscriptions!.Add(exited);
                 _hasExited |= exited.IsFinal;
+                if (exited.IsFinal && IsNamed)
+                    _host.DeliverWatches();
                 break;
         }
         _host.Perform(effect);

@@ -22,7 +22,7 @@ internal sealed class CatalogRow(
     /// <summary>How often a program that commits anyway also updates its row, in milliseconds.</summary>
     private const long StateInterval = 10_000;
 
-    /// <summary>How soon a passivated program asks again for the result that it is blocked on.</summary>
+    /// <summary>How soon a passivated program asks again for a result if no watch would wake it.</summary>
     private static readonly TimeSpan BlockedRetry = TimeSpan.FromSeconds(2);
 
     /// <summary>Well within the day for which a callee keeps a result.</summary>
@@ -94,6 +94,7 @@ internal sealed class CatalogRow(
             Output = taken.Output,
             SettledHostCalls = taken.SettledHostCalls,
             AnsweredHostCalls = taken.AnsweredHostCalls,
+            CallWatches = taken.CallWatches,
             SettledAt = now,
             Results = taken.Results.Count == 0 ? [] : ResultsOf(taken, options.ResultRetention),
         };
@@ -340,8 +341,8 @@ internal sealed class CatalogRow(
         status >= ProgramStatus.Completed ? status : ProgramStatus.Running;
 
     /// <summary>
-    /// A callee wakes the program that awaits it. In case that is lost, the program also asks again, less often the
-    /// longer it has waited.
+    /// A program sleeps on a call only once the callee has stored a watch for it. It still asks again, less often the
+    /// longer it has waited, because callees forget the results of a caller whose row has no wake-up time.
     /// </summary>
     private static DateTimeOffset? WakeTimeOf(ProgramState program, DateTimeOffset now)
     {
@@ -349,8 +350,9 @@ internal sealed class CatalogRow(
             return program.IsWaitingForProgram ? now + BlockedRetry : now;
         if (program.AwaitsProgramSince is not { } since)
             return program.NextWakeUp;
+        TimeSpan longest = program.AwaitsUnwatchedCall ? BlockedRetry : MaxAwaitRetry;
         DateTimeOffset again =
-            now + TimeSpan.FromTicks(Math.Clamp((now - since).Ticks, BlockedRetry.Ticks, MaxAwaitRetry.Ticks));
+            now + TimeSpan.FromTicks(Math.Clamp((now - since).Ticks, BlockedRetry.Ticks, longest.Ticks));
         return program.NextWakeUp < again ? program.NextWakeUp : again;
     }
 

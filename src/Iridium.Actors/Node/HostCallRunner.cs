@@ -36,7 +36,10 @@ internal sealed class HostCallRunner(
     private readonly HashSet<long> _abandoned = [];
     private readonly Dictionary<long, CancellationTokenSource> _functions = [];
     private readonly Action<PendingRequest> _tellAccepted = request =>
-        actor.Tell(new StepInput.MessageAccepted(request.Number, request.Instance), ActorRefs.NoSender);
+        actor.Tell(
+            new StepInput.MessageAccepted(request.Number, request.Instance, request.WakesCaller),
+            ActorRefs.NoSender
+        );
     private long _waitingResultBytes;
     private long _sentResultBytes;
 
@@ -141,6 +144,13 @@ internal sealed class HostCallRunner(
                 ? new Status.Failure(new NodeUnavailableException(failed.Message))
                 : new StepInput.MessageCompleted(send.Number, response)
         );
+    }
+
+    /// <inheritdoc cref="IActivationHost.AskAgain"/>
+    public void AskAgain(long number)
+    {
+        if (_messages.TryGetValue(number, out PendingRequest? request))
+            outbox.AskAgain(request);
     }
 
     /// <summary>Notes that a step takes the outcomes that have arrived so far.</summary>

@@ -87,6 +87,15 @@ internal interface IActivationHost
     /// </summary>
     void Perform(StepEffect effect);
 
+    /// <summary>Starts to deliver the tenant's due watches, which the scheduler would do within a second.</summary>
+    void DeliverWatches();
+
+    /// <summary>Asks for the result of a call to another program, if that is in flight.</summary>
+    void AskAgain(long message);
+
+    /// <summary>Compares the row with its claim, and calls <see cref="ActivationMachine.OnRowChecked"/>.</summary>
+    void CheckRow(ProgramRecord claim);
+
     /// <summary>Records metrics and spans, and charges the tenant.</summary>
     void Record(StepNotice notice);
 

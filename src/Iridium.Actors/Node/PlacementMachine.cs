@@ -32,7 +32,11 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
     {
         Request request = requester.Request;
         ActiveProgram? program = programs.Find(request.Program);
-        if (program is { Activation.IsEnding: false })
+        if (!host.View.Hosts.Any() && PlacementPolicy.ToUnknownHost(request, host.View, host.Store) is { } elsewhere)
+        {
+            Redirect(requester, elsewhere);
+        }
+        else if (program is { Activation.IsEnding: false })
         {
             host.Tell(program.Address, request, requester.Address);
         }

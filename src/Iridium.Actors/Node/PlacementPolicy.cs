@@ -170,6 +170,21 @@ internal static class PlacementPolicy
         );
     }
 
+    /// <summary>
+    /// Finds a member for the requests of a node that is cut off and knows no lease holder. It cannot read who has
+    /// taken a lease since, and that node may have its programs by now, including those that are still active here.
+    /// </summary>
+    /// <returns>Null if it is not cut off, or has nobody to ask.</returns>
+    public static Placement.Redirect? ToUnknownHost(Request request, ClusterView view, StoreStatus store)
+    {
+        if (!store.IsCutOff || request.Hops > 0)
+            return null;
+        IEnumerable<Peer> others = view.Nodes.Where(peer =>
+            peer is { IsAvailable: true, Profile.AcceptsNamedPrograms: true } && peer.Profile.Id != view.Self.Profile.Id
+        );
+        return Rendezvous.HomeOf(request.Program, others) is { } other ? new(other, request.ReleasedBy) : null;
+    }
+
     /// <summary>Chooses the node of a program that can run.</summary>
     /// <returns>Null if it belongs on this node.</returns>
     public static Placement? FindOtherNode(Request request, Needs needs, ClusterView view)
@@ -249,7 +264,11 @@ internal static class PlacementPolicy
         && creation is not null
         && (
             record.State.Status == ProgramStatus.Failed
-            || (record.State.Status >= ProgramStatus.Completed && creation.Template is not null)
+            || (
+                record.State.Status >= ProgramStatus.Completed
+                && creation.Template is not null
+                && !record.WasStartedBy(creation)
+            )
         );
 
     private static Placement CheckCrashes(CatalogState state, bool hasNodeDied, DateTimeOffset now)

@@ -101,12 +101,6 @@ internal sealed class ProgramEffects(
             case StepEffect.CancelHostCall cancel:
                 HostCalls.Cancel(cancel.Number);
                 break;
-            case StepEffect.WakeCaller wake when activation.Tenant.Wakes.Wait(0):
-                _ = WakeAsync(new ProgramId(activation.Id.Tenant, wake.Program));
-                break;
-            case StepEffect.Exited { IsFinal: true } when activation.Id.Node is null:
-                outlets.Watches.Nudge(activation.Id.Tenant);
-                break;
         }
     }
 
@@ -142,6 +136,10 @@ internal sealed class ProgramEffects(
         }
     }
 
+    public void DeliverWatches() => outlets.Watches.Nudge(activation.Id.Tenant);
+
+    public void AskAgain(long message) => _hostCalls?.AskAgain(message);
+
     public void NoteStepSent() => _hostCalls?.NoteStepSent();
 
     public void NoteStepAnswered() => _hostCalls?.NoteStepAnswered();
@@ -152,21 +150,6 @@ internal sealed class ProgramEffects(
     {
         StopCalls();
         _spans?.Dispose();
-    }
-
-    private async Task WakeAsync(ProgramId caller)
-    {
-        try
-        {
-            var request = new PendingRequest(caller, new Wake());
-            await outlets
-                .Outbox.SendAsync(request, node.Options.Limits.CallTimeout, CancellationToken.None)
-                .ConfigureAwait(false);
-        }
-        finally
-        {
-            activation.Tenant.Wakes.Release();
-        }
     }
 
     private string Resolve(string traceParent) =>

@@ -106,7 +106,11 @@ internal sealed class ProgramOperations(
         {
             Generation = Generation,
             Addressee = call.Addressee,
-            Creation = creation with { Node = start.Node.Length > 0 ? start.Node : null },
+            Creation = creation with
+            {
+                Node = start.Node.Length > 0 ? start.Node : null,
+                StartId = BitConverter.ToInt64(call.Cause.ToByteArray()) ^ activation.Record.Sender ^ call.Number,
+            },
         };
         // The wait is bounded even for a durable program, because the new program's top-level code could call back.
         IResponse response = await SendAsync(request, limits.CallTimeout, stopped).ConfigureAwait(false);

@@ -159,7 +159,7 @@ internal sealed class ProgramPlacer(
             image,
             tenant,
             clock,
-            creation.Node,
+            creation,
             deletions.Latest
         );
         if (mayBeBehind)

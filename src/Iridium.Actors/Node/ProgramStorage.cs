@@ -73,6 +73,15 @@ internal sealed class ProgramStorage(
         }
     }
 
+    /// <summary>Returns whether the program's row has been deleted, or has another epoch than its claim.</summary>
+    public async Task<bool> IsTakenAsync(ProgramRecord claim)
+    {
+        ProgramRecord? current = await session
+            .ReadAsync(store => store.FindProgramAsync(claim.Id), _stopped.Token)
+            .ConfigureAwait(false);
+        return (current?.Instance, current?.Epoch) != (claim.Instance, claim.Epoch);
+    }
+
     /// <summary>Reads what <see cref="StoredKeys.Load"/> needs.</summary>
     /// <returns>Null if the program has too many results.</returns>
     public async Task<IReadOnlyList<ulong>?> HashResultKeysAsync()

@@ -60,10 +60,13 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
 
     private const long SweepMilliseconds = 2000;
 
+    /// <summary>The longest that a watch waits if the node that has made it due does not deliver it.</summary>
+    private const long WatchMilliseconds = 750;
+
     private readonly DueQueue _due = new();
+    private long _watchesAt;
     private long _sweepAt = host.Milliseconds + SweepMilliseconds;
     private int _maintenanceInFlight;
-    private bool _areWatchesDue;
     private bool _hasMoreToRelease;
     private bool _isSurveying;
     private bool _isSweeping;
@@ -162,7 +165,6 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
             _isSurveying = true;
             host.Survey();
         }
-        _areWatchesDue |= isSweepDue;
         if (_maintenanceInFlight == 0)
             ReleaseNodes(store.Nodes);
         if (isSweepDue && !_isSweeping)
@@ -187,9 +189,9 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
     {
         if (_maintenanceInFlight > 0)
             return;
-        if (_areWatchesDue)
+        if (host.Milliseconds >= _watchesAt)
         {
-            _areWatchesDue = false;
+            _watchesAt = host.Milliseconds + WatchMilliseconds;
             _maintenanceInFlight++;
             host.DeliverWatches();
         }

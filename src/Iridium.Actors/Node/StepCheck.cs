@@ -82,6 +82,8 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
                 return "output is out of order";
             _outputEnd = chunk.End;
         }
+        if (!commit.CallWatches.All(watch => IsProgram(watch.Caller)))
+            return "it wakes an invalid program";
         long maxTime = MaxTime.ToUnixTimeMilliseconds();
         bool areResultsValid = commit.Results.All(one =>
             one.Result.At >= 0 && one.Result.At < maxTime && (one.Key.IdempotencyKey is not { } key || IsText(key))
@@ -213,7 +215,6 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
                 "it acts before its first commit",
             StepEffect.Print print => Check(print.Chunk),
             StepEffect.Send send when !IsPlain(send) => "it sends an invalid call",
-            StepEffect.WakeCaller wake when !IsProgram(wake.Program) => "it wakes an invalid program",
             StepEffect.CallHost { Request: HostCallRequest.Start, Module: null } => "it starts an unknown module",
             _ => null,
         };

@@ -121,11 +121,6 @@ internal sealed class Tenant
     /// <summary>Held by its one suspect that is on probation, or next to be; see <see cref="Quarantine"/>.</summary>
     public SemaphoreSlim Probation { get; } = new(1);
 
-    /// <summary>
-    /// Bounds the callers that its programs are waking. A caller that is not woken asks again by itself.
-    /// </summary>
-    public SemaphoreSlim Wakes { get; } = new(10_000);
-
     public ActivityWindow Activity { get; } = new();
 
     /// <summary>The usage that has not been written to the store yet.</summary>

@@ -76,7 +76,8 @@ internal sealed class TenantRegistry(
         }
         catch (StoreUnavailableException)
         {
-            // The tenant stays stale, and is read again at its next use.
+            // The tenant stays stale, and is read again at its next use. Programs that only run on timers make none.
+            Volatile.Write(ref _checkedRevision, -1);
         }
         finally
         {
@@ -90,7 +91,7 @@ internal sealed class TenantRegistry(
     public void RefreshActive()
     {
         Revisions revisions = session.Revisions;
-        if (_checkedRevision == revisions.Latest)
+        if (_checkedRevision == revisions.Latest || session.ReachableStore is null)
             return;
         _checkedRevision = revisions.Latest;
         foreach (

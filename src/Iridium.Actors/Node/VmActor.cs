@@ -57,6 +57,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
     /// <param name="Hashes">Null if the keys could not be read, so that each is looked up.</param>
     private sealed record KeysRead(IReadOnlyList<ulong>? Hashes);
 
+    private sealed record RowChecked(bool IsTaken);
+
     private sealed record Transferred(IRequest? Body);
 
     private sealed record Committed(CommitOutcome Outcome);
@@ -140,6 +142,9 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
                 break;
             case KeysRead read:
                 _machine.OnKeysRead(read.Hashes);
+                break;
+            case RowChecked row:
+                _machine.OnRowChecked(row.IsTaken);
                 break;
             case Transferred transferred:
                 _machine.OnTransferred(transferred.Body);
@@ -225,6 +230,11 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
             .Storage.HashResultKeysAsync()
             .PipeTo(_self, success: hashes => new KeysRead(hashes), failure: _ => new KeysRead(null));
 
+    void IActivationHost.CheckRow(ProgramRecord claim) =>
+        _parts
+            .Storage.IsTakenAsync(claim)
+            .PipeTo(_self, success: isTaken => new RowChecked(isTaken), failure: _ => new RowChecked(false));
+
     void IActivationHost.Transfer(LargeBody body) =>
         LargeBodies
             .Of(Context.System)
@@ -244,6 +254,10 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
     void IActivationHost.Tell(object address, object message) => ((IActorRef)address).Tell(message, _self);
 
     void IActivationHost.Perform(StepEffect effect) => _parts.Effects.Perform(effect);
+
+    void IActivationHost.DeliverWatches() => _parts.Effects.DeliverWatches();
+
+    void IActivationHost.AskAgain(long message) => _parts.Effects.AskAgain(message);
 
     void IActivationHost.Record(StepNotice notice) => _parts.Effects.Record(notice);
 

@@ -5,9 +5,9 @@ using Iridium.Actors.Protocol;
 namespace Iridium.Actors.Node;
 
 /// <summary>
-/// Delivers the calls of watches whose programs have ended. The node on which a program ends does so at once, and the
-/// scheduler repeats what is left. A watch's key is the idempotency key of its call, so several nodes may try. It is
-/// thread-safe.
+/// Delivers the watches that are due, because a program or a call has ended or a pending call has been decided. The
+/// node that has made one due does so at once, and the scheduler repeats what is left. A watch's key is the idempotency
+/// key of its call, so several nodes may try. It is thread-safe.
 /// </summary>
 /// <remarks>
 /// A pass reads one tenant's watches, so no tenant waits for another's. It leaves large arguments in the store. Those
@@ -145,9 +145,8 @@ internal sealed class WatchDelivery(StoreSession session, Outbox outbox, TimeSpa
     /// <returns>False if the watch stays due.</returns>
     private async Task<bool> TrySendAsync(WatchRecord watch, IProgramStore store)
     {
-        IRequest call = watch.DecidedHostCall is { } number
-            ? new CheckHostCall(number)
-            : new Invoke(watch.Function, watch.Arguments, CallMode.OneWay) { IdempotencyKey = watch.IdempotencyKey };
+        IRequest call = watch.Notice
+            ?? new Invoke(watch.Function, watch.Arguments, CallMode.OneWay) { IdempotencyKey = watch.IdempotencyKey };
         // A watcher that was deleted is not created again.
         var request = new PendingRequest(new ProgramId(watch.Watched.Tenant, watch.Target), call)
         {

@@ -145,6 +145,8 @@ internal sealed class BatchTable(SqlDatabase database)
 
         async ValueTask<List<BatchDecision>> RecordAsync(SqlTransaction transaction)
         {
+            if (job.Description.Action == JobAction.Delete)
+                DeletionLog.Hold(transaction);
             if (!await JobTable.TryTakeStepAsync(transaction, job).ConfigureAwait(false))
                 return [];
             List<BatchDecision> outcomes = await PerformAsync(transaction, job, decisions).ConfigureAwait(false);

@@ -15,7 +15,7 @@ internal static class CatalogTable
         p.wake_at, p.ended_at, p.exit_code, p.restarts, p.calls, p.fuel, p.memory_bytes, p.failures, p.crashes,
         p.detail, p.last_failure,
         p.held_version, p.rejection, p.reserved_until, p.unobserved_failures, p.waits_at, p.labels, p.preferred_node,
-        p.dismissed_failures, p.sender, p.previous_deletion, p.suspension,
+        p.dismissed_failures, p.sender, p.previous_deletion, p.started_by, p.suspension,
         CASE WHEN p.suspension IS NOT NULL THEN (SELECT i.id FROM iridium_import i WHERE i.id = p.suspension) END
         """;
 
@@ -49,9 +49,9 @@ internal static class CatalogTable
             INSERT INTO iridium_program (tenant, origin, instance, epoch, status, owner, wake_at, ended_at, exit_code,
                 restarts, calls, fuel, memory_bytes, failures, crashes, detail, last_failure, held_version, rejection,
                 unobserved_failures, waits_at, labels, name, created_at, preferred_node, billed_bytes, billed_sequence,
-                previous_deletion)
+                previous_deletion, started_by)
             SELECT o.tenant, o.id, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22, $23, $24,
-                $25, $26, $27, $28, $29, $30, $31, $32, $33
+                $25, $26, $27, $28, $29, $30, $31, $32, $33, $35
             {{OriginTable.ByKey}} AND NOT EXISTS (SELECT 1 FROM iridium_tombstone WHERE instance = $8)
                 AND NOT EXISTS (SELECT 1 FROM iridium_deletion WHERE tenant = $1 AND subject = $34 AND number > $33)
                 {if_concurrent AND NOT EXISTS (SELECT 1 FROM iridium_program WHERE tenant = o.tenant AND name = $28)}
@@ -67,6 +67,7 @@ internal static class CatalogTable
                 commit.Entry?.SequenceNr ?? 0,
                 commit.Program.PreviousDeletion,
                 DeletionLog.SubjectOf(commit.Program.Id.Name),
+                commit.Program.StartedBy,
             ]
         );
 
@@ -193,6 +194,7 @@ internal static class CatalogTable
             DismissedFailures = row.Long(),
             ImportedSender = row.LongOrNull(),
             PreviousDeletion = row.Long(),
+            StartedBy = row.Long(),
             Suspension = row.LongOrNull(),
             IsStaged = row.LongOrNull() is not null,
         };

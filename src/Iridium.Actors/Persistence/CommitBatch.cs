@@ -204,6 +204,8 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             PendingCallTable.Settle(transaction, commit, options);
         if (commit.DeletesPendingCalls)
             PendingCallTable.DeleteAll(transaction, pending.Instance);
+        foreach (CallWatch watch in commit.CallWatches)
+            WatchTable.Put(transaction, WatchRecord.OfCall(commit.Program.Id, watch), watch.IsDue);
     }
 
     private SqlQuery<HistoryBounds> WriteSnapshot(PendingCommit commit, PackedEntry snapshot)
@@ -243,6 +245,8 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
                 OriginTable.Assign(transaction, pending.Origin!, pending.Instance);
             if (commit.State?.Status >= ProgramStatus.Completed)
                 WatchTable.MakeDue(transaction, commit.Program.Id);
+            else if (commit.WakesCallers || commit.State?.Status == ProgramStatus.Faulted)
+                WatchTable.WakeCallers(transaction, commit.Program.Id);
             if (commit.DropsWatches)
                 WatchTable.DeleteByTarget(transaction, commit.Program.Id);
         }

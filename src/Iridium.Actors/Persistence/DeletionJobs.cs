@@ -96,6 +96,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
     )
     {
         string name = job.Description.Deployment!;
+        DeletionLog.Hold(transaction, isAlone: true);
         if (
             await TenantTable.LockAsync(transaction, job.Description.Tenant).ConfigureAwait(false) is not { Id: var id }
         )
@@ -122,6 +123,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
     private static async ValueTask<JobRecord?> HideTenantAsync(SqlTransaction transaction, JobRecord job)
     {
         string tenant = job.Description.Tenant;
+        DeletionLog.Hold(transaction, isAlone: true);
 
         // The suspension keeps the scheduler from the tenant's timers and watches.
         List<long> hidden = await transaction

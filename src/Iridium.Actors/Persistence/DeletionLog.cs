@@ -10,6 +10,9 @@ namespace Iridium.Actors.Persistence;
 /// <param name="LatestExceptReplacement">The same, unless that one only made room for <c>start()</c>.</param>
 internal readonly record struct NameDeletions(long Latest, long LatestExceptReplacement);
 
+/// <summary>A row of the <see cref="DeletionLog"/>, without its tenant.</summary>
+internal readonly record struct Deletion(long Subject, long Number, bool IsReplacement);
+
 /// <summary>
 /// Numbers deletions in the store's order, and remembers the latest for each name. What a program knows of the requests
 /// that it has run is deleted with it. So each request has the number of the latest deletion that preceded it, and no
@@ -20,6 +23,10 @@ internal readonly record struct NameDeletions(long Latest, long LatestExceptRepl
 /// A deletion takes its number after it has locked its program, and exceeds every committed one. It therefore exceeds
 /// the number in each request that the program has accepted, although deletions do not wait for each other. Numbers
 /// also keep up with the database's clock, only so that they do not repeat after a rewind or an import, and can expire.
+/// </para>
+/// <para>
+/// The deletion of a deployment or a tenant locks no program, so those accept requests until it is committed. No other
+/// deletion may take a number in between, which such a request could have; see <see cref="Hold"/>.
 /// </para>
 /// <para>
 /// The subject of a row is the hash of a program's name, the id of the job that deletes a deployment, or
@@ -33,6 +40,9 @@ internal static class DeletionLog
 
     /// <summary>With a shorter retention, a request that has only waited for a failover could be rejected.</summary>
     public static readonly TimeSpan MinRetention = TimeSpan.FromMinutes(10);
+
+    /// <summary>The deletions in one archive. No tenant pays for their rows.</summary>
+    public const int MaxExported = 50_000;
 
     private const int PageSize = 1024;
 
@@ -83,10 +93,24 @@ internal static class DeletionLog
             WholeTenant
         );
 
+    /// <summary>
+    /// Lets a transaction take numbers. Call it before locking rows: a transaction that first waits for it in
+    /// <c>Add</c> can deadlock with the deletion that it waits for, and one of them is then rolled back.
+    /// </summary>
+    /// <param name="isAlone">Whether it deletes a deployment or a tenant.</param>
+    public static void Hold(SqlTransaction transaction, bool isAlone = false)
+    {
+        if (isAlone)
+            transaction.Lock(AdvisoryLock.Deletions);
+        else
+            transaction.Share(AdvisoryLock.Deletions);
+    }
+
     /// <summary>Records that programs lose their names. Their origins must still exist.</summary>
     /// <param name="isReplacement">Whether they have ended, and a request needs their names.</param>
     public static void Add(SqlTransaction transaction, IEnumerable<LockedProgram> programs, bool isReplacement = false)
     {
+        Hold(transaction);
         foreach (LockedProgram program in programs.Where(one => MayHaveRunRequests(one.Record)))
         {
             // The program of a deleted deployment was deleted with that. A new number would reject the requests that
@@ -115,6 +139,48 @@ internal static class DeletionLog
         transaction.Add($"{Insert} VALUES ($1, $2, 0, {Next}) {KeepLater}", tenant, subject);
         ReadLatest(transaction);
     }
+
+    /// <summary>
+    /// Reads a tenant's latest deletions for an archive. The first counts for every name, and stands for all that are
+    /// not listed: older ones, and those of deployments whose programs still have rows.
+    /// </summary>
+    public static async Task<List<Deletion>> ExportAsync(SqlDatabase database, string tenant)
+    {
+        IReadOnlyList<Deletion> latest = await database
+            .QueryAsync(
+                """
+                SELECT CASE WHEN EXISTS (SELECT 1 FROM iridium_origin WHERE deleted_by = subject) THEN $2
+                    ELSE subject END, number, is_replacement FROM iridium_deletion WHERE tenant = $1
+                UNION ALL SELECT $2, expired_deletion, 0 FROM iridium_tenant WHERE name = $1
+                ORDER BY 2 DESC LIMIT $3
+                """,
+                row => new Deletion(row.Long(), row.Long(), row.Bool()),
+                tenant,
+                WholeTenant,
+                MaxExported
+            )
+            .ConfigureAwait(false);
+        List<Deletion> named = [.. latest.Take(MaxExported - 1).Where(one => one.Subject != WholeTenant)];
+        long rest = latest.Except(named).Select(one => one.Number).DefaultIfEmpty().Max();
+        return rest == 0 ? named : [new Deletion(WholeTenant, rest, IsReplacement: false), .. named];
+    }
+
+    /// <summary>Records a deletion that an archive names.</summary>
+    public static void Import(SqlTransaction transaction, string tenant, Deletion deletion) =>
+        transaction.Add(
+            $"{Insert} VALUES ($1, $2, $3, {Imported("$4")}) {KeepLater}",
+            tenant,
+            deletion.Subject,
+            deletion.IsReplacement,
+            deletion.Number
+        );
+
+    /// <summary>
+    /// Returns an expression for a number from an archive. Nodes pass it on to the requests of all tenants, so it must
+    /// be below that of any deletion that has yet to be committed.
+    /// </summary>
+    public static string Imported(string argument) =>
+        $$"""(SELECT MIN(n) FROM (SELECT CAST({{argument}} AS BIGINT) AS n UNION ALL SELECT {now} - 1) earlier)""";
 
     /// <summary>Removes a page of the rows before a time. The latest stays, so that numbers never go back.</summary>
     /// <returns>Whether there may be more.</returns>

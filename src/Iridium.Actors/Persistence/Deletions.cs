@@ -11,6 +11,7 @@ internal static class Deletions
     public static Task<ProgramRecord?> DeleteProgramAsync(SqlDatabase database, long instance, bool isReplacement) =>
         database.DeleteAsync(async transaction =>
         {
+            DeletionLog.Hold(transaction);
             List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, [instance]).ConfigureAwait(false);
             Delete(transaction, programs, isReplacement);
             return programs.SingleOrDefault()?.Record;
@@ -20,6 +21,7 @@ internal static class Deletions
     public static Task DeleteProgramsAsync(SqlDatabase database, long[] instances) =>
         database.DeleteAsync(async transaction =>
         {
+            DeletionLog.Hold(transaction);
             Delete(transaction, await CatalogTable.LockAsync(transaction, instances).ConfigureAwait(false));
             return Revisions.Advance(transaction, tenant: null);
         });

@@ -46,6 +46,14 @@ internal sealed class ImportBatch
 
     public List<(WatchRecord Watch, bool IsDue)> Watches { get; } = [];
 
+    public List<Deletion> Deletions { get; } = [];
+
+    public void AddDeletion(Deletion deletion)
+    {
+        Count(0);
+        Deletions.Add(deletion);
+    }
+
     public void AddBlob(ReadOnlyMemory<byte> blob)
     {
         Count(blob.Length);

@@ -118,6 +118,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     /// <returns>The number of versions that were inserted, and the latest version of a joined deployment.</returns>
     private async ValueTask<(int, DeploymentRecord?)> WriteAsync(SqlTransaction transaction, ImportBatch batch)
     {
+        DeletionLog.Hold(transaction);
         await LockAsync(transaction).ConfigureAwait(false);
         (int, DeploymentRecord? Joined) versions = await WriteVersionsAsync(transaction, batch).ConfigureAwait(false);
         await CheckOriginsAsync(transaction, batch, _joined ?? versions.Joined).ConfigureAwait(false);
@@ -134,6 +135,9 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             insert(transaction);
         foreach ((WatchRecord watch, bool isDue) in batch.Watches)
             WatchTable.InsertSuspended(transaction, _tenantId, watch, isDue, Id);
+        // These stay if the import fails. Until they expire, they can only fail a request that is older.
+        foreach (Deletion deletion in batch.Deletions)
+            DeletionLog.Import(transaction, tenant, deletion);
         foreach ((BlobHash hash, ReadOnlyMemory<byte> data) in batch.Blobs)
             BlobTable.Put(transaction, hash, data, ImportTable.OwnerOf(tenant, Id));
         await AddUsageAsync(transaction, batch).ConfigureAwait(false);
@@ -212,13 +216,13 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         ProgramRecord program = part.Program.Record;
         CatalogState state = program.State;
         SqlStatement insert = transaction.Add(
-            """
+            $"""
             INSERT INTO iridium_program (instance, tenant, sender, name, origin, created_at, epoch, suspension, status,
                 wake_at, ended_at, exit_code, restarts, calls, fuel, memory_bytes, failures, held_version, detail,
                 last_failure, rejection, billed_bytes, billed_sequence, output_end, oldest_at, unobserved_failures,
-                waits_at, labels)
+                waits_at, labels, started_by, previous_deletion)
             SELECT $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22,
-                $23, $24, $25, $26, $27, $28
+                $23, $24, $25, $26, $27, $28, $29, {DeletionLog.Imported("$30")}
             WHERE NOT EXISTS (SELECT 1 FROM iridium_program WHERE instance = $3 AND tenant = $2)
             ON CONFLICT DO NOTHING
             """,
@@ -249,7 +253,9 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             OldestOf(part),
             state.UnobservedFailures,
             StoredStatus.PlaceOf(state),
-            ColumnCodec.Encode(state.Labels)
+            ColumnCodec.Encode(state.Labels),
+            program.StartedBy,
+            program.PreviousDeletion
         );
         LabelTable.Replace(transaction, program.Instance, "", state.Labels);
         return insert;

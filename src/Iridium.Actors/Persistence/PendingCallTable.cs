@@ -276,7 +276,7 @@ internal sealed class PendingCallTable(SqlDatabase database)
             if (update.Changes == 0)
                 return false;
             var program = new ProgramId(pending.Call.Tenant, pending.Call.Program);
-            WatchTable.InsertDue(transaction, WatchRecord.OfDecision(program, pending.Row));
+            WatchTable.Put(transaction, WatchRecord.OfDecision(program, pending.Row), isDue: true);
             if (decision.Result?.Length > SmallResultBytes)
                 await TenantTable
                     .RequireRoomAsync(transaction, program.Tenant, maxStoredBytes, "The result")

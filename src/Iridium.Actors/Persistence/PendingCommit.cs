@@ -30,7 +30,7 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
         if (commit.Results.Count > 0)
             Bytes += commit.Results.Sum(result => RowBytes + result.Key.Length + result.Data.Length);
         Bytes += RowBytes * (commit.SettledHostCalls.Count + commit.AnsweredHostCalls.Count);
-        Bytes += 2 * RowBytes * commit.Failures.Count;
+        Bytes += 2 * RowBytes * (commit.Failures.Count + commit.CallWatches.Count);
         if (commit.OriginBlobs is { } blobs)
             Bytes += blobs.Sum(blob => (long)blob.Length);
     }
@@ -60,6 +60,7 @@ internal sealed class PendingCommit : TaskCompletionSource<CommitOutcome>
         || Commit.Results.Count > 0
         || Commit.Failures.Count > 0
         || Commit.SettledHostCalls.Count > 0
+        || Commit.CallWatches.Count > 0
         || Commit.DeletesPendingCalls;
 
     /// <summary>

@@ -175,11 +175,12 @@ internal sealed class ProgramScanner(SqlDatabase database)
             rows.Output.Add(OutputRow.Read(row))
         );
         Collect(
-            """
+            $$"""
             SELECT p.instance, w.key, t.name, w.watched, w.target, w.function, w.arguments, w.is_due
             FROM iridium_program p JOIN iridium_tenant t ON t.id = p.tenant
                 CROSS JOIN iridium_watch w {index iridium_watch_target}
-            WHERE p.instance {in $1} AND w.tenant = p.tenant AND w.target = {utf8 p.name} AND length(w.function) > 0
+            WHERE p.instance {in $1} AND w.tenant = p.tenant AND w.target = {utf8 p.name}
+                AND (length(w.function) > 0 OR length(w.arguments) = {{WatchRecord.CallBytes}})
             """,
             (rows, row) => rows.Watches.Add((WatchTable.Read(row), row.Bool()))
         );

@@ -41,6 +41,15 @@ internal sealed record ProgramRecord(
     /// </summary>
     public long PreviousDeletion { get; init; }
 
+    /// <summary>The <see cref="Creation.StartId"/> of the request that has created it.</summary>
+    public long StartedBy { get; init; }
+
+    /// <summary>
+    /// Returns whether a request repeats the <c>start()</c> that has created the program. Unlike a new one, that must
+    /// not take over its name once it has ended.
+    /// </summary>
+    public bool WasStartedBy(Creation? creation) => StartedBy != 0 && creation?.StartId == StartedBy;
+
     /// <summary>The id of the move or import that has suspended the program; null if it may run.</summary>
     public long? Suspension { get; init; }
 
@@ -213,7 +222,16 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     /// <summary>Those of the <see cref="SettledHostCalls"/> whose outcomes are in the journal.</summary>
     public IReadOnlyList<long> AnsweredHostCalls { get; init; } = [];
 
-    /// <summary>The time at which those rows are closed.</summary>
+    /// <inheritdoc cref="RuntimeCommit.CallWatches"/>
+    public IReadOnlyList<CallWatch> CallWatches { get; init; } = [];
+
+    /// <summary>
+    /// Whether all programs that await a call ask again, because a restore or a retry may have ended any. It requires
+    /// <see cref="State"/>.
+    /// </summary>
+    public bool WakesCallers { get; init; }
+
+    /// <summary>The time at which the rows of host calls are closed.</summary>
     public DateTimeOffset SettledAt { get; init; }
 
     /// <summary>Whether all of the program's rows in that table are deleted, because its state is replaced.</summary>
@@ -313,10 +331,24 @@ internal sealed record WatchRecord(string Key, ProgramId Watched, string Target,
     /// <summary>The idempotency key of the call.</summary>
     public string IdempotencyKey => Key[(Key.IndexOf('/') + 1)..];
 
-    /// <summary>
-    /// The number of the host call whose decision the watch announces; null for a watch that calls a function.
-    /// </summary>
-    public long? DecidedHostCall => Function.Length == 0 ? BinaryPrimitives.ReadInt64LittleEndian(Arguments) : null;
+    /// <summary>The size of the arguments of a watch <see cref="OfCall"/>: the call's number and its sender.</summary>
+    public const int CallBytes = 2 * sizeof(long);
+
+    /// <summary>What the watch tells its target; null for a watch that calls a function.</summary>
+    public IRequest? Notice =>
+        Function.Length > 0 ? null
+        : Arguments.Length == CallBytes ? new CheckCall(BinaryPrimitives.ReadInt64LittleEndian(Arguments))
+        : new CheckHostCall(BinaryPrimitives.ReadInt64LittleEndian(Arguments));
+
+    /// <summary>Returns the watch that tells a program about the end of a call that it awaits.</summary>
+    public static WatchRecord OfCall(ProgramId callee, CallWatch call)
+    {
+        byte[] arguments = new byte[CallBytes];
+        BinaryPrimitives.WriteInt64LittleEndian(arguments, call.Number);
+        BinaryPrimitives.WriteInt64LittleEndian(arguments.AsSpan(sizeof(long)), call.Sender);
+        string key = KeyOf(callee.Tenant, $"call-{call.Sender:x}-{call.Number:x}");
+        return new WatchRecord(key, callee, call.Caller, "", arguments);
+    }
 
     /// <summary>Returns the watch that tells a program about the decision of one of its pending calls.</summary>
     public static WatchRecord OfDecision(ProgramId program, HostCallRow row)

@@ -73,6 +73,7 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
             && await database
                 .WriteAsync("sweep", async transaction =>
                 {
+                    DeletionLog.Hold(transaction);
                     List<LockedProgram> programs = await CatalogTable
                         .LockAsync(transaction, page)
                         .ConfigureAwait(false);

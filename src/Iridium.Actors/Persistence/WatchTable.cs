@@ -57,19 +57,32 @@ internal static class WatchTable
             watched.Name
         );
 
-    /// <summary>Adds a watch that is due from the start, unless its key exists.</summary>
-    public static void InsertDue(SqlTransaction transaction, WatchRecord watch) =>
+    /// <summary>Makes the watches of a program's calls due. That of a call which continues is put back.</summary>
+    public static void WakeCallers(SqlTransaction transaction, ProgramId callee) =>
+        transaction.Add(
+            $"""
+            UPDATE iridium_watch SET is_due = 1
+            WHERE tenant = {TenantTable.IdByName} AND watched = $2 AND is_due = 0 AND length(function) = 0
+            """,
+            callee.Tenant,
+            callee.Name
+        );
+
+    /// <summary>Adds a watch, or changes whether it is due.</summary>
+    public static void Put(SqlTransaction transaction, WatchRecord watch, bool isDue) =>
         transaction.Add(
             """
             INSERT INTO iridium_watch (key, tenant, watched, target, function, arguments, is_due)
-            SELECT $1, id, $3, $4, $5, $6, 1 FROM iridium_tenant WHERE name = $2 {share} ON CONFLICT DO NOTHING
+            SELECT $1, id, $3, $4, $5, $6, $7 FROM iridium_tenant WHERE name = $2 {share}
+            ON CONFLICT (key) DO UPDATE SET is_due = excluded.is_due
             """,
             ColumnCodec.Encode(watch.Key),
             watch.Watched.Tenant,
             watch.Watched.Name,
             ColumnCodec.Encode(watch.Target),
             ColumnCodec.Encode(watch.Function),
-            watch.Arguments
+            watch.Arguments,
+            isDue
         );
 
     /// <summary>Adds an imported watch, which is not delivered until its target is resumed.</summary>

@@ -1,14 +1,22 @@
+using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Protocol;
 
 namespace Iridium.Runtime.Programs;
 
 /// <summary>
-/// Knows which programs are blocked on each of a program's calls. A call that returns to one of them is a deadlock.
+/// Finds deadlocks: a call is queued in a blocked program, and the call that blocks the program waits for it.
 /// </summary>
 /// <remarks>
-/// A call carries the chain that waits for it when it is made. A task can be awaited after it has made a call. The
-/// callee is then told the new chain in a message, and tells its own callees in turn. If the message reaches a program
-/// of the chain, the call that is queued there fails.
+/// <para>
+/// A call carries the chain of programs that are blocked on it when it is made. A task can be awaited after it has made
+/// a call. The callee is then told the new chain in a message, and tells its own callees in turn.
+/// </para>
+/// <para>
+/// Nobody is told when a wait ends, as after a timeout or a <c>shield</c>, so a chain is only a suspicion. A blocked
+/// program that finds itself in the chain of a queued call sends a probe, as in Chandy, Misra and Haas's edge chasing.
+/// The probe names the blocking call, and each program passes it on along its present waits. If it returns while that
+/// call still blocks, the queued call fails. Probes are repeated, because one can come just before a wait begins.
+/// </para>
 /// </remarks>
 internal sealed class CallChains(ProgramContext context, EventLog log, Inbox inbox, ProgramSnapshot snapshot)
 {
@@ -17,6 +25,18 @@ internal sealed class CallChains(ProgramContext context, EventLog log, Inbox inb
     /// it. A deadlock that it misses ends by a timeout.
     /// </summary>
     private const int MaxVisits = 2000;
+
+    /// <summary>What a probe may also visit for each call in flight, so that it crosses a wide fan-out.</summary>
+    private const int VisitsPerCall = 16;
+
+    private static readonly TimeSpan MinProbeInterval = TimeSpan.FromMilliseconds(250);
+
+    private static readonly TimeSpan MaxProbeInterval = TimeSpan.FromSeconds(30);
+
+    private TimeSpan _probeInterval = MinProbeInterval;
+
+    /// <summary>Whether to look for suspects at the next opportunity. An activation can inherit some.</summary>
+    private bool _mustProbe = true;
 
     /// <summary>
     /// They are kept apart from their calls, because a call may be part of an event that is not serialized yet. A
@@ -29,15 +49,18 @@ internal sealed class CallChains(ProgramContext context, EventLog log, Inbox inb
 
     private bool IsService => context.Template.ProgramKind == ProgramKind.Service;
 
-    /// <returns>The message of the error; null if the program is not part of the chain.</returns>
-    public static string? FindDeadlock(string[] chain, string program) =>
-        chain.Contains(program)
-            ? $"deadlock: {program} waits for itself: {string.Join(" > ", chain)} > {program}"
-            : null;
+    /// <summary>When <see cref="TakeProbes"/> is due again, on the monotonic clock; null if never.</summary>
+    public long? NextProbe { get; private set; }
+
+    /// <summary>Returns the message of the error for a cycle that begins at its blocked program.</summary>
+    public static string Describe(string[] cycle) =>
+        $"deadlock: {cycle[0]} waits for itself: {string.Join(" > ", cycle)} > {cycle[0]}";
 
     /// <summary>The programs that cannot continue before a blocking call returns.</summary>
     public string[] OfBlockingCall(RuntimeMachine machine) =>
-        IsService ? [.. BlockedCallers(machine, inbox.RunningCall(machine)), context.Id.Name] : [];
+        IsService
+            ? [.. BlockedCallers(machine, inbox.RunningCall(machine)).Except([context.Id.Name]), context.Id.Name]
+            : [];
 
     /// <summary>
     /// The same for an awaited call, which blocks this program only if <c>asyncio.run</c> waits for it. A task that
@@ -46,36 +69,70 @@ internal sealed class CallChains(ProgramContext context, EventLog log, Inbox inb
     public string[] OfAwaitedCall(RuntimeMachine machine, (long Call, bool IsMain) waiter) =>
         waiter.IsMain ? OfBlockingCall(machine) : BlockedCallers(machine, inbox.FindTask(waiter.Call));
 
-    /// <summary>Returns the event for a caller's message that more programs wait for one of its calls.</summary>
-    /// <param name="isBlockedOut">Whether the call cannot start before the running code has finished.</param>
-    public ProgramEvent EventFor(Call call, string[] chain, bool isBlockedOut)
-    {
-        string key = call.Key.ToString();
-        long now = log.Clock.Now.ToUnixTimeMilliseconds();
-        if (isBlockedOut && FindDeadlock(chain, context.Id.Name) is { } deadlock)
-        {
-            var withdrawal = new Withdrawal
-            {
-                Key = key,
-                At = now,
-                Deadlock = deadlock,
-            };
-            return new ProgramEvent { CallWithdrawn = withdrawal };
-        }
-        var extension = new ChainExtension
-        {
-            Key = key,
-            Chain = { chain },
-            At = now,
-        };
-        return new ProgramEvent { ChainExtended = extension };
-    }
-
     public void Extend(ChainExtension extension)
     {
         DropCompleted();
         _extensions ??= [];
         _extensions[CallKey.Parse(extension.Key)] = extension;
+        Examine(extension.Chain);
+    }
+
+    /// <summary>Notes the chain of a call that this program has accepted.</summary>
+    public void Examine(IList<string> chain)
+    {
+        if (!chain.Contains(context.Id.Name))
+            return;
+        _mustProbe = true;
+        _probeInterval = MinProbeInterval;
+    }
+
+    /// <summary>Returns the probes that are due, if a queued call is suspect.</summary>
+    public IReadOnlyList<LateWait> TakeProbes(RuntimeMachine machine, HostCallBroker host)
+    {
+        bool isDue = _mustProbe || NextProbe <= log.Clock.Monotonic || (NextProbe is not null && !machine.IsRunning);
+        if (!isDue)
+            return [];
+        NextProbe = null;
+        _mustProbe = inbox.Queued.Skip(machine.IsInPlainCall ? 1 : 0).Any(IsSuspect);
+        // Probes must not pile up behind a callee that is unavailable.
+        if (!_mustProbe || host.Schedule.Outgoing.Any(message => message.Call.Probe != 0))
+            return [];
+        long[] blocking = FindWaits(machine, host, inbox.RunningCall(machine), context.Id.Name);
+        if (blocking.Length == 0)
+            return [];
+        _mustProbe = false;
+        NextProbe = log.Clock.After(_probeInterval);
+        _probeInterval = _probeInterval < MaxProbeInterval / 2 ? 2 * _probeInterval : MaxProbeInterval;
+        return [.. blocking.Select(message => Probe(message, blocking: message, path: []))];
+    }
+
+    /// <summary>Returns a probe that follows one of this program's calls.</summary>
+    /// <param name="blocking">The number of the call on which the first program of the path is blocked.</param>
+    /// <param name="path">The programs that the probe has passed before this one.</param>
+    public LateWait Probe(long message, long blocking, string[] path) =>
+        new()
+        {
+            Message = message,
+            Probe = blocking,
+            Chain = { path, context.Id.Name },
+        };
+
+    /// <summary>Returns the numbers of the calls to other programs that a call waits for at this moment.</summary>
+    /// <param name="call">Null for top-level code or a background task that is blocked.</param>
+    /// <param name="origin">The blocked program. A call without it in its chain has caused no suspicion.</param>
+    public long[] FindWaits(RuntimeMachine machine, HostCallBroker host, Call? call, string origin)
+    {
+        bool isRunning = ReferenceEquals(inbox.RunningCall(machine), call);
+        List<long> found = isRunning && host.Request is HostCallRequest.Call ? [host.Pending!.Message] : [];
+        bool awaitsMain = isRunning && host.Pending is { AwaitsOperation: true };
+        int visits = MaxVisits + VisitsPerCall * host.Operations.PythonCalls.Count;
+        foreach (Operation awaited in host.Operations.PythonCalls.Where(one => one.Chain.Contains(origin)))
+        {
+            (long task, bool isMain) = machine.Calls!.Loop.FindWaiterOf(awaited.Number, ref visits);
+            if (isMain ? awaitsMain : call is not null && ReferenceEquals(inbox.FindTask(task), call))
+                found.Add(awaited.Message);
+        }
+        return [.. found.Order()];
     }
 
     /// <summary>
@@ -123,6 +180,9 @@ internal sealed class CallChains(ProgramContext context, EventLog log, Inbox inb
         if (_extensions is not null)
             saved.ChainExtensions.AddRange(_extensions.Values.OrderBy(one => one.Key, StringComparer.Ordinal));
     }
+
+    private bool IsSuspect(Call call) =>
+        call.Chain.Contains(context.Id.Name) || ExtensionOf(call)?.Chain.Contains(context.Id.Name) == true;
 
     private ChainExtension? ExtensionOf(Call call) => _extensions?.GetValueOrDefault(call.Key);
 

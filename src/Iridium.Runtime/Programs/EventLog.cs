@@ -52,6 +52,9 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
     /// <summary>Whether recovery has completed, and new events are recorded.</summary>
     public bool IsLive { get; private set; }
 
+    /// <summary>Whether no stored entry records the latest step.</summary>
+    public bool IsBeyondJournal => IsLive || Progress.Steps > _recordedSteps;
+
     /// <summary>How often a replay has yet to read its current time.</summary>
     public int ReadsLeft => _readsLeft;
 

@@ -282,7 +282,7 @@ internal sealed class HostCallBroker(
             : [];
     }
 
-    /// <summary>Tells a callee which programs are now blocked on its call.</summary>
+    /// <summary>Tells a callee which programs are now blocked on its call, or sends it a probe.</summary>
     public void AnnounceWait(RuntimeMachine? machine, LateWait wait)
     {
         if (Operations.FindByMessage(wait.Message) is { } awaited)
@@ -294,13 +294,15 @@ internal sealed class HostCallBroker(
 
         void Announce(string program, string function, RepeatedField<string> known)
         {
-            Restoration.Replace(known, wait.Chain);
+            if (wait.Probe == 0)
+                Restoration.Replace(known, wait.Chain);
             var notice = new Call
             {
                 Function = function,
                 Mode = (int)CallMode.OneWay,
                 Cancels = wait.Message,
                 Chain = { wait.Chain },
+                Probe = wait.Probe,
             };
             Transmit(Schedule.Post(program, notice));
         }
@@ -321,14 +323,17 @@ internal sealed class HostCallBroker(
 
     public bool IsWaitingForReply(long message) => _request is HostCallRequest.Call && Pending!.Message == message;
 
-    /// <summary>Returns whether the program waits for the result of a call, and does not know who has it.</summary>
-    public bool LacksCallee(long message) =>
-        IsWaitingForReply(message) ? Pending!.Callee == 0 : Operations.FindByMessage(message) is { Callee: 0 };
+    /// <summary>Returns whether the program waits for the result of a call, and does not know this about it.</summary>
+    public bool IsNews(Acceptance accepted) =>
+        IsWaitingForReply(accepted.Message)
+            ? Pending!.Callee == 0
+            : Operations.FindByMessage(accepted.Message) is { } awaited
+                && (awaited.Callee == 0 || (accepted.WakesCaller && !awaited.WakesCaller));
 
     public void NoteCallee(Acceptance accepted)
     {
         if (Operations.FindByMessage(accepted.Message) is { } awaited)
-            awaited.Callee = accepted.Callee;
+            (awaited.Callee, awaited.WakesCaller) = (accepted.Callee, accepted.WakesCaller);
         else if (Pending?.Message == accepted.Message)
             Pending.Callee = accepted.Callee;
     }
@@ -571,16 +576,16 @@ internal sealed class HostCallBroker(
         switch (request)
         {
             case LoopRequest.StartCall call:
-                string[] chain = Chains.OfAwaitedCall(machine, machine.Calls!.Loop.FindWaiter());
+                (long Call, bool IsMain) waiter = machine.Calls!.Loop.FindWaiter();
                 return Validate(call.Program, call.Function)
-                    ?? FindDeadlock(chain, call.Program)
+                    ?? (waiter.IsMain ? FindSelfCall(call.Program) : null)
                     ?? Operations.Start(
                         machine,
                         request,
                         limits,
                         TraceParentOf(machine),
                         Acknowledged,
-                        chain,
+                        Chains.OfAwaitedCall(machine, waiter),
                         CallKeyOf(machine)
                     );
             case LoopRequest.StartFunction:
@@ -744,8 +749,7 @@ internal sealed class HostCallBroker(
 
     private HostResultData? Call(RuntimeMachine machine, HostCallRequest.Call call, RecordedLimits limits)
     {
-        string[] chain = Chains.OfBlockingCall(machine);
-        if ((Validate(call.Program, call.Function) ?? FindDeadlock(chain, call.Program)) is { } invalid)
+        if ((Validate(call.Program, call.Function) ?? FindSelfCall(call.Program)) is { } invalid)
             return invalid;
         return Block(
             machine,
@@ -759,8 +763,9 @@ internal sealed class HostCallBroker(
         );
     }
 
-    private static HostResultData? FindDeadlock(string[] chain, string program) =>
-        CallChains.FindDeadlock(chain, program) is { } deadlock ? HostResultData.Error("RuntimeError", deadlock) : null;
+    /// <summary>The one deadlock that a program which is about to block can tell without asking another.</summary>
+    private HostResultData? FindSelfCall(string callee) =>
+        IsService && callee == _id.Name ? HostResultData.Error("RuntimeError", CallChains.Describe([callee])) : null;
 
     private HostResultData? Block(RuntimeMachine machine, HostCallRequest request, PendingHostCall pending)
     {
@@ -904,6 +909,7 @@ internal sealed class HostCallBroker(
             Cause = Causes.FromBytes(message.Call.Cause),
             Cancels = message.Call.Cancels,
             IsInquiry = message.Call.IsInquiry,
+            Probe = message.Call.Probe,
             Chain = message.Call.Chain.Count > 0 ? [.. message.Call.Chain] : null,
             Schedule = message.Call.Schedule,
             Overlap = (Overlap)message.Call.Overlap,

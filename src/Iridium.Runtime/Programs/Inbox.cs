@@ -12,6 +12,7 @@ internal sealed class Inbox
     private const int MaxBytes = 16 << 20;
 
     private readonly OutputGate _gate;
+    private readonly EventLog _log;
     private readonly Queue<Call> _queue = [];
     private readonly Dictionary<long, Call> _queuedByTimer = [];
     private readonly Dictionary<CallKey, PendingCall> _pending = [];
@@ -20,12 +21,14 @@ internal sealed class Inbox
     private readonly Dictionary<long, Call> _tasks = [];
     private readonly List<CallKey> _cancellations = [];
     private List<(CallKey Key, CallResult Result)> _untaken = [];
+    private List<CallWatch>? _watches;
     private long _tasksStarted;
     private int _tasksWithChain;
 
-    public Inbox(OutputGate gate, ProgramSnapshot snapshot)
+    public Inbox(OutputGate gate, EventLog log, ProgramSnapshot snapshot)
     {
         _gate = gate;
+        _log = log;
         Deduplication = new DeduplicationTable(snapshot.Senders, () =>
             _pending.Values.Select(pending => pending.Call.Sender)
         );
@@ -45,6 +48,11 @@ internal sealed class Inbox
         _tasksStarted = loop.TasksStarted;
     }
 
+    /// <summary>Creates an empty one without a journal.</summary>
+    public Inbox(OutputGate gate)
+        : this(gate, new EventLog(gate, new ProgramSnapshot { Identity = new Identity() }, 0), new ProgramSnapshot())
+    { }
+
     private sealed class PendingCall(Call call)
     {
         public Call Call { get; set; } = call;
@@ -55,6 +63,12 @@ internal sealed class Inbox
         public Requester[] Waiters { get; set; } = [];
 
         public bool IsCompleted { get; set; }
+
+        /// <summary>Whether an earlier activation has accepted it, and so may have written its watch.</summary>
+        public bool IsInherited { get; init; }
+
+        /// <summary>Whether this activation has written its watch.</summary>
+        public bool IsWatched { get; set; }
     }
 
     public DeduplicationTable Deduplication { get; }
@@ -270,6 +284,27 @@ internal sealed class Inbox
     }
 
     /// <summary>
+    /// Has the store watch a pending call for the program that awaits it. That program has asked a second time, which
+    /// it does before it sleeps for long. Most calls end sooner, and cost no watch.
+    /// </summary>
+    public void Watch(CallKey key)
+    {
+        PendingCall pending = _pending[key];
+        if (pending.IsWatched || pending.Call.Caller.Length == 0)
+            return;
+        pending.IsWatched = true;
+        WriteWatch(pending.Call, isDue: false);
+    }
+
+    /// <summary>Returns the watches for the next commit.</summary>
+    public IReadOnlyList<CallWatch> TakeWatches()
+    {
+        IReadOnlyList<CallWatch> watches = _watches ?? [];
+        _watches = null;
+        return watches;
+    }
+
+    /// <summary>
     /// Confirms the calls that have not completed in the turn in which they arrived. For the others, the result is
     /// confirmation enough.
     /// </summary>
@@ -278,7 +313,7 @@ internal sealed class Inbox
         foreach ((Requester requester, PendingCall call) in _unconfirmed)
         {
             if (!call.IsCompleted)
-                _gate.Emit(new ProgramEffect.Respond(requester, new Accepted()));
+                _gate.Emit(new ProgramEffect.Respond(requester, new Accepted { WakesCaller = call.IsWatched }));
         }
         _unconfirmed.Clear();
     }
@@ -301,6 +336,9 @@ internal sealed class Inbox
         _pending.Remove(call.Key);
         pending.IsCompleted = true;
         ClearCancellation(call);
+        // A replay can run on beyond its journal. No commit has made the watch of a call due that ends there.
+        if (call.Caller.Length > 0 && (pending.IsWatched || pending.IsInherited) && _log.IsBeyondJournal)
+            WriteWatch(call, isDue: true);
         result.Number = call.Number;
         result.At = Math.Max(Math.Max(call.At, call.Due / TimeSpan.MicrosecondsPerMillisecond), now);
         if (call.IdempotencyKey.Length > 0)
@@ -361,6 +399,12 @@ internal sealed class Inbox
         loop.TasksStarted = _tasksStarted;
     }
 
+    private void WriteWatch(Call call, bool isDue)
+    {
+        (_watches ??= []).Add(new CallWatch(call.Caller, call.Sender, call.Number, isDue));
+        _gate.RequireCommit();
+    }
+
     private void AddTask(long number, Call call)
     {
         _tasks.Add(number, call);
@@ -381,7 +425,7 @@ internal sealed class Inbox
     {
         // During a replay, a key can recur after its result had expired.
         if (call.Sender != 0 && (call.IsRetained || call.CallMode != CallMode.OneWay))
-            _pending[call.Key] = new PendingCall(call);
+            _pending[call.Key] = new PendingCall(call) { IsInherited = !_log.IsLive };
     }
 
     private void Account(Call call, int sign)

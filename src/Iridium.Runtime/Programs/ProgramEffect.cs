@@ -67,11 +67,6 @@ internal abstract record ProgramEffect
     /// <summary>The program no longer waits for the result of a <see cref="CallHost"/>.</summary>
     public sealed record CancelHostCall(long Number) : ProgramEffect;
 
-    /// <summary>
-    /// Activates a program that awaits a result. It asks again by itself if this is lost, but much later.
-    /// </summary>
-    public sealed record WakeCaller(string Program) : ProgramEffect;
-
     public sealed record Started(int Run) : ProgramEffect;
 
     /// <param name="IsFinal">Whether the program has ended.</param>
@@ -102,7 +97,15 @@ internal sealed record RuntimeCommit(
 
     /// <summary>Those of the <see cref="SettledHostCalls"/> whose outcomes are in the journal.</summary>
     public IReadOnlyList<long> AnsweredHostCalls { get; init; } = [];
+
+    /// <summary>The watches of awaited calls that the commit writes, in order.</summary>
+    public IReadOnlyList<CallWatch> CallWatches { get; init; } = [];
 }
+
+/// <summary>Wakes a program, which may be passivated, when a call that it awaits has ended.</summary>
+/// <param name="Sender">The caller's id, which with <paramref name="Number"/> identifies the call.</param>
+/// <param name="IsDue">Whether the call has ended.</param>
+internal sealed record CallWatch(string Caller, long Sender, long Number, bool IsDue);
 
 /// <summary>A replay did not do what the journal records. The program must not continue on this engine.</summary>
 internal sealed class ReplayDivergenceException(string message) : Exception(message);

@@ -55,7 +55,7 @@ internal sealed class ProgramRuntime
         _context = context;
         _gate = new OutputGate(context.IsDurable);
         _log = new EventLog(_gate, snapshot, sequenceNr);
-        _inbox = new Inbox(_gate, snapshot);
+        _inbox = new Inbox(_gate, _log, snapshot);
         _input = new ScriptInput(snapshot, template.IsInputClosed || template.ProgramKind == ProgramKind.Service);
         _output = new ProgramOutput(_gate, context.IsDurable, snapshot.OutputEnd, storedOutputEnd);
         _host = new HostCallBroker(context, _log, _gate, _inbox, snapshot);
@@ -123,6 +123,9 @@ internal sealed class ProgramRuntime
         _host.Operations.PythonCalls is { Count: > 0 } calls
             ? _log.Clock.ToWall(calls.Max(call => call.StartedAt))
             : null;
+
+    /// <summary>Whether a task awaits a call to another program whose end would not wake this one.</summary>
+    public bool AwaitsUnwatchedCall => _host.Operations.PythonCalls.Any(call => !call.WakesCaller);
 
     /// <summary>
     /// The calls and lines that are accepted and not completed, and the sends that are not delivered.
@@ -243,7 +246,11 @@ internal sealed class ProgramRuntime
 
     private bool IsHeld(ScheduledCall timer) => HoldsSchedules && timer.Recurrence is not null;
 
-    private long NextDeadline => Math.Min(_host.NextTimer?.Due ?? long.MaxValue, NextDeadlineWithoutTimers);
+    private long NextDeadline =>
+        Math.Min(
+            Math.Min(_host.NextTimer?.Due ?? long.MaxValue, _host.Chains.NextProbe ?? long.MaxValue),
+            NextDeadlineWithoutTimers
+        );
 
     private long NextDeadlineWithoutTimers =>
         Math.Min(
@@ -391,6 +398,7 @@ internal sealed class ProgramRuntime
             _inbox.Await(call.Key, requester);
         if (_inbox.HasCancellations || _executor.EndingDeadline is not null)
             Tick(now);
+        SendProbes();
     }
 
     /// <summary>Performs the action of a batch on a program that has not ended.</summary>
@@ -454,6 +462,7 @@ internal sealed class ProgramRuntime
         Poll();
         if (_executor.RestartDue <= _log.Clock.Monotonic)
             Record(new ProgramEvent { Restarted = true });
+        SendProbes();
     }
 
     /// <summary>Runs the program, or its replay, for about this much fuel.</summary>
@@ -509,16 +518,14 @@ internal sealed class ProgramRuntime
     /// <inheritdoc cref="HostCallBroker.Check"/>
     public void CheckHostCall(long number) => _host.Check(_executor.Current, number);
 
+    /// <summary>Returns whether a task awaits the result of a <see cref="ProgramEffect.Send"/>.</summary>
+    public bool Awaits(long message) => _host.Operations.FindByMessage(message) is not null;
+
     /// <summary>Records which instance has accepted a <see cref="ProgramEffect.Send"/> without a result yet.</summary>
-    public void NoteCallee(long number, long instance)
+    public void NoteCallee(Acceptance accepted)
     {
-        if (_host.LacksCallee(number))
-            Record(
-                new ProgramEvent
-                {
-                    CalleeNoted = new Acceptance { Message = number, Callee = instance },
-                }
-            );
+        if (_host.IsNews(accepted))
+            Record(new ProgramEvent { CalleeNoted = accepted });
     }
 
     /// <summary>Delivers the outcome of a <see cref="ProgramEffect.Send"/>.</summary>
@@ -600,6 +607,7 @@ internal sealed class ProgramRuntime
         {
             SettledHostCalls = _host.Settlements.Take(),
             AnsweredHostCalls = _host.Settlements.TakeAnswered(),
+            CallWatches = _inbox.TakeWatches(),
         };
     }
 
@@ -805,7 +813,11 @@ internal sealed class ProgramRuntime
     {
         var key = CallKey.Of(request.Sender, cancellation.Cancels, null);
         bool isNew = _requests.IsNew(request, cancellation, stored: null);
-        if (isNew && cancellation.Chain is { } chain)
+        if (isNew && cancellation is { Probe: not 0, Chain: [_, ..] path })
+        {
+            FollowProbe(key, cancellation.Probe, path);
+        }
+        else if (isNew && cancellation.Chain is { } chain)
         {
             ExtendChain(key, chain);
         }
@@ -821,22 +833,63 @@ internal sealed class ProgramRuntime
 
     private void ExtendChain(CallKey key, string[] chain)
     {
-        if (_inbox.FindPending(key) is not { } call)
+        if (!IsPending(key))
             return;
-        RuntimeMachine current = _executor.Current!;
-        // The chain is out of date if this program has stopped waiting for other programs.
-        bool waitsForProgram = _host.Request is HostCallRequest.Call || _host.Pending is { AwaitsOperation: true };
-        bool isBlockedOut = current.IsRunning && waitsForProgram && !_executor.Service.HasStarted(call, current);
-        Record(_host.Chains.EventFor(call, chain, isBlockedOut));
+        var extension = new ChainExtension
+        {
+            Key = key.ToString(),
+            Chain = { chain },
+            At = Now.ToUnixTimeMilliseconds(),
+        };
+        Record(new ProgramEvent { ChainExtended = extension });
         AnnounceLateWaits();
     }
 
-    /// <remarks>The copy that a retry steers leaves this to the activation that continues it.</remarks>
+    /// <summary>Passes a probe on, or fails the queued call by which it has returned.</summary>
+    private void FollowProbe(CallKey key, long blocking, string[] path)
+    {
+        if (_inbox.FindPending(key) is not { } call)
+            return;
+        RuntimeMachine current = _executor.Current!;
+        CallChains chains = _host.Chains;
+        if (_executor.Service.HasStarted(call, current))
+        {
+            long[] waits = chains.FindWaits(current, _host, call, path[0]);
+            Announce([.. waits.Select(message => chains.Probe(message, blocking, path))]);
+        }
+        else if (
+            path[0] == _context.Id.Name
+            && chains.FindWaits(current, _host, RunningCall, path[0]).Contains(blocking)
+        )
+        {
+            var withdrawal = new Withdrawal
+            {
+                Key = key.ToString(),
+                At = Now.ToUnixTimeMilliseconds(),
+                Deadlock = CallChains.Describe(path),
+            };
+            Record(new ProgramEvent { CallWithdrawn = withdrawal });
+        }
+    }
+
     private void AnnounceLateWaits()
     {
-        if (!_log.IsLive || _log.Tracker is not null || _executor.Current is not { } current)
-            return;
-        IReadOnlyList<LateWait> waits = _host.FindLateWaits(current);
+        if (Announcer is { } current)
+            Announce(_host.FindLateWaits(current));
+        SendProbes();
+    }
+
+    private void SendProbes()
+    {
+        if (Announcer is { } current)
+            Announce(_host.Chains.TakeProbes(current, _host));
+    }
+
+    /// <summary>The machine, unless it is a replay or the copy that a retry steers.</summary>
+    private RuntimeMachine? Announcer => _log.IsLive && _log.Tracker is null ? _executor.Current : null;
+
+    private void Announce(IReadOnlyList<LateWait> waits)
+    {
         // The number of a message depends on the time.
         if (waits.Count > 0)
             _log.RecordTime();
@@ -930,6 +983,7 @@ internal sealed class ProgramRuntime
         {
             case { CallAccepted: { } call }:
                 _inbox.Accept(call);
+                _host.Chains.Examine(call.Chain);
                 if (call.Due > 0)
                     _host.Schedule.AddDelayed(call);
                 else

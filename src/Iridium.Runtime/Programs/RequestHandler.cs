@@ -106,7 +106,9 @@ internal sealed class RequestHandler(
         // If the call that ends the program is undone, the program continues.
         if (ending.HasBegun)
             return Respond(new Busy("it is ending"));
-        if (inbox.IsFull(invoke.Mode, context.Options.MaxQueuedCalls))
+        // A call that may close a deadlock must be queued to be found, and a blocked program's queue never shrinks.
+        bool isSuspect = invoke.Chain?.Contains(context.Id.Name) == true;
+        if (inbox.IsFull(isSuspect ? CallMode.OneWay : invoke.Mode, context.Options.MaxQueuedCalls))
             return Respond(new Busy($"{inbox.Count:N0} calls are queued"));
         // Room for a delayed call may be days away, so Busy would hold up everything behind it.
         if (invoke.DelayMilliseconds > 0 && schedule.Bytes >= Schedule.MaxBytes)
@@ -188,6 +190,8 @@ internal sealed class RequestHandler(
             return Respond((inbox.FindResult(key) ?? stored)?.ToResponse() ?? NotFound());
         if (!get.Waits)
             return Respond(new Accepted());
+        if (requester.Request.Sender == key.Sender)
+            inbox.Watch(key);
         inbox.Await(key, requester);
         return default;
     }

@@ -116,7 +116,7 @@ internal static class Restoration
             );
         Replace(loop.Operations, loop.Operations.Where(operation => operation.Cancellation == 0));
         foreach (Operation call in loop.Operations.Where(operation => operation.Message > 0))
-            (call.Message, call.Callee) = (++past.Messages, 0);
+            (call.Message, call.Callee, call.WakesCaller) = (++past.Messages, 0, false);
     }
 
     public static void Replace<T>(RepeatedField<T> field, IEnumerable<T> items)

@@ -10,9 +10,6 @@ namespace Iridium.Runtime.Programs;
 /// </summary>
 internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
 {
-    /// <summary>A caller that was passivated sooner than this asks again by itself at once.</summary>
-    private const int WakeAfterMilliseconds = 1000;
-
     private readonly ProgramContext _context;
     private readonly EventLog _log;
     private readonly OutputGate _gate;
@@ -22,7 +19,6 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
     private readonly FailureLog _failures;
     private readonly Func<RuntimeMachine> _current;
     private readonly LoopDriver<CallResult> _driver;
-    private HashSet<string>? _callersToWake;
     private Call? _inheritedFirst;
     private long? _cautionBarrier;
     private long _inheritedCalls;
@@ -100,16 +96,11 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
     /// <summary>Prepares for top-level code that runs again.</summary>
     public void Reset() => InitializationFailure = null;
 
-    /// <summary>
-    /// Notes the work that a new activation inherits, and wakes the callers that the previous one may not have woken.
-    /// </summary>
+    /// <summary>Notes the work that a new activation inherits.</summary>
     public void Resume()
     {
         _inheritedCalls = Calls + _inbox.TaskCount + _inbox.Count;
         _inheritedFirst = _inbox.First;
-        foreach (string caller in _callersToWake ?? [])
-            _gate.Emit(new ProgramEffect.WakeCaller(caller));
-        _callersToWake = null;
     }
 
     public void Save(ProgramSnapshot snapshot)
@@ -211,19 +202,6 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
         }
         if (current.Step != LoopStep.None)
             current.RenewFuel();
-    }
-
-    /// <param name="at">Unix milliseconds.</param>
-    public void Complete(Call call, CallResult result, long at)
-    {
-        _inbox.Complete(call, result, at);
-        if (call.Caller.Length == 0)
-            return;
-        // The activation that completed the call first may have failed before it woke the caller.
-        if (!_log.IsLive)
-            (_callersToWake ??= []).Add(call.Caller);
-        else if (at - call.At > WakeAfterMilliseconds)
-            _gate.Emit(new ProgramEffect.WakeCaller(call.Caller));
     }
 
     /// <summary>Begins the next call, or the next step of the event loop.</summary>
@@ -479,6 +457,6 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
             return;
         }
         Calls++;
-        Complete(call, result, _log.Clock.Now.ToUnixTimeMilliseconds());
+        _inbox.Complete(call, result, _log.Clock.Now.ToUnixTimeMilliseconds());
     }
 }

@@ -395,11 +395,11 @@ internal sealed class RuntimeExecutor : IExecutionState
             _inbox.Complete(_host.Schedule.RemoveTimer(timer.Number)!.Call, EndedResult(), exit.At);
         _inbox.DropParked(_ => true);
         foreach (Call task in _inbox.RemoveTasks())
-            Service.Complete(task, EndedResult(started: task), exit.At);
+            _inbox.Complete(task, EndedResult(started: task), exit.At);
         if (Current is { IsInPlainCall: true } && _inbox.First is { } running)
-            Service.Complete(_inbox.Dequeue(), EndedResult(started: running), exit.At);
+            _inbox.Complete(_inbox.Dequeue(), EndedResult(started: running), exit.At);
         while (_inbox.Count > 0)
-            Service.Complete(_inbox.Dequeue(), EndedResult(), exit.At);
+            _inbox.Complete(_inbox.Dequeue(), EndedResult(), exit.At);
         if (_log.IsLive)
             EmitExit();
     }

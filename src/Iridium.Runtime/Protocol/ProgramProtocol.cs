@@ -135,6 +135,12 @@ internal sealed record Invoke(string Function, byte[] Arguments, CallMode Mode) 
     /// </summary>
     public string[]? Chain { get; init; }
 
+    /// <summary>
+    /// If not 0, the message looks for a deadlock behind the call in <see cref="Cancels"/>. Its <see cref="Chain"/> is
+    /// the path that it has taken, and the first program of that is blocked on its call of this number.
+    /// </summary>
+    public long Probe { get; init; }
+
     /// <summary>A program that may be passivated while it awaits the result, and must then be woken for it.</summary>
     public string? Caller { get; init; }
 
@@ -185,6 +191,9 @@ internal sealed record Creation(string? Template, string? Node, string? SourceHa
     /// <c>deployment/module</c>.
     /// </summary>
     public string? Lineage { get; init; }
+
+    /// <summary>Identifies a call of <c>start()</c> in all its repetitions; otherwise 0.</summary>
+    public long StartId { get; init; }
 }
 
 /// <param name="Line">Null closes the input.</param>
@@ -239,13 +248,24 @@ internal sealed record Wake : IRequest;
 internal sealed record CheckHostCall(long Number) : IRequest;
 
 /// <summary>
+/// Tells a program that a call which it has made has ended. Its activation asks for the result by itself. The reply is
+/// <see cref="Busy"/> until the program has committed that, because it could still be passivated without it.
+/// </summary>
+/// <param name="Message">The number of the call.</param>
+internal sealed record CheckCall(long Message) : IRequest;
+
+/// <summary>
 /// Upgrades a program now if it can be, even to a version that it has rejected. The reply is its
 /// <c>Descriptions</c> afterward.
 /// </summary>
 internal sealed record Upgrade : IRequest;
 
 /// <summary>The request is committed. It is final unless the sender waits for a result.</summary>
-internal sealed record Accepted : IResponse;
+internal sealed record Accepted : IResponse
+{
+    /// <summary>Whether the store has a watch that wakes the <see cref="Invoke.Caller"/> when the call ends.</summary>
+    public bool WakesCaller { get; init; }
+}
 
 internal sealed record Done : IResponse;
 

@@ -27,12 +27,7 @@ internal sealed class TestEnvironment : VirtualEnvironment
         _cluster = cluster;
         _began = cluster.Now;
         _schedule = new Schedule(new ProgramSnapshot(), _clock);
-        _timers = new ProgramTimers(
-            Id,
-            _clock,
-            _schedule,
-            new Inbox(new OutputGate(isDurable: false), new ProgramSnapshot())
-        );
+        _timers = new ProgramTimers(Id, _clock, _schedule, new Inbox(new OutputGate(isDurable: false)));
     }
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;

@@ -150,7 +150,14 @@ internal sealed class HostedProgram
                 _runtime.CompleteMessage(message.Number, message.Response, now);
                 break;
             case StepInput.MessageAccepted accepted:
-                _runtime.NoteCallee(accepted.Number, accepted.Instance);
+                _runtime.NoteCallee(
+                    new Acceptance
+                    {
+                        Message = accepted.Number,
+                        Callee = accepted.Instance,
+                        WakesCaller = accepted.WakesCaller,
+                    }
+                );
                 break;
             case StepInput.FindSilentCallers find:
                 _observer.Note(new StepNotice.CallersFound(_runtime.Callers.FindSilent(find.Since)));
@@ -230,6 +237,8 @@ internal sealed class HostedProgram
             case CheckHostCall check:
                 _runtime.CheckHostCall(check.Number);
                 return new Done();
+            case CheckCall check:
+                return _runtime.Awaits(check.Message) ? new Busy("it is asking for the result") : new Done();
             case Upgrade:
                 return UpgradeNow(now);
             case Inspect inspect when _runtime.Execution.Current is not null:
@@ -351,7 +360,6 @@ internal sealed class HostedProgram
             },
             ProgramEffect.Abandon abandon => new StepEffect.Abandon(abandon.Number, abandon.IsWithdrawn),
             ProgramEffect.CancelHostCall cancel => new StepEffect.CancelHostCall(cancel.Number),
-            ProgramEffect.WakeCaller wake => new StepEffect.WakeCaller(wake.Program),
             ProgramEffect.Started started => new StepEffect.Started(started.Run),
             ProgramEffect.Exited exited => new StepEffect.Exited(exited.Exit, exited.IsFinal),
             _ => throw new UnreachableException(),
@@ -428,6 +436,7 @@ internal sealed class HostedProgram
             InputRequest = execution.InputRequest,
             NextWakeUp = _runtime.IsLive ? _runtime.NextWakeUp : null,
             AwaitsProgramSince = _runtime.AwaitsProgramSince,
+            AwaitsUnwatchedCall = _runtime.AwaitsUnwatchedCall,
             LiveBytes = _liveBytes,
             OutputEnd = _runtime.OutputEnd,
             HasUnstoredOutput = _runtime.UnstoredOutput > 0,

@@ -109,7 +109,7 @@ internal abstract record StepInput
     public sealed record MessageCompleted(long Number, IResponse Response) : StepInput;
 
     /// <summary>A call to another program has been accepted by this instance, and has no result yet.</summary>
-    public sealed record MessageAccepted(long Number, long Instance) : StepInput;
+    public sealed record MessageAccepted(long Number, long Instance, bool WakesCaller) : StepInput;
 
     /// <summary>Asks for a <see cref="StepNotice.CallersFound"/>.</summary>
     /// <param name="Since">Unix milliseconds.</param>
@@ -207,6 +207,9 @@ internal sealed record ProgramState
     /// <inheritdoc cref="ProgramRuntime.AwaitsProgramSince"/>
     public DateTimeOffset? AwaitsProgramSince { get; init; }
 
+    /// <inheritdoc cref="ProgramRuntime.AwaitsUnwatchedCall"/>
+    public bool AwaitsUnwatchedCall { get; init; }
+
     /// <summary>An estimate of the memory that it holds.</summary>
     public long LiveBytes { get; init; }
 
@@ -272,9 +275,6 @@ internal abstract record StepEffect
 
     /// <inheritdoc cref="ProgramEffect.CancelHostCall"/>
     public sealed record CancelHostCall(long Number) : StepEffect;
-
-    /// <inheritdoc cref="ProgramEffect.WakeCaller"/>
-    public sealed record WakeCaller(string Program) : StepEffect;
 
     public sealed record Started(int Run) : StepEffect;
 

@@ -112,12 +112,14 @@ public sealed class OutboxSpec : TestKit
     }
 
     [Theory]
-    [InlineData(null, false, true)]
-    [InlineData(null, true, false)]
-    [InlineData("key", false, false)]
+    [InlineData(null, false, 5000, true)]
+    [InlineData(null, true, 0, false)]
+    [InlineData("key", false, 0, true)]
+    [InlineData("key", false, 5000, false)]
     public async Task An_outdated_call_goes_to_the_successor_only_if_it_cannot_have_run(
         string? key,
         bool isRepeated,
+        int milliseconds,
         bool isPassedOn
     )
     {
@@ -130,6 +132,7 @@ public sealed class OutboxSpec : TestKit
             Addressee = new Addressee(LatestDeletion: 5, isRepeated),
         };
         machine.OnSubmit(call);
+        host.Milliseconds += milliseconds;
 
         machine.OnReply(host.Sent[0].ReplyWith(new Outdated(7)), TestActor);
 
@@ -199,12 +202,12 @@ public sealed class OutboxSpec : TestKit
         return sent;
     }
 
-    /// <summary>A host whose time stands still, so that no timeout adds a transmission.</summary>
+    /// <summary>A host that never ticks, so that no timeout adds a transmission.</summary>
     private sealed class OutboxRecorder(ClusterView view) : IOutboxHost
     {
         public List<Request> Sent { get; } = [];
 
-        public long Milliseconds => 0;
+        public long Milliseconds { get; set; }
 
         public ClusterView View => view;
 

@@ -1,4 +1,5 @@
 using Iridium.Actors.Persistence;
+using Iridium.Tests;
 
 namespace Iridium.Actors.Tests.Persistence;
 
@@ -96,6 +97,50 @@ public sealed class DeletionLogTests : StoreTest
         await node.Leases.RenewAsync(new(1, "a", new("a", 0)), registers: false);
 
         Assert.Equal(await LatestOfAsync("second"), node.Database.LatestDeletion.Value);
+    }
+
+    [PostgreSqlFact]
+    public async Task No_deletion_is_committed_between_the_numbering_of_a_deployments_and_its_commit()
+    {
+        await CreateAsync("cart/ada", of: await DeployAsync("cart"));
+        ProgramRecord other = await CreateAsync("other");
+        Database.Execute(
+            """
+            CREATE FUNCTION held() RETURNS trigger LANGUAGE plpgsql AS
+                'BEGIN PERFORM pg_advisory_xact_lock(56); RETURN NEW; END';
+            CREATE CONSTRAINT TRIGGER held AFTER INSERT ON iridium_job INITIALLY DEFERRED
+                FOR EACH ROW EXECUTE FUNCTION held()
+            """
+        );
+        Task ofDeployment;
+        Task ofProgram;
+        using (Database.Begin("SELECT pg_advisory_xact_lock(56)"))
+        {
+            ofDeployment = Store.DeletionJobs.DeleteDeploymentAsync(Tenant, "cart", null, Now);
+            await TestNode.Until(() => CountWaiting() > 0);
+            ofProgram = Connect().DeleteProgramAsync(other.Instance);
+            await TestNode.Until(() => ofProgram.IsCompleted || CountWaiting() > 1);
+
+            // A request could otherwise have this number, and still run in cart/ada.
+            Assert.Equal(0, Database.Count("iridium_deletion"));
+        }
+        await Task.WhenAll(ofDeployment, ofProgram);
+        Assert.True(await LatestOfAsync("other") > await LatestOfAsync("cart/ada"));
+
+        long CountWaiting() => Database.Count("pg_locks WHERE locktype = 'advisory' AND NOT granted");
+    }
+
+    [Fact]
+    public async Task A_number_from_an_archive_is_never_ahead_of_the_next_deletion()
+    {
+        var forged = new Deletion(DeletionLog.SubjectOf("cart"), long.MaxValue, IsReplacement: false);
+        await Store.Database.WriteAsync("import", transaction =>
+        {
+            DeletionLog.Import(transaction, Tenant, forged);
+            return ValueTask.FromResult(true);
+        });
+
+        Assert.Equal(1, Database.Count($"iridium_deletion WHERE number < {TimeSpan.TicksPerDay * 100_000}"));
     }
 
     private async Task<long> LatestOfAsync(string name) =>

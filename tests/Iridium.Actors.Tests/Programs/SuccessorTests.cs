@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Tests.Archives;
 using Iridium.Palladium;
@@ -81,8 +82,7 @@ public sealed class SuccessorTests : IAsyncLifetime
     [InlineData(Removal.Retention)]
     public async Task A_passivated_parent_learns_that_its_child_is_gone(Removal removal)
     {
-        CallId run = await RunAsync();
-        await PassivateAsync();
+        CallId run = await RunAndSleepAsync();
         await RemoveChildAsync(removal);
 
         await AssertEndedAsync(Client, run, hasSuccessor: removal == Removal.DeletionAndSuccessor);
@@ -132,8 +132,7 @@ public sealed class SuccessorTests : IAsyncLifetime
     [Fact]
     public async Task A_parent_that_is_imported_with_its_child_gets_the_result()
     {
-        CallId run = await RunAsync();
-        await PassivateAsync();
+        CallId run = await RunAndSleepAsync();
         IIridiumClient moved = _node.Client.ForTenant("globex");
         ImportSummary import = await moved.ImportAsync(await Client.ExportAsync());
         await moved.ResumeAsync(new ResumeOptions { Import = import.Id });
@@ -143,11 +142,38 @@ public sealed class SuccessorTests : IAsyncLifetime
         Assert.Null(await moved.GetResultAsync<string?>(run));
     }
 
+    [Theory]
+    [InlineData("quarantine")]
+    [InlineData("termination")]
+    [InlineData("import")]
+    public async Task A_parent_is_woken_although_its_child_never_runs_again(string way)
+    {
+        await RunAndSleepAsync();
+        IIridiumClient client = Client;
+        ProgramRecord child = (await _other.FindProgramAsync(ProgramId.Parse(Tenant, "child")))!;
+        if (way == "import")
+        {
+            client = _node.Client.ForTenant("globex");
+            await client.ImportAsync(await Client.ExportAsync());
+            await client.GetProgram("parent").ResumeAsync();
+            await client.GetProgram("child").DeleteAsync();
+        }
+        else
+        {
+            DateTimeOffset now = _time.GetUtcNow();
+            CatalogState state =
+                way == "quarantine" ? Quarantine.Fault(child.State, "", now) : Quarantine.Terminate(child.State, now);
+            await _other.OverwriteAsync(child, state);
+        }
+
+        // A description activates nothing.
+        await TestNode.Until(client.GetProgram("parent"), parent => parent is { Node: not null, Tasks: [] });
+    }
+
     [Fact]
     public async Task A_cancellation_does_not_bring_the_child_back()
     {
-        CallId run = await RunAsync();
-        await PassivateAsync();
+        CallId run = await RunAndSleepAsync();
         await RemoveChildAsync(Removal.Deletion);
 
         await Client.CancelAsync(run);
@@ -234,6 +260,70 @@ public sealed class SuccessorTests : IAsyncLifetime
         Assert.Equal("pong", await Client.GetProgram(called).Call<string>("ping"));
     }
 
+    [Fact]
+    public async Task So_does_one_with_an_idempotency_key()
+    {
+        await Client.GetProgram("child").Call("ping");
+        await PassivateAsync();
+        await DeleteUnannouncedAsync("child");
+        var keyed = new CallOptions { IdempotencyKey = "key" };
+
+        Assert.Equal("pong", await Client.GetProgram("child").CallAsync<string>("ping", [], keyed));
+    }
+
+    [Theory]
+    [InlineData(Removal.Deletion)]
+    [InlineData(Removal.DeletionAndSuccessor)]
+    [InlineData(Removal.Redeployment)]
+    public async Task An_imported_parent_that_had_not_journaled_its_callee_does_not_call_again(Removal removal)
+    {
+        _faults.Before = operation => HasCallee(operation) ? FaultyStore.Refuse(operation) : Task.CompletedTask;
+        CallId run = await RunAsync();
+        await Client.ExportAsync(new ExportOptions { Program = "parent", Move = true });
+        _faults.Before = FaultyStore.Pass;
+        await RemoveChildAsync(removal);
+        IIridiumClient moved = _node.Client.ForTenant("globex");
+
+        ImportSummary import = await moved.ImportAsync(await Client.ExportAsync());
+        await moved.ResumeAsync(new ResumeOptions { Import = import.Id });
+
+        await AssertEndedAsync(moved, run, hasSuccessor: removal == Removal.DeletionAndSuccessor);
+    }
+
+    [Fact]
+    public async Task A_repeated_start_does_not_restart_the_service_that_it_has_started()
+    {
+        // The parent cannot commit the result of its start(), so each of its activations repeats that.
+        _faults.Before = operation => HasHostResult(operation) ? FaultyStore.Refuse(operation) : Task.CompletedTask;
+        IProgramHandle temp = Client.GetProgram("temp");
+        Task hire = Client.GetProgram("parent").Call("hire");
+        await TestNode.Until(() => _faults.Operations.Any(HasHostResult));
+        await temp.TerminateAsync();
+        _faults.Operations.Clear();
+        await TestNode.Until(() => _faults.Operations.Count(HasHostResult) > 1);
+        _faults.Before = FaultyStore.Pass;
+        await hire;
+
+        Assert.Equal(ProgramStatus.Terminated, (await temp.DescribeAsync()).Status);
+        await Client.GetProgram("parent").Call("hire");
+        Assert.False((await temp.DescribeAsync()).HasEnded);
+    }
+
+    [Fact]
+    public async Task An_activation_that_nobody_tells_of_its_deletion_stops_answering()
+    {
+        // A node looks only at the oldest activation of a deployment by itself.
+        await Client.GetProgram("bank", "oldest").StartAsync();
+        IProgramHandle bank = Client.GetProgram("bank");
+        await bank.StartAsync();
+
+        await DeleteUnannouncedAsync("bank");
+
+        await TestNode.Until(async () =>
+            await Record.ExceptionAsync(() => bank.QueryAsync<int>("charges")) is ProgramNotFoundException
+        );
+    }
+
     private async Task StartNodeAsync() =>
         _node = await TestNode.StartAsync(
             _store.Location,
@@ -252,6 +342,18 @@ public sealed class SuccessorTests : IAsyncLifetime
     }
 
     /// <summary>A parent that has waited for an hour asks again in another, which never comes.</summary>
+    private async Task<CallId> RunAndSleepAsync()
+    {
+        CallId run = await RunAsync();
+        // Its next activation has the child store a watch.
+        await PassivateAsync();
+        await TestNode.Until(() =>
+            _faults.Operations.SelectMany(EventsOf).Any(one => one.CalleeNoted?.WakesCaller == true)
+        );
+        await PassivateAsync();
+        return run;
+    }
+
     private async Task PassivateAsync()
     {
         _time.Advance(TimeSpan.FromHours(1));
@@ -298,8 +400,13 @@ public sealed class SuccessorTests : IAsyncLifetime
         };
 
     private static bool HasCallee(FaultyStore.Operation operation) =>
-        operation.Commit?.Entry is { } entry
-        && JournalEntry.Parser.ParseFrom(entry.Data.Span).Events.Any(happened => happened.CalleeNoted is not null);
+        EventsOf(operation).Any(happened => happened.CalleeNoted is not null);
+
+    private static bool HasHostResult(FaultyStore.Operation operation) =>
+        EventsOf(operation).Any(happened => happened.HostCallCompleted is not null);
+
+    private static IEnumerable<ProgramEvent> EventsOf(FaultyStore.Operation operation) =>
+        operation.Commit?.Entry is { } entry ? JournalEntry.Parser.ParseFrom(entry.Data.Span).Events : [];
 
     private static async Task AssertEndedAsync(IIridiumClient client, CallId run, bool hasSuccessor)
     {

@@ -10,7 +10,7 @@ public sealed class DeduplicationTests
 {
     private const long Day = TimeSpan.MillisecondsPerDay;
 
-    private readonly Inbox _inbox = new(new OutputGate(isDurable: true), new ProgramSnapshot());
+    private readonly Inbox _inbox = new(new OutputGate(isDurable: true));
 
     [Fact]
     public void Large_results_displace_other_results_but_no_senders()

@@ -219,10 +219,6 @@ internal sealed class LedgerWorkload(Simulation world, Clients clients) : Worklo
             id = timeout.CallId;
         }
         Task<int> result = Clients.OnAsync(node, node.Client.ForTenant(Tenant).GetResultAsync<int>(id));
-        // This wait has no timeout, and a node without the store keeps waiting for its own programs.
-        await Task.WhenAny(result, node.CutOff.Task);
-        if (!result.IsCompleted)
-            throw new NodeUnavailableException($"{node} is not ready.");
         Acknowledge(entry, await result);
     }
 

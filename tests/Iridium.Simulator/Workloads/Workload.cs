@@ -33,6 +33,8 @@ internal abstract partial class Workload(Simulation world, Clients clients)
             new RecreationWorkload(world, clients),
             new SuccessorWorkload(world, clients),
             new ChildWorkload(world, clients),
+            new WakeWorkload(world, clients),
+            new DeadlockWorkload(world, clients),
             new QuotaWorkload(world, clients),
             new JobWorkload(world, clients),
             new SilentFailureWorkload(world, clients),

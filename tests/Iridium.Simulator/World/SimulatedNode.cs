@@ -88,9 +88,6 @@ internal sealed class SimulatedNode : ILogger
     /// <summary>Whether its machine has vanished, so that nothing refuses connections in its place.</summary>
     public bool IsMachineLost { get; set; }
 
-    /// <summary>Completes when it loses the store until the other nodes have finished all work.</summary>
-    public TaskCompletionSource CutOff { get; } = new();
-
     /// <summary>
     /// Whether a firewall refuses probes of its port, while the connections that it has keep working.
     /// </summary>

@@ -93,6 +93,14 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
 
     public override void Lock(AdvisoryLock name) => Lock(LockSpace, (int)name);
 
+    public override void Share(AdvisoryLock name) =>
+        Add(
+            "SELECT pg_advisory_xact_lock_shared(CAST($1 AS INTEGER), CAST($2 AS INTEGER))",
+            _ => true,
+            LockSpace,
+            (int)name
+        );
+
     /// <remarks>Names with the same hash share a lock, which costs only time.</remarks>
     public override void Lock(AdvisoryLock kind, string name) =>
         Lock(LockSpace + (int)kind, (int)XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(name)));

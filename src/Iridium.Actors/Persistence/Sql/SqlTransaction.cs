@@ -35,6 +35,9 @@ internal abstract class SqlTransaction
     /// </summary>
     public virtual void Lock(AdvisoryLock name) { }
 
+    /// <summary>Like <see cref="Lock(AdvisoryLock)"/>, but others that share the lock do not wait.</summary>
+    public virtual void Share(AdvisoryLock name) { }
+
     /// <summary>Like <see cref="Lock(AdvisoryLock)"/>, for one of many locks of a kind.</summary>
     public virtual void Lock(AdvisoryLock kind, string name) { }
 
@@ -74,6 +77,9 @@ internal enum AdvisoryLock
 
     /// <summary>A tenant's limit of programs.</summary>
     Quota = 4,
+
+    /// <summary>The numbers of deletions.</summary>
+    Deletions = 5,
 }
 
 /// <summary>A statement and, once it has run, its result.</summary>

@@ -272,5 +272,8 @@ internal static class StoreMigrations
     private const string Version4 = """
         -- The tenant that each of the store's latest revisions has changed.
         CREATE TABLE iridium_revision (revision {key}, tenant {name} NOT NULL);
+
+        -- Identifies the start() that has created the program, or is 0.
+        ALTER TABLE iridium_program ADD COLUMN started_by BIGINT NOT NULL DEFAULT 0;
         """;
 }

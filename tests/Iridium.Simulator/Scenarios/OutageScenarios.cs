@@ -1,0 +1,32 @@
+using Iridium.Simulator.World;
+
+namespace Iridium.Simulator.Scenarios;
+
+/// <summary>What the clients of a node get while that cannot reach the store.</summary>
+internal static class OutageScenarios
+{
+    private const string Sleeper = """
+        import asyncio
+        async def nap():
+            await asyncio.sleep(10)
+            return "rested"
+        """;
+
+    public static Scenario[] All => [new("result-without-store", ResultAsync, "rested") { IsDisturbed = false }];
+
+    /// <summary>The node that takes the program over gets its lease too late for the other to read that.</summary>
+    private static async Task<string[]> ResultAsync(ScenarioRun run)
+    {
+        ScenarioProgram sleeper = await run.DeployAsync("sleeper", Sleeper);
+        await sleeper.Handle.StartAsync(ScenarioRun.HomeOfPrograms);
+        CallId nap = await sleeper.SendAsync("nap");
+        SimulatedNode home = run.World.Nodes[1];
+        Task<string> result = ScenarioProgram.OutcomeOf(home.Client.GetResultAsync<object?>(nap));
+        await run.SleepAsync(1);
+        home.StoreOutage = SimulatedStore.Outage.Silent;
+        run.World.Nodes[0].Crash("crashes");
+        string outcome = await result;
+        home.StoreOutage = SimulatedStore.Outage.None;
+        return [outcome];
+    }
+}
