@@ -9,12 +9,10 @@ internal sealed class CellRunner(IIridiumClient iridium, string name)
 {
     private static readonly CellOptions NoWait = new() { Timeout = TimeSpan.Zero };
 
-    private static readonly CellOptions NoLimit = new() { Timeout = Timeout.InfiniteTimeSpan };
-
     public INotebook Notebook { get; } = iridium.Notebooks.Get(name);
 
-    /// <param name="key">The cell's idempotency key; null if the start is never repeated.</param>
-    public async Task<CallId> StartAsync(string code, string? key, CancellationToken cancellationToken)
+    /// <param name="key">The cell's idempotency key.</param>
+    public async Task<CallId> StartAsync(string code, string key, CancellationToken cancellationToken)
     {
         CellOptions options = NoWait with { IdempotencyKey = key };
         return (await Notebook.RunAsync(code, options, cancellationToken).ConfigureAwait(false)).CallId;
@@ -23,16 +21,33 @@ internal sealed class CellRunner(IIridiumClient iridium, string name)
     public async Task<CallId?> FindLatestAsync(CancellationToken cancellationToken) =>
         await GetCellsAsync(cancellationToken).ConfigureAwait(false) is [.., var latest] ? latest.Result.CallId : null;
 
-    /// <summary>Waits until a cell has ended, or needs approvals.</summary>
+    /// <summary>Cancels a cell because its caller's token is cancelled, and so does not take that token.</summary>
+    public static async Task StopAsync(Task cancellation)
+    {
+        try
+        {
+            await cancellation.ConfigureAwait(false);
+        }
+        catch (IridiumException)
+        {
+            // The caller expects its own cancellation. If the cell continues, the next one reports that it is blocked.
+        }
+    }
+
+    /// <summary>
+    /// Waits until a cell has ended, or needs approvals. A cell that another still blocks after the timeout of a call
+    /// is cancelled, so that the model can say why nothing happens.
+    /// </summary>
     public async Task<CellResult> WaitAsync(CallId cell, CancellationToken cancellationToken)
     {
         try
         {
-            CellResult result;
-            // Someone else can decide an approval just as it is reported.
-            do result = await iridium.Notebooks.WaitAsync(cell, NoLimit, cancellationToken).ConfigureAwait(false);
-            while (result.Status == CellStatus.Running);
-            return result;
+            CellResult result = await WaitWhileRunningAsync(cell, cancellationToken).ConfigureAwait(false);
+            if (result.Status != CellStatus.Running)
+                return result;
+            await iridium.Notebooks.CancelAsync(cell, cancellationToken).ConfigureAwait(false);
+            CellResult withdrawn = await WaitAsync(cell, cancellationToken).ConfigureAwait(false);
+            return withdrawn with { BlockedBy = withdrawn.Error is null ? null : result.BlockedBy };
         }
         catch (Exception gone) when (gone is CallNotFoundException or ProgramEndedException or ProgramNotFoundException)
         {
@@ -64,6 +79,16 @@ internal sealed class CellRunner(IIridiumClient iridium, string name)
         catch (Exception decided) when (decided is PendingCallClosedException or PendingCallNotFoundException)
         {
             // The first decision stands, and the cell's result tells which it was.
+        }
+    }
+
+    private async Task<CellResult> WaitWhileRunningAsync(CallId cell, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            CellResult result = await iridium.Notebooks.WaitAsync(cell, null, cancellationToken).ConfigureAwait(false);
+            if (result is not { Status: CellStatus.Running, BlockedBy: null })
+                return result;
         }
     }
 

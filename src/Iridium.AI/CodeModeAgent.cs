@@ -41,6 +41,34 @@ internal sealed class CodeModeAgent(AIAgent inner, IIridiumClient iridium, CodeM
     private static void Save(AgentSession session, CodeModeState state) =>
         session.StateBag.SetValue(CodeModeState.Key, state, AIJsonUtilities.DefaultOptions);
 
+    /// <summary>Awaits a step of a run. If the run is cancelled, so are the calls that have no result.</summary>
+    private static async Task<T> CancellingCellsAsync<T>(
+        Task<T> step,
+        AgentSession session,
+        CodeModeState state,
+        CellRunner cells,
+        CancellationToken cancellationToken
+    )
+    {
+        try
+        {
+            return await step.ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            if (state.Calls.Where(call => call.Result is null).ToList() is not [var current, .. var later])
+                throw;
+            current.IsCancelled = true;
+            foreach (CodeCall call in later)
+                call.Result = "Nothing has run, because the user has stopped an earlier cell.";
+            state.Offered.Clear();
+            Save(session, state);
+            Task cancellation = cells.Notebook.CancelAsync(current.Key, CancellationToken.None);
+            await CellRunner.StopAsync(cancellation).ConfigureAwait(false);
+            throw;
+        }
+    }
+
     /// <summary>Applies the responses for the calls of cells, and returns the messages without them.</summary>
     private static async Task<List<ChatMessage>> DecideAsync(
         List<ChatMessage> messages,
@@ -86,6 +114,8 @@ internal sealed class CodeModeAgent(AIAgent inner, IIridiumClient iridium, CodeM
                 call.Result = CodeFunction.MissingCode;
                 continue;
             }
+            if (call.IsCancelled)
+                call.Cell = $"{await cells.Notebook.CancelAsync(call.Key, cancellationToken).ConfigureAwait(false)}";
             call.Cell ??= (await cells.StartAsync(code, call.Key, cancellationToken).ConfigureAwait(false)).ToString();
             Save(session, state);
             CellResult result = await cells.WaitAsync(CallId.Parse(call.Cell), cancellationToken).ConfigureAwait(false);
@@ -137,7 +167,9 @@ internal sealed class CodeModeAgent(AIAgent inner, IIridiumClient iridium, CodeM
         ) ?? new CodeModeState { Notebook = settings.NotebookName?.Invoke(session) ?? Guid.NewGuid().ToString("N") };
         var cells = new CellRunner(iridium, state.Notebook);
         List<ChatMessage> given = [.. messages];
-        List<ChatMessage> input = await DecideAsync(given, state, cells, cancellationToken).ConfigureAwait(false);
+        List<ChatMessage> input = await StepAsync(DecideAsync(given, state, cells, cancellationToken))
+            .ConfigureAwait(false);
+        AgentResponseUpdate[] receipts = [.. ReceiptsFor(given, state)];
         if (state.Calls.Count > 0)
         {
             state.Held.AddRange(input);
@@ -145,23 +177,27 @@ internal sealed class CodeModeAgent(AIAgent inner, IIridiumClient iridium, CodeM
         }
         // A response that arrives again, after its cell has been answered, gives the model nothing to do.
         else if (input.Count == 0 && given.Count > 0)
+        {
+            foreach (AgentResponseUpdate receipt in receipts)
+                yield return receipt;
             yield break;
+        }
 
         bool callerMustApprove = false;
         for (int round = 0; round <= settings.MaxRounds; round++)
         {
-            if (await RunCellsAsync(session, state, cells, cancellationToken).ConfigureAwait(false) is { } paused)
+            Task<CellResult?> running = RunCellsAsync(session, state, cells, cancellationToken);
+            CellResult? paused = await StepAsync(running).ConfigureAwait(false);
+            // A caller that leaves at an update cancels nothing, so there is none while a cell runs.
+            foreach (AgentResponseUpdate receipt in round == 0 ? receipts : [])
+                yield return receipt;
+            if (paused is not null)
             {
                 if (callersSession is null)
                     await RejectWithoutSessionAsync(paused, cancellationToken).ConfigureAwait(false);
                 List<AIContent> requests = [.. paused.Pending.Select(state.Offer)];
                 Save(session, state);
-                yield return new AgentResponseUpdate(ChatRole.Assistant, requests)
-                {
-                    AgentId = Id,
-                    AuthorName = Name,
-                    MessageId = Guid.NewGuid().ToString("N"),
-                };
+                yield return UpdateOf(ChatRole.Assistant, requests);
                 yield break;
             }
             // The inner agent would reject the calls of its own tools that the caller has had no chance to approve.
@@ -203,7 +239,39 @@ internal sealed class CodeModeAgent(AIAgent inner, IIridiumClient iridium, CodeM
             if (calls.Count == 0)
                 yield break;
         }
+
+        Task<T> StepAsync<T>(Task<T> step) => CancellingCellsAsync(step, session, state, cells, cancellationToken);
     }
+
+    /// <summary>Returns a call and a result for each response to a cell's request. The model gets neither.</summary>
+    /// <remarks>
+    /// A workflow fails unless the run that gets a response has both, even if the request has been withdrawn. It passes
+    /// them on to its next agent, which must not repeat them.
+    /// </remarks>
+    private IEnumerable<AgentResponseUpdate> ReceiptsFor(List<ChatMessage> given, CodeModeState state)
+    {
+        AIContent[] contents = [.. given.SelectMany(message => message.Contents)];
+        HashSet<string> answered = [.. contents.OfType<FunctionResultContent>().Select(result => result.CallId)];
+        foreach (var response in contents.Where(CodeModeState.IsApproval).OfType<ToolApprovalResponseContent>())
+        {
+            if (response.ToolCall is not FunctionCallContent shown || !answered.Add(shown.CallId))
+                continue;
+            string result = state.Bind(response) is null
+                ? "The response was ignored, because no cell waits for this call."
+                : $"The call was {(response.Approved ? "approved" : "rejected")}. The cell's result has its outcome.";
+            var call = new FunctionCallContent(shown.CallId, shown.Name, shown.Arguments) { InformationalOnly = true };
+            yield return UpdateOf(ChatRole.Assistant, [call]);
+            yield return UpdateOf(ChatRole.Tool, [new FunctionResultContent(call.CallId, result)]);
+        }
+    }
+
+    private AgentResponseUpdate UpdateOf(ChatRole role, List<AIContent> contents) =>
+        new(role, contents)
+        {
+            AgentId = Id,
+            AuthorName = Name,
+            MessageId = Guid.NewGuid().ToString("N"),
+        };
 
     private static AgentResponseUpdate With(AgentResponseUpdate update, List<AIContent> contents) =>
         new(update.Role, contents)

@@ -22,7 +22,7 @@ public static class CodeModeExtensions
     /// <summary>
     /// Gives an agent the tool <c>python</c>, with a notebook for each session. When a cell calls a tool that needs
     /// approval, the run ends with a <see cref="ToolApprovalRequestContent"/> for that call, and the run that has its
-    /// response continues the cell.
+    /// response continues the cell. Cancelling a run cancels its cell.
     /// </summary>
     /// <param name="agent">A <see cref="ChatClientAgent"/>, or an agent that delegates to one.</param>
     /// <param name="iridium">The client of the tenant that owns the notebooks.</param>
@@ -69,11 +69,28 @@ public static class CodeModeExtensions
 
         async Task<string> RunAsync(string code, CancellationToken stop)
         {
-            CallId? cell = string.IsNullOrWhiteSpace(code)
-                ? await cells.FindLatestAsync(stop).ConfigureAwait(false)
-                : await cells.StartAsync(code, key: null, stop).ConfigureAwait(false);
-            if (cell is null)
+            string key = Guid.NewGuid().ToString("N");
+            bool isNew = !string.IsNullOrWhiteSpace(code);
+            CallId? cell = isNew ? null : await cells.FindLatestAsync(stop).ConfigureAwait(false);
+            if (!isNew && cell is null)
                 return CodeFunction.MissingCode;
+            try
+            {
+                cell ??= await cells.StartAsync(code, key, stop).ConfigureAwait(false);
+                return await FinishAsync(cell, stop).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException) when (stop.IsCancellationRequested)
+            {
+                Task cancellation = cell is null
+                    ? cells.Notebook.CancelAsync(key, CancellationToken.None)
+                    : iridium.Notebooks.CancelAsync(cell, CancellationToken.None);
+                await CellRunner.StopAsync(cancellation).ConfigureAwait(false);
+                throw;
+            }
+        }
+
+        async Task<string> FinishAsync(CallId cell, CancellationToken stop)
+        {
             CellResult result = await cells.WaitAsync(cell, stop).ConfigureAwait(false);
             while (!result.HasEnded && approve is not null)
             {

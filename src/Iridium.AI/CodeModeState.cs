@@ -37,12 +37,14 @@ internal sealed class CodeModeState
     /// <summary>Returns the request for a call, and notes that it has been made.</summary>
     public ToolApprovalRequestContent Offer(PendingCall call)
     {
-        if (!Offered.Exists(offered => offered.Id == call.Id))
+        bool isRepeated = Offered.Exists(offered => offered.Id == call.Id);
+        if (!isRepeated)
             Offered.Add(new OfferedCall(call.Id, call.Function, call.Arguments));
         Dictionary<string, object?> arguments = call
             .Arguments.EnumerateObject()
             .ToDictionary(argument => argument.Name, argument => (object?)argument.Value);
-        var shown = new FunctionCallContent(call.Id, call.Function, arguments);
+        // A workflow passes each copy of a request on to its next agent, which fails if it has to match two.
+        var shown = new FunctionCallContent(call.Id, call.Function, arguments) { InformationalOnly = isRepeated };
         return new ToolApprovalRequestContent(RequestPrefix + call.Id, shown);
     }
 
@@ -74,6 +76,9 @@ internal sealed record CodeCall(ToolApprovalRequestContent Request)
 
     /// <summary>The cell's call id; null until it has been started.</summary>
     public string? Cell { get; set; }
+
+    /// <summary>Whether its run was cancelled. The next run repeats the cancellation, which may have failed.</summary>
+    public bool IsCancelled { get; set; }
 
     /// <summary>The reply for the model; null until the cell has ended.</summary>
     public string? Result { get; set; }

@@ -45,6 +45,9 @@ public sealed record CellResult(CallId CallId, CellStatus Status)
     /// </summary>
     public IReadOnlyList<PendingCall> Pending { get; init; } = [];
 
+    /// <summary>The earlier cell that keeps this one from starting; otherwise <see langword="null"/>.</summary>
+    public CallId? BlockedBy { get; init; }
+
     /// <summary>Whether the cell has completed or failed.</summary>
     public bool HasEnded => Status is CellStatus.Completed or CellStatus.Failed;
 
@@ -64,11 +67,14 @@ public sealed record CellResult(CallId CallId, CellStatus Status)
                 parts.Add($"{OmittedToolCalls} more tool calls are not listed.");
         }
         parts.Add(List("These tool calls did not run, because nothing awaited them:", ToolCallStatus.NotAwaited));
-        if (Status == CellStatus.Running)
+        if (BlockedBy is not null)
+            parts.Add($"The cell has not started, because the notebook is busy with the cell {BlockedBy}");
+        if (Status == CellStatus.Running && BlockedBy is null)
             parts.Add("The cell is still running. Do not repeat it.");
         if (Status == CellStatus.WaitingForApproval)
         {
-            parts.Add("The cell is paused until a person approves these calls. Do not repeat it.");
+            string paused = BlockedBy is null ? "The cell" : "That cell";
+            parts.Add($"{paused} is paused until a person approves these calls. Do not repeat it.");
             parts.AddRange(Pending.Select(call => $"- {call.Function} {Preview(call.Arguments.ToString())}"));
         }
         parts.RemoveAll(part => part.Length == 0);

@@ -25,12 +25,21 @@ public interface IIridiumNotebooks
 
     /// <summary>
     /// Removes a queued cell, or raises <c>CancelledError</c> where a cell waits, which withdraws its approvals.
+    /// A cell that then waits again, calls a tool or keeps computing is aborted.
     /// </summary>
     /// <param name="cell">The cell's <see cref="CellResult.CallId"/>.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>False if the cell had already ended.</returns>
     /// <exception cref="CallNotFoundException">The cell is unknown, or its result has expired.</exception>
     Task<bool> CancelAsync(CallId cell, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Cancels the cell that was run or awaited with a <see cref="CellOptions.RequestId"/>, on any node that replies.
+    /// If there is none yet, it cancels the one that arrives within ten seconds.
+    /// </summary>
+    /// <param name="requestId">The request's id.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task CancelRequestAsync(string requestId, CancellationToken cancellationToken = default);
 }
 
 /// <summary>A reference to one notebook, wherever it runs. Handles are cheap and thread-safe.</summary>
@@ -59,6 +68,15 @@ public interface INotebook
     /// <exception cref="QuotaExceededException">The tenant is over a limit. The cell did not run.</exception>
     /// <exception cref="TenantSuspendedException">The tenant is suspended. The cell did not run.</exception>
     Task<CellResult> RunAsync(string code, CellOptions? options = null, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Cancels the cell that has an idempotency key, as <see cref="IIridiumNotebooks.CancelAsync"/> does. If the cell
+    /// has not arrived yet, it never runs: <see cref="RunAsync"/> throws <see cref="IdempotencyKeyConflictException"/>.
+    /// </summary>
+    /// <param name="idempotencyKey">The cell's <see cref="CellOptions.IdempotencyKey"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The cell's id, for <see cref="IIridiumNotebooks.WaitAsync"/>.</returns>
+    Task<CallId> CancelAsync(string idempotencyKey, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Returns what a language model must know to write cells: the rules, and the Python stubs of the notebook's
@@ -113,6 +131,12 @@ public sealed record CellOptions
 
     /// <summary>Up to 256 bytes. Cells with the same key run once, and get the same result.</summary>
     public string? IdempotencyKey { get; init; }
+
+    /// <summary>
+    /// Up to 256 bytes that identify your own client's request within the tenant, for a protocol whose cancellations
+    /// name only that. See <see cref="IIridiumNotebooks.CancelRequestAsync"/>.
+    /// </summary>
+    public string? RequestId { get; init; }
 
     /// <summary>
     /// Whether to keep waiting while the cell waits for approvals, because someone else decides them.

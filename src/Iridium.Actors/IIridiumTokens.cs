@@ -71,6 +71,11 @@ public enum IridiumRoles
 
     /// <summary>List pending calls, and complete or fail them.</summary>
     Approve = 16,
+
+    /// <summary>
+    /// Retry and cancel calls, dismiss failures and resume programs, also as batches. It cannot delete or export.
+    /// </summary>
+    Operate = 32,
 }
 
 /// <summary>An access token, without its secret.</summary>

@@ -8,8 +8,8 @@ namespace Iridium.AspNetCore;
 public static class IridiumAuthorization
 {
     /// <summary>
-    /// A claim that grants one role: <c>read</c>, <c>call</c>, <c>deploy</c>, <c>approve</c> or <c>admin</c>. A user
-    /// can have several.
+    /// A claim that grants one role: <c>read</c>, <c>call</c>, <c>deploy</c>, <c>approve</c>, <c>operate</c> or
+    /// <c>admin</c>. A user can have several.
     /// </summary>
     public const string RoleClaim = "iridium_role";
 
@@ -30,6 +30,9 @@ public static class IridiumAuthorization
     /// <summary>The name of an optional policy that decides who has <see cref="IridiumRoles.Approve"/>.</summary>
     public const string ApprovePolicy = "Iridium.Approve";
 
+    /// <summary>The name of an optional policy that decides who has <see cref="IridiumRoles.Operate"/>.</summary>
+    public const string OperatePolicy = "Iridium.Operate";
+
     /// <summary>The name of an optional policy that decides who has <see cref="IridiumRoles.Admin"/>.</summary>
     public const string AdminPolicy = "Iridium.Admin";
 
@@ -41,4 +44,14 @@ public static class IridiumAuthorization
     /// entries.
     /// </summary>
     public const string AuditCategory = "Iridium.Audit";
+
+    /// <summary>Returns the role that may cancel a job or change its rate. For a batch, it may also start it.</summary>
+    /// <param name="action">What the job does.</param>
+    public static IridiumRoles RoleFor(JobAction action) =>
+        action switch
+        {
+            < JobAction.Call => IridiumRoles.Deploy,
+            JobAction.Retry or JobAction.Dismiss or JobAction.Cancel or JobAction.Resume => IridiumRoles.Operate,
+            _ => IridiumRoles.Admin,
+        };
 }

@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using ModelContextProtocol.Protocol;
 using ModelContextProtocol.Server;
 
 namespace Iridium.Mcp;
@@ -74,7 +75,9 @@ public static class IridiumMcpExtensions
             audit.Decided(caller.Name, caller.Tenant, change)
         );
         var server = new McpServerOptions();
-        new ToolServer(calls, deployments, options).Configure(server);
+        var tools = new ToolServer(calls, deployments, options, session: Guid.NewGuid().ToString("N"));
+        tools.Configure(server);
+        server.Handlers.NotificationHandlers = [new(NotificationMethods.CancelledNotification, tools.OnCancelledAsync)];
         var transport = new StreamServerTransport(input, output, server.ServerInfo!.Name, loggers);
         await using (transport.ConfigureAwait(false))
         {

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Iridium.Actors;
 using Microsoft.Agents.AI;
+using Microsoft.Agents.AI.Workflows;
 using Microsoft.Extensions.AI;
 using static Iridium.AI.Tests.ScriptedModel;
 
@@ -13,6 +14,7 @@ public abstract class AgentTests(bool isStreaming) : IAsyncLifetime
 
     private readonly Shop _shop = new();
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory();
+    private readonly CancellationTokenSource _stop = new();
     private CodeModeHost _host = null!;
     private AIAgent _agent = null!;
     private AgentSession _session = null!;
@@ -22,6 +24,7 @@ public abstract class AgentTests(bool isStreaming) : IAsyncLifetime
             iridium
                 .UseSqlite(Path.Combine(_folder.FullName, "agent.db"))
                 .AddNotebookTools(_shop.Tools(refundNeedsApproval: true))
+                .AddNotebookTools([AIFunctionFactory.Create(PressStopAsync, "press_stop")])
         );
 
     public async Task DisposeAsync()
@@ -130,7 +133,7 @@ public abstract class AgentTests(bool isStreaming) : IAsyncLifetime
         JsonElement saved = await _agent.SerializeSessionAsync(_session);
         Assert.Equal("'R-A-1001'", (await RunAsync(request.CreateResponse(true), request.CreateResponse(true))).Text);
 
-        Assert.Empty((await RunAsync(request.CreateResponse(true))).Messages);
+        Assert.Empty((await RunAsync(request.CreateResponse(true))).Text);
         Assert.Equal(2, model.Requests.Count);
         // The application has failed before it saved the session, and this time the person says no.
         _session = await _agent.DeserializeSessionAsync(saved);
@@ -230,6 +233,96 @@ public abstract class AgentTests(bool isStreaming) : IAsyncLifetime
         Assert.Equal("'R-A-1001'", await python.InvokeAsync(new() { ["code"] = "" }));
     }
 
+    [Fact]
+    public async Task A_cancelled_run_cancels_its_cells_and_the_next_message_works()
+    {
+        const string Mail = "send_mail('ada', 'Hi', '')";
+        ScriptedModel model = await StartAsync(
+            [Python($"kept = 41\npress_stop()\n{Mail}"), Python(Mail, "c2")],
+            [Python("kept + 1", "c3")]
+        );
+
+        await RunUntilStoppedAsync(new TextContent("Go."));
+        string[] results = (await RunAsync("Do something else.")).Text.Split(" | ");
+
+        Assert.Contains("CancelledError", results[0]);
+        Assert.Contains("Nothing has run", results[1]);
+        Assert.Equal("42", results[2]);
+        Assert.Equal("Do something else.", model.Requests[1][^1].Text);
+        Assert.Empty(_shop.Effects);
+    }
+
+    [Fact]
+    public async Task A_cancelled_run_withdraws_the_approvals_of_its_cell()
+    {
+        await StartAsync([Python(Refund)]);
+        ToolApprovalRequestContent request = RequestsOf(await RunAsync("Refund it.")).Single();
+        await _stop.CancelAsync();
+
+        await RunUntilStoppedAsync(request.CreateResponse(true));
+
+        Assert.Contains("CancelledError", (await RunAsync("Never mind.")).Text);
+        Assert.Empty(await _host.Client.PendingCalls.ListAsync().ToListAsync());
+        Assert.Empty(_shop.Effects);
+    }
+
+    [Fact]
+    public async Task The_next_message_works_after_a_run_was_cancelled_while_the_model_answered()
+    {
+        ScriptedModel model = await StartAsync([Python("send_mail('ada', 'Hi', '')")]);
+        model.OnRequest = () =>
+        {
+            if (model.Requests.Count != 2)
+                return;
+            _stop.Cancel();
+            throw new OperationCanceledException(_stop.Token);
+        };
+
+        await RunUntilStoppedAsync(new TextContent("Go."));
+
+        Assert.Equal("'sent'", (await RunAsync("Well?")).Text);
+        Assert.Single(_shop.Effects);
+    }
+
+    [Fact]
+    public async Task A_cancelled_function_cancels_its_cell()
+    {
+        AIFunction python = await _host.Client.CreateCodeFunctionAsync("chat");
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () =>
+            await python.InvokeAsync(new() { ["code"] = "press_stop()\nimport time\ntime.sleep(9999)" }, _stop.Token)
+        );
+
+        Assert.Contains("CancelledError", $"{await python.InvokeAsync(new() { ["code"] = "" })}");
+    }
+
+    [Theory, InlineData(1), InlineData(2)]
+    public async Task Approvals_continue_a_sequential_workflow(int refunds)
+    {
+        await StartAsync([
+            Python($"await asyncio.gather(*[refund('A-1001', n, 'late') for n in range({refunds})])\n7"),
+        ]);
+        var reviewer = new ScriptedModel([new TextContent("reviewed")]);
+        Workflow flow = AgentWorkflowBuilder.BuildSequential(_agent, reviewer.AsAIAgent(name: "reviewer"));
+        List<ChatMessage> question = [new(ChatRole.User, "Refund it.")];
+        await using StreamingRun run = await InProcessExecution.RunStreamingAsync(flow, question);
+        await run.TrySendMessageAsync(new TurnToken(emitEvents: isStreaming));
+        using var patience = new CancellationTokenSource(Shop.Patience);
+
+        await foreach (WorkflowEvent happened in run.WatchStreamAsync(patience.Token))
+        {
+            Assert.Null((happened as WorkflowErrorEvent)?.Exception);
+            if (
+                happened is RequestInfoEvent { Request: var asked }
+                && asked.TryGetDataAs(out ToolApprovalRequestContent? one)
+            )
+                await run.SendResponseAsync(asked.CreateResponse(one.CreateResponse(true)));
+        }
+
+        Assert.Equal(refunds, _shop.Effects.Count);
+        Assert.Equal("7", Assert.Single(reviewer.Requests)[^1].Text);
+    }
+
     private static ToolApprovalRequestContent[] RequestsOf(AgentResponse response) =>
         [.. response.Messages.SelectMany(message => message.Contents).OfType<ToolApprovalRequestContent>()];
 
@@ -261,13 +354,24 @@ public abstract class AgentTests(bool isStreaming) : IAsyncLifetime
 
     private Task<AgentResponse> RunAsync(string text) => RunAsync(new TextContent(text));
 
-    private Task<AgentResponse> RunAsync(params AIContent[] contents)
+    private async Task PressStopAsync(CancellationToken cancellationToken)
+    {
+        await _stop.CancelAsync();
+        await Task.Delay(Timeout.Infinite, cancellationToken);
+    }
+
+    private Task<OperationCanceledException> RunUntilStoppedAsync(AIContent content) =>
+        Assert.ThrowsAnyAsync<OperationCanceledException>(() => RunAsync([content], _stop.Token));
+
+    private Task<AgentResponse> RunAsync(params AIContent[] contents) => RunAsync(contents, CancellationToken.None);
+
+    private Task<AgentResponse> RunAsync(AIContent[] contents, CancellationToken stop)
     {
         var message = new ChatMessage(ChatRole.User, [.. contents]);
         Task<AgentResponse> run = isStreaming
-            ? _agent.RunStreamingAsync(message, _session).ToAgentResponseAsync()
-            : _agent.RunAsync(message, _session);
-        return run.WaitAsync(Shop.Patience);
+            ? _agent.RunStreamingAsync(message, _session, null, stop).ToAgentResponseAsync(stop)
+            : _agent.RunAsync(message, _session, null, stop);
+        return run.WaitAsync(Shop.Patience, CancellationToken.None);
     }
 
     public sealed class Whole() : AgentTests(isStreaming: false);

@@ -263,6 +263,102 @@ public sealed class NotebookTests : IAsyncLifetime
         Assert.Single(_shop.Effects);
     }
 
+    [Theory]
+    [InlineData("started()\nwhile True: pass")]
+    [InlineData("started()\nwhile True:\n    try: time.sleep(9999)\n    except BaseException: pass")]
+    [InlineData("try: hang()\nexcept: pass\nsend_mail('a', 'b', 'c')")]
+    [InlineData("try: hang()\nfinally: await asyncio.gather(send_mail('a', 'b', 'c'))")]
+    [InlineData(
+        "async def f():\n    await started()\n    while True: pass\nawait asyncio.gather(f(), refund('A-1001', 5, ''))"
+    )]
+    [InlineData("task = spawn()\ntry: await asyncio.sleep(9999)\nexcept BaseException: pass")]
+    [InlineData("task = spawn()\nawait asyncio.sleep(9999)")]
+    [InlineData("await spawn()")]
+    public async Task A_cancelled_cell_ends_with_its_tasks_whatever_it_does(string code)
+    {
+        const string Stubborn = """
+            import time
+            async def stubborn():
+                while True:
+                    try: await asyncio.gather(refund('A-1001', 5, 'late'), hang())
+                    except BaseException: pass
+            def spawn(): return asyncio.create_task(stubborn())
+            """;
+        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _tools.Add(AIFunctionFactory.Create(() => started.TrySetResult(), "started"));
+        _tools.Add(AIFunctionFactory.Create(HangAsync, "hang"));
+        _host = await Shop.StartAsync(
+            iridium => iridium.AddNotebookTools(_tools).AddNotebookTools(_shop.Tools(refundNeedsApproval: true)),
+            options => options.Vm.MaxCallFuel = long.MaxValue / 4
+        );
+        INotebook notebook = Client.Notebooks.Get("n");
+        await notebook.RunAsync(Stubborn);
+        CallId cell = (await notebook.RunAsync(code, new CellOptions { Timeout = TimeSpan.Zero })).CallId;
+        await started.Task.WaitAsync(Shop.Patience);
+
+        await Client.Notebooks.CancelAsync(cell);
+
+        CellResult result = await Client.Notebooks.WaitAsync(cell, new CellOptions { WaitsForApprovals = true });
+        Assert.Equal("CancelledError", result.Error?.Type);
+        Assert.Empty(await Client.PendingCalls.ListAsync().ToListAsync());
+        Assert.Equal("0", (await notebook.RunAsync("len(asyncio.all_tasks())")).Value);
+        Assert.Equal("CancelledError", (await notebook.GetCellsAsync())[1].Result.Error?.Type);
+        // The timeline replays the journal, and must reach the same abort.
+        Assert.Equal(
+            3,
+            (await Client.GetProgram(notebook.Id).OpenHistoryAsync()).GetTimeline().Count(one => one.Name == "run")
+        );
+        Assert.Empty(_shop.Effects);
+
+        Task HangAsync(CancellationToken stop)
+        {
+            started.TrySetResult();
+            return Task.Delay(Timeout.Infinite, stop);
+        }
+    }
+
+    [Fact]
+    public async Task A_cancelled_cell_cleans_up_and_leaves_the_tasks_of_other_cells()
+    {
+        const string Source = """
+            log = []
+            async def work(name):
+                try: await refund('A-1001', 5, name) if name == 'own' else await asyncio.sleep(9999)
+                finally: log.append(name)
+            earlier = asyncio.create_task(work('earlier'))
+            """;
+        _host = await Shop.StartAsync(iridium => iridium.AddNotebookTools(_shop.Tools(refundNeedsApproval: true)));
+        INotebook notebook = Client.Notebooks.Get("n");
+        await notebook.RunAsync(Source);
+        CellResult paused = await notebook.RunAsync("asyncio.create_task(work('own'))\nawait asyncio.sleep(9999)");
+        CellResult queued = await notebook.RunAsync("log, earlier.done()");
+        Assert.Equal((null, paused.CallId), (paused.BlockedBy, queued.BlockedBy));
+        Assert.Contains($"{paused.CallId}", queued.ToText());
+
+        await Client.Notebooks.CancelAsync(paused.CallId);
+
+        CellResult next = await Client.Notebooks.WaitAsync(queued.CallId, new CellOptions { WaitsForApprovals = true });
+        Assert.Equal("(['own'], False)", next.Value);
+    }
+
+    [Fact]
+    public async Task A_cancellation_that_overtakes_its_cell_keeps_it_from_running()
+    {
+        const string Mail = "send_mail('a', 'b', 'c')";
+        INotebook notebook = await StartAsync();
+
+        CallId byKey = await notebook.CancelAsync("key");
+        await Client.Notebooks.CancelRequestAsync("request");
+
+        await Assert.ThrowsAsync<IdempotencyKeyConflictException>(() =>
+            notebook.RunAsync(Mail, new CellOptions { IdempotencyKey = "key" })
+        );
+        Assert.Equal("CancelledError", (await Client.Notebooks.WaitAsync(byKey)).Error?.Type);
+        CellResult late = await notebook.RunAsync(Mail, new CellOptions { RequestId = "request" });
+        Assert.StartsWith("CancelledError: The cell was cancelled before it started", late.ToText());
+        Assert.Empty(_shop.Effects);
+    }
+
     [Fact]
     public async Task Output_is_streamed_while_the_cell_runs()
     {

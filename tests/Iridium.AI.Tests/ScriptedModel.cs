@@ -13,6 +13,8 @@ internal sealed class ScriptedModel(params AIContent[][] replies) : IChatClient
 
     public ChatOptions? Options { get; private set; }
 
+    public Action? OnRequest { get; set; }
+
     public static FunctionCallContent Python(string code, string id = "c1") =>
         new(id, "python", new Dictionary<string, object?> { ["code"] = code });
 
@@ -24,6 +26,7 @@ internal sealed class ScriptedModel(params AIContent[][] replies) : IChatClient
     {
         ChatMessage[] history = [.. messages];
         Requests.Add(history);
+        OnRequest?.Invoke();
         Options = options;
         List<string> open = [];
         foreach (AIContent content in history.SelectMany(message => message.Contents))
@@ -34,7 +37,10 @@ internal sealed class ScriptedModel(params AIContent[][] replies) : IChatClient
                 Assert.True(open.Remove(result.CallId), $"The result of {result.CallId} has no call.");
             else if (content is TextContent { Text.Length: > 0 })
                 Assert.Empty(open);
-            Assert.False(CodeModeState.IsApproval(content));
+            // A workflow passes the repetition of a request on to its next agent.
+            bool isRepeated =
+                content is ToolApprovalRequestContent { ToolCall: FunctionCallContent { InformationalOnly: true } };
+            Assert.False(CodeModeState.IsApproval(content) && !isRepeated);
         }
         Assert.Empty(open);
         IEnumerable<object?> results = history

@@ -32,10 +32,10 @@ public sealed class SecuredApplication : TestApplication
 
 public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredApplication>
 {
-    private static string LineOf(ApiRoute route, string tenant = "default") =>
+    internal static string LineOf(ApiRoute route, string tenant = "default") =>
         $"{route.Method} {Regex.Replace(route.Pattern.Replace("{tenant}", tenant), @"\{\w+\}", "nobody")}";
 
-    private static async Task AssertRejectedAndAuditedAsync(
+    internal static async Task AssertRejectedAndAuditedAsync(
         TestApplication target,
         int status,
         string line,
@@ -77,44 +77,6 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
                 || (route.Pattern.StartsWith("/tenants", StringComparison.Ordinal) && route.Method != "GET");
             if (affectsOthers)
                 await AssertRejectedAndAuditedAsync(app, 403, LineOf(route, "acme"), bound);
-        }
-    }
-
-    [Theory]
-    [InlineData(
-        IridiumRoles.Call,
-        "call callSingleton send sendSingleton getResult cancel writeInput writeInputSingleton "
-            + "describeDeployment getDeploymentOpenApi getOpenApi runCell streamCell getCell describeNotebookTools "
-            + "deleteNotebook listNotebookFiles readNotebookFile writeNotebookFile deleteNotebookFile"
-    )]
-    [InlineData(
-        IridiumRoles.Deploy,
-        "deploy planDeployment planRollback rollback promote upgrade listVersions getRollout listDeployments "
-            + "describeDeployment getDeploymentOpenApi getStubs getOpenApi listJobs describeJob setJobRate cancelJob "
-            + "writeFile writeFileSingleton deleteFile deleteFileSingleton listSecrets setSecret deleteSecret"
-    )]
-    [InlineData(
-        IridiumRoles.Approve,
-        "listPendingCalls describePendingCall completePendingCall failPendingCall describeDeployment "
-            + "getDeploymentOpenApi getOpenApi"
-    )]
-    [InlineData(IridiumRoles.Read, null)]
-    public async Task Every_route_rejects_and_audits_too_weak_a_role(IridiumRoles role, string? allowed)
-    {
-        string token = await app.CreateTokenAsync(role);
-        foreach (ApiRoute route in app.Routes)
-        {
-            bool isAllowed = allowed?.Split(' ').Contains(route.Name)
-                ?? route
-                    is { Method: "GET", Name: not ("getResult" or "getCell" or "listTokens") }
-                        or { Name: "query" or "querySingleton" };
-            if (isAllowed)
-            {
-                Reply reply = await app.ProbeAsync(LineOf(route), null, token);
-                Assert.DoesNotContain(reply.Status, new[] { 401, 403 });
-            }
-            else
-                await AssertRejectedAndAuditedAsync(app, 403, LineOf(route), token);
         }
     }
 
@@ -294,6 +256,11 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
                             policy.RequireClaim("team", "operations")
                         )
                     )
+                    .AddAuthorization(options =>
+                        options.AddPolicy(IridiumAuthorization.OperatePolicy, policy =>
+                            policy.RequireClaim("team", "support")
+                        )
+                    )
                     .AddAuthentication()
                     .AddJwtBearer(options =>
                         options.TokenValidationParameters = new()
@@ -323,6 +290,8 @@ public sealed class AccessTests(SecuredApplication app) : IClassFixture<SecuredA
             (await shop.SendAsync("DELETE /programs/cart", null, Jwt((IridiumAuthorization.RoleClaim, "admin")))).Is(
                 403
             );
+            (await shop.SendAsync("POST /programs/cart/-/dismiss", null, Jwt(("team", "support")))).Is(200);
+            (await shop.SendAsync("DELETE /programs/cart", null, Jwt(("team", "support")))).Is(403);
             (await shop.SendAsync("DELETE /programs/cart", null, Jwt(("team", "operations")))).Is(204);
 
             // Within the tolerance for clocks, an expired token still opens a stream, and so shows what happens when

@@ -1,11 +1,12 @@
 using System.Text.Json;
+using Iridium.Actors.Node;
 using Iridium.Actors.Protocol;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.Client;
 
 /// <summary>One wait for a cell. It ends with the cell's result, with its approvals, or with the timeout.</summary>
-internal sealed class CellWait(CallId cell, CellOptions options, IIridiumClient client, ClientContext context)
+internal sealed class CellWait(CallId cell, CellOptions options, IridiumClient client, ClientContext context)
 {
     /// <summary>The type of the error of a cell that a limit has aborted.</summary>
     public const string LimitType = "LimitExceeded";
@@ -29,6 +30,21 @@ internal sealed class CellWait(CallId cell, CellOptions options, IIridiumClient 
     };
 
     private long _outputOffset;
+
+    public static CallId IdOf(string program, string key) => new(program, CallKey.Of(0, 0, key).ToString());
+
+    public static string KeyOf(CallId cell) => CallKey.Parse(cell.Key).IdempotencyKey ?? "";
+
+    /// <summary>Notes which cell the caller's request is about.</summary>
+    /// <returns>False if the request has been cancelled already.</returns>
+    public async ValueTask<bool> TryTrackRequestAsync(CancellationToken cancellationToken)
+    {
+        if (options.RequestId is not { } request)
+            return true;
+        Names.ValidateNonEmpty(request, nameof(options), "request's id");
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        return node.CellRequests.TryTrack(client.Tenant, request, new CellOfRequest(_program.Id.Key, KeyOf(cell)));
+    }
 
     /// <summary>Notes where the notebook's output ends, so that only later output is passed on.</summary>
     public async Task FindOutputAsync(CancellationToken cancellationToken)
@@ -77,6 +93,14 @@ internal sealed class CellWait(CallId cell, CellOptions options, IIridiumClient 
             const string Advice = "The notebook continues. Do less in one cell, and look at the variables first.";
             return new CellError(LimitType, message, $"{LimitType}: {message}\n{Advice}");
         }
+        if (failure is UncaughtException { Type: CallResult.Cancelled } cancelled)
+        {
+            string message = cancelled
+                .Message.Replace($"{cancelled.Type}: ", "", StringComparison.Ordinal)
+                .Replace("run() was", "The cell was", StringComparison.Ordinal);
+            const string Advice = "Do not run it again unless you are asked to.";
+            return new CellError(cancelled.Type, message, $"{cancelled.Type}: {message}\n{Advice}");
+        }
         return failure is UncaughtException uncaught
             ? new CellError(uncaught.Type, uncaught.Message, uncaught.Traceback)
             : new CellError("RuntimeError", failure.Message, "");
@@ -100,12 +124,17 @@ internal sealed class CellWait(CallId cell, CellOptions options, IIridiumClient 
                 .ToListAsync(cancellationToken)
                 .ConfigureAwait(false);
             // A result that exists is returned, however short the wait is.
-            if (await client.IsCompletedAsync(cell, cancellationToken).ConfigureAwait(false))
+            if (await client.FindPendingAsync(cell, cancellationToken).ConfigureAwait(false) is not { } accepted)
                 return await ended.ConfigureAwait(false);
+            CallId? blocker = accepted.BlockedBy is { } key ? IdOf(cell.Program, key) : null;
             if (pending.Count == 0)
-                return new CellResult(cell, CellStatus.Running);
+                return new CellResult(cell, CellStatus.Running) { BlockedBy = blocker };
             CellReply progress = await GetProgressAsync(cancellationToken).ConfigureAwait(false);
-            return progress.ToResult(cell, CellStatus.WaitingForApproval) with { Pending = pending };
+            return progress.ToResult(cell, CellStatus.WaitingForApproval) with
+            {
+                Pending = pending,
+                BlockedBy = blocker,
+            };
         }
         finally
         {
@@ -148,8 +177,8 @@ internal sealed class CellWait(CallId cell, CellOptions options, IIridiumClient 
             JsonElement replies = await _program
                 .QueryAsync<JsonElement>("_cells.progress()", cancellationToken)
                 .ConfigureAwait(false);
-            string key = CallKey.Parse(cell.Key).IdempotencyKey ?? "";
-            return CellReply.Read<Dictionary<string, CellReply?>>(replies).GetValueOrDefault(key) ?? CellReply.Empty;
+            return CellReply.Read<Dictionary<string, CellReply?>>(replies).GetValueOrDefault(KeyOf(cell))
+                ?? CellReply.Empty;
         }
         catch (Exception unknown) when (unknown is PythonException or IridiumException)
         {

@@ -1,7 +1,9 @@
+using Iridium.Actors.Protocol;
+
 namespace Iridium.Actors.Client;
 
 /// <inheritdoc cref="IIridiumNotebooks"/>
-internal sealed class IridiumNotebooks(IIridiumClient client, ClientContext context) : IIridiumNotebooks
+internal sealed class IridiumNotebooks(IridiumClient client, ClientContext context) : IIridiumNotebooks
 {
     public INotebook Get(string name)
     {
@@ -33,11 +35,23 @@ internal sealed class IridiumNotebooks(IIridiumClient client, ClientContext cont
     {
         var wait = new CellWait(Require(cell), options ?? new CellOptions(), client, context);
         await wait.FindOutputAsync(cancellationToken).ConfigureAwait(false);
+        if (!await wait.TryTrackRequestAsync(cancellationToken).ConfigureAwait(false))
+            await CancelAsync(cell, cancellationToken).ConfigureAwait(false);
         return await wait.RunAsync(cancellationToken).ConfigureAwait(false);
     }
 
     public Task<bool> CancelAsync(CallId cell, CancellationToken cancellationToken = default) =>
         client.CancelAsync(Require(cell), cancellationToken);
+
+    public async Task CancelRequestAsync(string requestId, CancellationToken cancellationToken = default)
+    {
+        Names.ValidateNonEmpty(requestId, nameof(requestId), "request's id");
+        var replies = await context
+            .BroadcastAsync(client.Tenant, new CancelCellRequest(requestId), cancellationToken)
+            .ConfigureAwait(false);
+        foreach (CellOfRequest cell in replies.Select(reply => reply.Response).OfType<CellOfRequest>())
+            await Get(cell.Notebook).CancelAsync(cell.Key, cancellationToken).ConfigureAwait(false);
+    }
 
     private static CallId Require(CallId cell)
     {

@@ -19,8 +19,7 @@ internal sealed class IridiumTokens(IProgramStore? store, TimeProvider time, Nod
     private const int IdLength = 16;
     private const int KeyLength = 64;
     private const int PageSize = 200;
-    private const IridiumRoles AllRoles =
-        IridiumRoles.Read | IridiumRoles.Call | IridiumRoles.Deploy | IridiumRoles.Approve | IridiumRoles.Admin;
+    private static readonly IridiumRoles AllRoles = Enum.GetValues<IridiumRoles>().Aggregate((all, one) => all | one);
 
     public async Task<IssuedToken> CreateAsync(
         string name,
@@ -35,7 +34,7 @@ internal sealed class IridiumTokens(IProgramStore? store, TimeProvider time, Nod
             Names.ValidateTenant(tenant, nameof(tenant));
         if (roles == IridiumRoles.None || (roles & ~AllRoles) != 0)
             throw new ArgumentException(
-                "A token needs at least one of the roles read, call, deploy, approve and admin.",
+                "A token needs at least one of the roles read, call, deploy, approve, operate and admin.",
                 nameof(roles)
             );
         if (lifetime <= TimeSpan.Zero)

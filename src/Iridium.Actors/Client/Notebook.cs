@@ -7,7 +7,7 @@ namespace Iridium.Actors.Client;
 
 /// <inheritdoc cref="INotebook"/>
 /// <remarks>A cell is a call that is sent to <c>run</c> in <see cref="NotebookCode"/>.</remarks>
-internal sealed class Notebook(ProgramId id, IIridiumClient client, ClientContext context) : INotebook
+internal sealed class Notebook(ProgramId id, IridiumClient client, ClientContext context) : INotebook
 {
     public string Name => id.Key;
 
@@ -28,12 +28,10 @@ internal sealed class Notebook(ProgramId id, IIridiumClient client, ClientContex
         Names.ValidateNonEmpty(key, nameof(options), "idempotency key");
         var wait = new CellWait(CellIdOf(key), options, client, context);
         await wait.FindOutputAsync(cancellationToken).ConfigureAwait(false);
-        var keyed = new CallOptions { IdempotencyKey = key };
-        await CreateAndUseAsync(
-                program => program.SendAsync("run", [code, key], keyed, cancellationToken),
-                cancellationToken
-            )
-            .ConfigureAwait(false);
+        if (await wait.TryTrackRequestAsync(cancellationToken).ConfigureAwait(false))
+            await SendAsync(code, new CallOptions { IdempotencyKey = key }, cancellationToken).ConfigureAwait(false);
+        else
+            await CancelAsync(key, cancellationToken).ConfigureAwait(false);
         try
         {
             return await wait.RunAsync(cancellationToken).ConfigureAwait(false);
@@ -43,6 +41,22 @@ internal sealed class Notebook(ProgramId id, IIridiumClient client, ClientContex
             // The cell has been accepted. A caller that got an error in place of its id would run it again.
             return new CellResult(CellIdOf(key), CellStatus.Running);
         }
+    }
+
+    public async Task<CallId> CancelAsync(string idempotencyKey, CancellationToken cancellationToken = default)
+    {
+        Names.ValidateNonEmpty(idempotencyKey, nameof(idempotencyKey), "idempotency key");
+        CallId cell = CellIdOf(idempotencyKey);
+        try
+        {
+            await client.CancelAsync(cell, cancellationToken).ConfigureAwait(false);
+        }
+        catch (CallNotFoundException)
+        {
+            await ReserveAsync(idempotencyKey, cancellationToken).ConfigureAwait(false);
+            await client.CancelAsync(cell, cancellationToken).ConfigureAwait(false);
+        }
+        return cell;
     }
 
     public Task<string> DescribeAsync(CancellationToken cancellationToken = default)
@@ -61,7 +75,9 @@ internal sealed class Notebook(ProgramId id, IIridiumClient client, ClientContex
         foreach (CellReply.Entry entry in CellReply.Read<CellReply.Entry[]>(history).OfType<CellReply.Entry>())
         {
             CallId cell = CellIdOf(entry.Key);
-            CellResult result = entry.HasEnded
+            // The notebook cannot tell why it was aborted. The call's result can.
+            bool isKnown = entry is { HasEnded: true, Reply.Error: not { Type: CellWait.LimitType } };
+            CellResult result = isKnown
                 ? entry.Reply.ToResult(cell)
                 : await LookAtAsync(cell, entry.Reply, cancellationToken).ConfigureAwait(false);
             var startedAt = DateTimeOffset.UnixEpoch.AddSeconds(Math.Clamp(entry.StartedAt, 0, 1e11));
@@ -92,7 +108,29 @@ internal sealed class Notebook(ProgramId id, IIridiumClient client, ClientContex
     public Task<bool> DeleteAsync(CancellationToken cancellationToken = default) =>
         Existing.DeleteAsync(cancellationToken);
 
-    private CallId CellIdOf(string key) => new(id.Name, CallKey.Of(0, 0, key).ToString());
+    private CallId CellIdOf(string key) => CellWait.IdOf(id.Name, key);
+
+    private Task SendAsync(string code, CallOptions keyed, CancellationToken cancellationToken) =>
+        CreateAndUseAsync(
+            program => program.SendAsync("run", [code, keyed.IdempotencyKey], keyed, cancellationToken),
+            cancellationToken
+        );
+
+    /// <summary>
+    /// Gives a key to an empty cell that is not due, so that a cell with that key that is still on its way is rejected.
+    /// </summary>
+    private async Task ReserveAsync(string key, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var later = new CallOptions { IdempotencyKey = key, Delay = TimeSpan.FromHours(1) };
+            await SendAsync("", later, cancellationToken).ConfigureAwait(false);
+        }
+        catch (IdempotencyKeyConflictException)
+        {
+            // That cell has arrived first.
+        }
+    }
 
     private ProgramHandle HandleOf(Creation creation) => new(id, context) { OwnCreation = creation };
 

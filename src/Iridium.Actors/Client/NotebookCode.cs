@@ -24,8 +24,6 @@ internal sealed class NotebookCode(NotebookOptions options)
 
     private const string Owner = ProgramId.DefaultTenant;
 
-    private static readonly WorkerKey Compiler = new(IsolationKind.InProcess, "", WorkerRole.Tools, 0, 0);
-
     private readonly FairCache<StoredVersion> _compiled = new(32 << 20, code => code.Image!.Bytes.Length);
     private readonly FairCache<Creation> _stored = new(4 << 20, _ => EntryBytes);
 
@@ -33,6 +31,9 @@ internal sealed class NotebookCode(NotebookOptions options)
         () => CollectPackages(options.Packages),
         LazyThreadSafetyMode.PublicationOnly
     );
+
+    /// <summary>The worker that compiles the code. The simulator replaces it, because it has real threads.</summary>
+    public WorkerKey Compiler { get; set; } = new(IsolationKind.InProcess, "", WorkerRole.Tools, 0, 0);
 
     /// <remarks>
     /// The modules that <c>_share</c> names are compiled into the image, which all notebooks share. Any other is

@@ -87,6 +87,7 @@ internal sealed class GuardianActor : ReceiveActor
             ),
             new StoreReconciler(node.Session, node.Catalog, node.Tenants, node.Upgrades, node.Outbox, node.Logger),
             new NodeResources(node.Membership, node.Tenants, node.Memory, node.Workers, node.Clock),
+            node.CellRequests,
             node.Environment,
             VmPropsOf(node)
         );

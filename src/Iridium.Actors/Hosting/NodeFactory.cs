@@ -125,6 +125,7 @@ internal sealed class NodeFactory(
             Routes = new Routes(membership, cluster.Network),
             Outbox = outbox,
             Watches = new WatchDelivery(session, outbox, options.Limits.CallTimeout, environment.Time),
+            CellRequests = new CellRequests(environment.Time),
             Upgrades = new UpgradeSource(session, catalog, tenants, hosts, host),
             Memory = new MemoryBudget(budget, options.Node.MaxActivePrograms, () => environment.Milliseconds),
             Workers = new WorkerPool(options.Isolation, options.Vm, options.Node.MaxWorkerBytes, logger, environment),

@@ -62,6 +62,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
         ScriptSpawner Scripts,
         StoreReconciler Reconciler,
         NodeResources Resources,
+        CellRequests CellRequests,
         NodeEnvironment Environment,
         Func<Activation, Props> VmProps
     );
@@ -204,6 +205,9 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
                 break;
             case Release release:
                 _machine.Passivate(Named(release.Name), Passivation.Ordinary, done);
+                break;
+            case CancelCellRequest cancel:
+                Respond(request, _parts.CellRequests.Cancel(tenant, cancel.Id) ?? (IResponse)new Done());
                 break;
             case GetUsage:
                 Respond(request, _parts.Resources.UsageOf(tenant));

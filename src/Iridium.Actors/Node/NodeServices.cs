@@ -51,6 +51,8 @@ internal sealed class NodeServices
 
     public required UpgradeSource Upgrades { get; init; }
 
+    public required CellRequests CellRequests { get; init; }
+
     public NodeEnvironment Environment => Clock.Environment;
 
     public bool HasStopped { get; set; }

@@ -11,6 +11,7 @@ internal static class RoleNames
         (IridiumRoles.Call, "call", IridiumAuthorization.CallPolicy),
         (IridiumRoles.Deploy, "deploy", IridiumAuthorization.DeployPolicy),
         (IridiumRoles.Approve, "approve", IridiumAuthorization.ApprovePolicy),
+        (IridiumRoles.Operate, "operate", IridiumAuthorization.OperatePolicy),
         (IridiumRoles.Admin, "admin", IridiumAuthorization.AdminPolicy),
     ];
 

@@ -20,7 +20,7 @@ internal sealed record ApiRoute(
 )
 {
     public const IridiumRoles AnyRole =
-        IridiumRoles.Read | IridiumRoles.Call | IridiumRoles.Deploy | IridiumRoles.Approve;
+        IridiumRoles.Read | IridiumRoles.Call | IridiumRoles.Deploy | IridiumRoles.Approve | IridiumRoles.Operate;
 
     private const string OptionalKey = "[/{key}]";
 

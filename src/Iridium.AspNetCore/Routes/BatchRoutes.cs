@@ -72,9 +72,10 @@ internal sealed class BatchRoutes(InterfaceCache interfaces)
                 "startBatch",
                 "POST",
                 "/jobs",
-                IridiumRoles.Admin,
+                IridiumRoles.Operate,
                 "Starts a job that calls, retries, dismisses, cancels, resumes, terminates or deletes each program "
-                    + "of a deployment that matches the filters, exactly once.",
+                    + "of a deployment that matches the filters, exactly once. To call, terminate or delete, it needs "
+                    + "the role admin.",
                 ApiHandler.Json<BatchBody, JobDescription>(StartAsync) with
                 {
                     Status = StatusCodes.Status202Accepted,
@@ -87,7 +88,7 @@ internal sealed class BatchRoutes(InterfaceCache interfaces)
                 "previewBatch",
                 "POST",
                 "/jobs/preview",
-                IridiumRoles.Admin,
+                IridiumRoles.Operate,
                 "Returns the count and a sample of the programs that such a job would act on, and changes nothing.",
                 ApiHandler.Json<BatchBody, BatchPreview>(PreviewAsync)
             )
@@ -100,7 +101,7 @@ internal sealed class BatchRoutes(InterfaceCache interfaces)
                 "listJobOutcomes",
                 "GET",
                 "/jobs/{id}/outcomes",
-                IridiumRoles.Read,
+                IridiumRoles.Read | IridiumRoles.Operate,
                 "Lists what a batch has done to each program, ordered by name.",
                 ApiHandler.Json(ListOutcomesAsync)
             )
@@ -162,6 +163,10 @@ internal sealed class BatchRoutes(InterfaceCache interfaces)
             "action",
             [.. Enum.GetValues<JobAction>().Where(one => one >= JobAction.Call)]
         );
+        JobRoutes.RequireRoleFor(request, action);
+        // A filter can test any variable, and so reveal it.
+        if (body.Where is not null && !request.Caller.HasAny(IridiumRoles.Read))
+            throw ApiProblem.Forbidden("A batch with 'where' reads variables, so it also needs the role read.");
         if (action == JobAction.Call && body.Function is null)
             throw ApiProblem.BadRequest("A batch of calls needs a 'function'.");
         if (action != JobAction.Call && (body.Function is not null || body.Arguments is not null))

@@ -98,7 +98,7 @@ internal sealed class CallRoutes(IServiceProvider services, InterfaceCache inter
                 "cancel",
                 "DELETE",
                 "/calls/{id}",
-                IridiumRoles.Call,
+                IridiumRoles.Call | IridiumRoles.Operate,
                 "Removes a queued call, or raises CancelledError in one that has started.",
                 ApiHandler.Json(async request => new Cancellation(
                     await request.Client.CancelAsync(CallIdOf(request), request.Cancellation)

@@ -1,3 +1,4 @@
+using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
 
@@ -35,7 +36,7 @@ internal sealed class JobRoutes(IServiceProvider services)
                 "listJobs",
                 "GET",
                 "/jobs",
-                IridiumRoles.Read | IridiumRoles.Deploy,
+                IridiumRoles.Read | IridiumRoles.Deploy | IridiumRoles.Operate,
                 "Lists the jobs that are running or have ended recently, the newest first.",
                 ApiHandler.Json(ListAsync)
             )
@@ -46,7 +47,7 @@ internal sealed class JobRoutes(IServiceProvider services)
                 "describeJob",
                 "GET",
                 Job,
-                IridiumRoles.Read | IridiumRoles.Deploy,
+                IridiumRoles.Read | IridiumRoles.Deploy | IridiumRoles.Operate,
                 "Returns a job's status and progress.",
                 ApiHandler.Json(async request => (await FindAsync(request)).Job)
             ),
@@ -54,8 +55,8 @@ internal sealed class JobRoutes(IServiceProvider services)
                 "setJobRate",
                 "PUT",
                 $"{Job}/rate",
-                IridiumRoles.Deploy,
-                "Changes the rate of a running job. For a batch, this needs the role admin.",
+                IridiumRoles.Deploy | IridiumRoles.Operate,
+                "Changes the rate of a running job. A batch needs the role that starts it, and other jobs need deploy.",
                 ApiHandler.Json(SetRateAsync)
             )
             {
@@ -65,9 +66,9 @@ internal sealed class JobRoutes(IServiceProvider services)
                 "cancelJob",
                 "DELETE",
                 Job,
-                IridiumRoles.Deploy,
-                "Cancels a job. What it has done stays done. For a batch, this needs the role admin. "
-                    + "The deletion of a deployment or a tenant cannot be cancelled.",
+                IridiumRoles.Deploy | IridiumRoles.Operate,
+                "Cancels a job. What it has done stays done. A batch needs the role that starts it, and other jobs "
+                    + "need deploy. The deletion of a deployment or a tenant cannot be cancelled.",
                 ApiHandler.NoContent(CancelAsync)
             ),
         ];
@@ -89,6 +90,14 @@ internal sealed class JobRoutes(IServiceProvider services)
         request.Context.Response.StatusCode = StatusCodes.Status202Accepted;
         await request.WriteAsync(job);
         return null;
+    }
+
+    /// <exception cref="ApiProblem">The caller may not start or change a job with this action.</exception>
+    public static void RequireRoleFor(ApiRequest request, JobAction action)
+    {
+        IridiumRoles role = IridiumAuthorization.RoleFor(action);
+        if (!request.Caller.HasAny(role))
+            throw ApiProblem.Forbidden($"A job with the action {action} needs the role {RoleNames.Of(role).Single()}.");
     }
 
     /// <summary>Starts a deletion, and waits for as long as it advances unless the caller does not want to.</summary>
@@ -142,9 +151,8 @@ internal sealed class JobRoutes(IServiceProvider services)
     private async Task<(IIridiumJobs Jobs, JobDescription Job)> FindToChangeAsync(ApiRequest request)
     {
         (IIridiumJobs jobs, JobDescription job) = await FindAsync(request);
-        return job.Action < JobAction.Call || request.Caller.HasAny(IridiumRoles.Admin)
-            ? (jobs, job)
-            : throw ApiProblem.Forbidden($"Job {job.Id} is a batch, and changing it needs the role admin.");
+        RequireRoleFor(request, job.Action);
+        return (jobs, job);
     }
 
     private async Task<JobDescription> SetRateAsync(ApiRequest request)

@@ -134,7 +134,7 @@ internal sealed class ProgramRoutes(IServiceProvider services)
                 "resumeProgram",
                 "POST",
                 $"{Program}/-/resume",
-                IridiumRoles.Admin,
+                IridiumRoles.Operate,
                 "Lets a faulted or suspended program run again.",
                 ApiHandler.NoContent(async request =>
                     await (await FindAsync(request)).ResumeAsync(request.Flag(Skip), request.Cancellation)
@@ -147,7 +147,7 @@ internal sealed class ProgramRoutes(IServiceProvider services)
                 "dismissFailures",
                 "POST",
                 $"{Program}/-/dismiss",
-                IridiumRoles.Admin,
+                IridiumRoles.Operate,
                 "Marks a service's open failures as dealt with, so that it is no longer failed.",
                 ApiHandler.Json(DismissAsync)
             ),
@@ -155,7 +155,7 @@ internal sealed class ProgramRoutes(IServiceProvider services)
                 "retryCall",
                 "POST",
                 $"{Program}/-/retry",
-                IridiumRoles.Admin,
+                IridiumRoles.Operate,
                 "Resumes a failed call on the current version, without repeating its effects.",
                 ApiHandler.Json(RetryAsync) with
                 {

@@ -30,13 +30,13 @@ internal static class BatchPage
     /// <summary>Renders the buttons above a list. Its check boxes belong to this form.</summary>
     public static Html RenderActions(Visit visit, ProgramFilter filter, string deployment)
     {
-        Html buttons = Each(Actions, one =>
+        Html buttons = Each(Actions.Where(one => visit.CanRun(one.Action)), one =>
         {
             string style = IsDestructive(one.Action) ? "danger" : "";
             return H($"""<button class="small {style}" name="do" value="{one.Action}">{one.Action}…</button>""");
         });
         return When(
-            visit.Can(IridiumRoles.Admin),
+            visit.Can(IridiumRoles.Operate),
             $"""
             <form class="row batch" id="batch" action="batch">
               <span class="grow muted"><span class="if-none">For all that match, on every page</span><span
@@ -110,9 +110,11 @@ internal static class BatchPage
             throw new BadHttpRequestException(
                 "A batch needs an action and a deployment. Start from the list of programs."
             );
-        if (!visit.Can(IridiumRoles.Admin))
+        visit.RequireRoleFor(action);
+        // A filter can test any variable, and so reveal it.
+        if (filter.Where is not null && !visit.Can(IridiumRoles.Read))
             throw new BadHttpRequestException(
-                "A batch needs the role admin, and a dashboard that is not read-only.",
+                "A batch with a condition reads variables, so it also needs the role read.",
                 StatusCodes.Status403Forbidden
             );
         string[] selected = [.. visit.Context.Request.Query["program"].OfType<string>()];

@@ -131,7 +131,7 @@ internal static class FailuresPage
             ("status", query.Status)
         );
         Html retry = When(
-            visit.Can(IridiumRoles.Admin) && await DeploymentOfAsync(visit, group) is { Kind: ProgramKind.Service },
+            visit.Can(IridiumRoles.Operate) && await DeploymentOfAsync(visit, group) is { Kind: ProgramKind.Service },
             $"""<a class="button small" href="{batch}">Retry all</a>"""
         );
         string programs = ProgramsLink(visit, group, ProgramStatus.Failed);

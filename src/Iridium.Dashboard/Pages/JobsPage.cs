@@ -51,7 +51,7 @@ internal static class JobsPage
     {
         JobDescription job = await FindAsync(visit);
         bool isDeletion = job.Action is JobAction.DeleteDeployment or JobAction.DeleteTenant;
-        bool canCancel = job.Status == JobStatus.Running && !isDeletion && CanChange(visit, job);
+        bool canCancel = job.Status == JobStatus.Running && !isDeletion && visit.CanRun(job.Action);
         Html cancel = canCancel
             ? Button(
                 visit.Link("cancel-job", ("id", job.Id)),
@@ -89,11 +89,7 @@ internal static class JobsPage
     public static async Task<Html> CancelAsync(Visit visit)
     {
         JobDescription job = await FindAsync(visit);
-        if (!CanChange(visit, job))
-            throw new BadHttpRequestException(
-                "Cancelling a batch needs the role admin.",
-                StatusCodes.Status403Forbidden
-            );
+        visit.RequireRoleFor(job.Action);
         bool isCancelled = await visit.Client.Jobs.CancelAsync(job.Id, visit.Cancellation);
         return Done(H($"{(isCancelled ? "The job was cancelled." : "The job had already ended.")}"));
     }
@@ -115,9 +111,6 @@ internal static class JobsPage
     }
 
     private static bool IsBatch(JobDescription job) => job.Action >= JobAction.Call;
-
-    private static bool CanChange(Visit visit, JobDescription job) =>
-        visit.Can(IsBatch(job) ? IridiumRoles.Admin : IridiumRoles.Deploy);
 
     private static string ToneOf(JobOutcomeStatus status) =>
         status switch

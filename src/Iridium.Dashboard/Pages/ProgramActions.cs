@@ -24,6 +24,7 @@ internal static class ProgramActions
     {
         ProgramId id = program.Id;
         bool isAdmin = visit.Can(IridiumRoles.Admin);
+        bool canOperate = visit.Can(IridiumRoles.Operate);
         bool canMove = isAdmin && visit.SeesCluster && program.IsDurable && !program.HasEnded;
         string[] nodes = !canMove
             ? []
@@ -61,9 +62,9 @@ internal static class ProgramActions
             $"""
             {When(program.IsDurable, $"""<a class="button primary" href="{visit.Link("debug", id)}">Debug</a>""")}
             {move}
-            {(isAdmin ? ResumeButtons(visit, program) : None)}
+            {(canOperate ? ResumeButtons(visit, program) : None)}
             {RetryActions.RenderButton(visit, program)}
-            {(isAdmin && program.OpenFailures > 0 ? dismiss : None)}
+            {(canOperate && program.OpenFailures > 0 ? dismiss : None)}
             {(isAdmin && !program.HasEnded ? terminate : None)}
             {(isAdmin && id.Node is null ? delete : None)}
             """

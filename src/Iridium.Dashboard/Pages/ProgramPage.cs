@@ -274,7 +274,7 @@ internal static class ProgramPage
         );
 
     private static Html CancelButton(Visit visit, ProgramTask task) =>
-        task.Call is not null && visit.Can(IridiumRoles.Call)
+        task.Call is not null && visit.Can(IridiumRoles.Call | IridiumRoles.Operate)
             ? Button(
                 visit.Link("cancel", ("call", task.Call)),
                 "Cancel",

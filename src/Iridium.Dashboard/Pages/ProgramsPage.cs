@@ -170,8 +170,8 @@ internal sealed class ProgramsPage
         Html actions =
             programs.Count > 0 && deployment is not null ? BatchPage.RenderActions(_visit, _filter, deployment) : None;
         Html hint = When(
-            programs.Count > 0 && deployment is null && _visit.Can(IridiumRoles.Admin),
-            $"""<p class="batch muted">Choose a deployment to retry, cancel, call or delete its programs.</p>"""
+            programs.Count > 0 && deployment is null && _visit.Can(IridiumRoles.Operate),
+            $"""<p class="batch muted">Choose a deployment to act on many of its programs at once.</p>"""
         );
         Html rows = Rows(programs, empty, isSelectable: !actions.IsEmpty);
         return H($"""<section class="card" id="programs">{actions}{hint}{rows}</section>""");

@@ -7,7 +7,7 @@ internal static class RetryActions
 {
     public static Html RenderButton(Visit visit, ProgramDescription program) =>
         When(
-            visit.Can(IridiumRoles.Admin) && program is { IsDurable: true, HasEnded: false, OpenFailures: > 0 },
+            visit.Can(IridiumRoles.Operate) && program is { IsDurable: true, HasEnded: false, OpenFailures: > 0 },
             $"""
             <form method="post" action="{visit.Link("try-retry", program.Id)}"
               data-target="result"><button>Retry…</button></form>

@@ -67,6 +67,19 @@ internal sealed class Visit(
 
     public bool Can(IridiumRoles role) => !options.IsReadOnly && (caller.Roles & (role | IridiumRoles.Admin)) != 0;
 
+    /// <summary>Returns whether the user may start or cancel a job with this action.</summary>
+    public bool CanRun(JobAction action) => Can(IridiumAuthorization.RoleFor(action));
+
+    public void RequireRoleFor(JobAction action)
+    {
+        string role = IridiumAuthorization.RoleFor(action).ToString().ToLowerInvariant();
+        if (!CanRun(action))
+            throw new BadHttpRequestException(
+                $"A job with the action {action} needs the role {role}, and a dashboard that is not read-only.",
+                StatusCodes.Status403Forbidden
+            );
+    }
+
     /// <summary>A query parameter; null if it is missing or empty.</summary>
     public string? Text(string name) =>
         context.Request.Query[name].FirstOrDefault() is { Length: > 0 } text ? text : null;

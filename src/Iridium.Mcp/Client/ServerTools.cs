@@ -35,6 +35,9 @@ internal sealed class ServerTools : INotebookToolProvider, IHostedService, IDisp
     private Task _listing = Task.CompletedTask;
     private long _staleAt;
 
+    /// <summary>The SDK numbers its own requests from one.</summary>
+    private long _latestRequest = 1 << 30;
+
     /// <param name="prefix">Starts the name of each tool.</param>
     public ServerTools(McpServerDefinition server, string prefix, ILoggerFactory loggers)
     {
@@ -93,6 +96,19 @@ internal sealed class ServerTools : INotebookToolProvider, IHostedService, IDisp
                     : JsonSerializer.SerializeToElement(block, McpJsonUtilities.DefaultOptions)
             )
         );
+    }
+
+    /// <remarks>The SDK means to send this, but the end of its wait removes the callback before that has run.</remarks>
+    private static async Task TellCancelledAsync(McpClient client, RequestId request)
+    {
+        using var patience = new CancellationTokenSource(ListTimeout);
+        await client
+            .SendNotificationAsync(
+                NotificationMethods.CancelledNotification,
+                new CancelledNotificationParams { RequestId = request },
+                cancellationToken: patience.Token
+            )
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <returns>A task that completes when the first list has been read or given up. It never fails.</returns>
@@ -168,16 +184,27 @@ internal sealed class ServerTools : INotebookToolProvider, IHostedService, IDisp
             Name = tool,
             Arguments = arguments.EnumerateObject().ToDictionary(argument => argument.Name, argument => argument.Value),
         };
+        var id = new RequestId(Interlocked.Increment(ref _latestRequest));
         McpClient? client = null;
         try
         {
             client = await _connection.GetAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
             // A write to a server that no longer reads cannot be cancelled, and must not keep the tenant's host call.
-            Task<CallToolResult> call = client.CallToolAsync(request, cancellationToken).AsTask();
+            Task<CallToolResult> call = client
+                .SendRequestAsync<CallToolRequestParams, CallToolResult>(
+                    RequestMethods.ToolsCall,
+                    request,
+                    null,
+                    id,
+                    cancellationToken
+                )
+                .AsTask();
             return ToJson(await call.WaitAsync(cancellationToken).ConfigureAwait(false));
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
+            if (client is not null)
+                _ = TellCancelledAsync(client, id);
             // The server may hang. The next listing finds that out, and starts it again.
             StaleAfter(TimeSpan.Zero);
             throw;

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Iridium.AspNetCore;
 using Iridium.Palladium;
+using ModelContextProtocol.Protocol;
 
 namespace Iridium.Mcp.Server;
 
@@ -40,14 +41,14 @@ internal sealed class CallerCalls(
     public async Task<CallProgress> RunCellAsync(
         string notebook,
         string code,
-        TimeSpan timeout,
+        CellOptions wait,
         CancellationToken cancellationToken
-    ) =>
-        Replies.Of(
-            await NotebookOf(notebook)
-                .RunAsync(code, new CellOptions { Timeout = timeout }, cancellationToken)
-                .ConfigureAwait(false)
-        );
+    ) => Replies.Of(await NotebookOf(notebook).RunAsync(code, wait, cancellationToken).ConfigureAwait(false));
+
+    /// <summary>Returns an id for a request that no other identity can give.</summary>
+    /// <param name="session">Tells the identity's clients apart, because each numbers its requests from one.</param>
+    public string IdOfRequest(string session, RequestId request) =>
+        _notebookPrefix + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{session}\n{request}")));
 
     public async Task<CallProgress> CallAsync(
         DeploymentTool tool,
@@ -63,7 +64,7 @@ internal sealed class CallerCalls(
             .ConfigureAwait(false);
         try
         {
-            return await WaitAsync(id, timeout, waitsForApprovals: false, cancellationToken).ConfigureAwait(false);
+            return await WaitAsync(id, new CellOptions { Timeout = timeout }, cancellationToken).ConfigureAwait(false);
         }
         catch (StoreUnavailableException)
         {
@@ -82,21 +83,13 @@ internal sealed class CallerCalls(
     }
 
     /// <summary>Waits until a call has ended, or waits for approvals, or the time has passed.</summary>
-    /// <param name="waitsForApprovals">Whether to keep waiting while someone else decides the approvals.</param>
-    public async Task<CallProgress> WaitAsync(
-        CallId id,
-        TimeSpan timeout,
-        bool waitsForApprovals,
-        CancellationToken cancellationToken
-    )
+    /// <param name="wait">It has a timeout, and also applies to a call that is no cell.</param>
+    public async Task<CallProgress> WaitAsync(CallId id, CellOptions wait, CancellationToken cancellationToken)
     {
         if (IsCell(id))
-        {
-            var wait = new CellOptions { Timeout = timeout, WaitsForApprovals = waitsForApprovals };
             return Replies.Of(await client.Notebooks.WaitAsync(id, wait, cancellationToken).ConfigureAwait(false));
-        }
-        if (timeout > TimeSpan.Zero)
-            await WaitForChangeAsync(id, timeout, waitsForApprovals, cancellationToken).ConfigureAwait(false);
+        if (wait.Timeout is { Ticks: > 0 } timeout)
+            await WaitForChangeAsync(id, timeout, wait.WaitsForApprovals, cancellationToken).ConfigureAwait(false);
         if (await client.IsCompletedAsync(id, cancellationToken).ConfigureAwait(false))
             return await ReadResultAsync(id, cancellationToken).ConfigureAwait(false);
         List<PendingCall> approvals = await client

@@ -1,4 +1,5 @@
 using System.Security.Claims;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Threading.RateLimiting;
 using Iridium.AspNetCore;
@@ -8,6 +9,8 @@ using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using ModelContextProtocol;
+using ModelContextProtocol.Protocol;
 
 namespace Iridium.Mcp.Server;
 
@@ -27,7 +30,14 @@ internal sealed class HttpEndpoint
     /// <summary>The code of JSON-RPC for an error that the server defines.</summary>
     private const int ServerError = -32000;
 
+    private const string SessionHeader = "Mcp-Session-Id";
+    private const string VersionHeader = "MCP-Protocol-Version";
+
+    /// <summary>From this version on, a client has no session, and cancels a request by closing its response.</summary>
+    private const string SessionlessVersion = "2026-07-28";
+
     private readonly IServiceProvider _application;
+    private readonly CancellationToken _stopping;
     private readonly IridiumMcpOptions _options;
     private readonly IridiumAccess _access;
     private readonly DeploymentTools _deployments;
@@ -44,6 +54,7 @@ internal sealed class HttpEndpoint
         _access = new IridiumAccess(application);
         _deployments = new DeploymentTools(options.Deployments);
         var lifetime = application.GetRequiredService<IHostApplicationLifetime>();
+        _stopping = lifetime.ApplicationStopping;
         IServiceCollection services = new ServiceCollection()
             .AddSingleton(application.GetRequiredService<ILoggerFactory>())
             .AddSingleton(lifetime)
@@ -90,7 +101,10 @@ internal sealed class HttpEndpoint
             var calls = new CallerCalls(ClientOf(caller), caller, identity, _options, change =>
                 _access.LogChange(context, caller, change)
             );
-            context.Features.Set(new ToolServer(calls, _deployments, _options));
+            bool isSessionless = string.CompareOrdinal(context.Request.Headers[VersionHeader], SessionlessVersion) >= 0;
+            context.Features.Set(
+                isSessionless ? ServeAlone(context, calls) : await ServeInSessionAsync(context, calls)
+            );
             await _transport(context);
         }
         catch (BadHttpRequestException rejected) when (!context.Response.HasStarted)
@@ -108,6 +122,28 @@ internal sealed class HttpEndpoint
         (user.FindFirst("sub") ?? user.FindFirst(ClaimTypes.NameIdentifier)) is { } subject
             ? $"{subject.Issuer}\n{subject.Value}"
             : caller.Name;
+
+    /// <summary>Reads a request's message, and leaves it for the SDK, which also reports an invalid one.</summary>
+    private static async Task<JsonRpcMessage?> PeekAsync(HttpRequest request)
+    {
+        request.EnableBuffering(bufferThreshold: MaxBodyBytes);
+        try
+        {
+            return await JsonSerializer.DeserializeAsync<JsonRpcMessage>(
+                request.Body,
+                McpJsonUtilities.DefaultOptions,
+                request.HttpContext.RequestAborted
+            );
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+        finally
+        {
+            request.Body.Position = 0;
+        }
+    }
 
     private static Task RejectAsync(HttpResponse response, int status, string message)
     {
@@ -130,6 +166,35 @@ internal sealed class HttpEndpoint
         PartitionedRateLimiter.Create<string, string>(account =>
             RateLimitPartition.GetConcurrencyLimiter(partition(account), _ => new() { PermitLimit = permits })
         );
+
+    private ToolServer ServeAlone(HttpContext context, CallerCalls calls)
+    {
+        CancellationToken closed = context.RequestAborted;
+        return new ToolServer(calls, _deployments, _options, session: Guid.NewGuid().ToString("N"))
+        {
+            HasClosedResponse = () => closed.IsCancellationRequested && !_stopping.IsCancellationRequested,
+        };
+    }
+
+    /// <remarks>
+    /// A session is only a random text that tells the request ids of two clients apart, so the SDK does not see it. A
+    /// cancellation is applied here, because the SDK ends a stateless request without waiting for its handlers.
+    /// </remarks>
+    private async Task<ToolServer> ServeInSessionAsync(HttpContext context, CallerCalls calls)
+    {
+        var server = new ToolServer(calls, _deployments, _options, $"{context.Request.Headers[SessionHeader]}");
+        context.Request.Headers.Remove(SessionHeader);
+        switch (await PeekAsync(context.Request))
+        {
+            case JsonRpcRequest { Method: RequestMethods.Initialize }:
+                context.Response.Headers[SessionHeader] = Guid.NewGuid().ToString("N");
+                break;
+            case JsonRpcNotification { Method: NotificationMethods.CancelledNotification } cancelled:
+                await server.OnCancelledAsync(cancelled, _stopping);
+                break;
+        }
+        return server;
+    }
 
     private IIridiumClient ClientOf(IridiumCaller caller)
     {

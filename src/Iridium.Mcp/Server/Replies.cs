@@ -52,7 +52,7 @@ internal static class Replies
             {
                 IsCancelled = cell.Error?.Type == CancelledType,
             }
-            : new CallProgress(cell.CallId, Text(WithAdvice(cell.ToText(), cell.CallId, cell.Pending)), HasEnded: false)
+            : new CallProgress(cell.CallId, Text(WithAdvice(TextOf(cell), cell.CallId, cell.Pending)), HasEnded: false)
             {
                 Approvals = cell.Pending,
             };
@@ -78,6 +78,12 @@ internal static class Replies
         reply.StructuredContent = JsonSerializer.SerializeToElement(new { callId = id.ToString() });
         return new CallProgress(id, reply, HasEnded: false) { Approvals = approvals };
     }
+
+    private static string TextOf(CellResult unfinished) =>
+        unfinished.BlockedBy is null
+            ? unfinished.ToText()
+            : $"{unfinished.ToText()}\nYour cell runs after that one. Do not repeat it. If that one is no longer "
+                + $"needed, call {BuiltInTools.Cancel} with its id.";
 
     private static string WithAdvice(string text, CallId id, IReadOnlyList<PendingCall> approvals)
     {

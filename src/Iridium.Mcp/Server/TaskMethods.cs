@@ -121,7 +121,7 @@ internal sealed class TaskMethods(CallerCalls calls)
     private async Task<JsonNode?> GetAsync(CallId id, JsonRpcRequest request, CancellationToken cancellationToken)
     {
         CallProgress call = await calls
-            .WaitAsync(id, TimeSpan.Zero, waitsForApprovals: true, cancellationToken)
+            .WaitAsync(id, new CellOptions { Timeout = TimeSpan.Zero, WaitsForApprovals = true }, cancellationToken)
             .ConfigureAwait(false);
         bool canAsk = calls.CanApprove && request.Context?.ClientCapabilities?.Elicitation is not null;
         GetTaskResult status = StatusOf(call, canAsk);

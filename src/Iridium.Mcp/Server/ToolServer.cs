@@ -11,9 +11,18 @@ namespace Iridium.Mcp.Server;
 /// A call that does not end soon is handed back in the best way that the client supports: as a task, as a request for
 /// its approvals, or as a text with the call's id.
 /// </remarks>
-internal sealed class ToolServer(CallerCalls calls, DeploymentTools deployments, IridiumMcpOptions options)
+/// <param name="session">The scope of the client's request ids.</param>
+internal sealed class ToolServer(
+    CallerCalls calls,
+    DeploymentTools deployments,
+    IridiumMcpOptions options,
+    string session
+)
 {
     public static TimeSpan PollInterval { get; } = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Returns whether the client has cancelled a request by closing its response.</summary>
+    public Func<bool> HasClosedResponse { get; init; } = () => false;
 
     /// <summary>Returns whether an exception has a message for the caller, and is no bug.</summary>
     public static bool IsExpected(Exception failure) =>
@@ -42,6 +51,27 @@ internal sealed class ToolServer(CallerCalls calls, DeploymentTools deployments,
         server.Handlers.ListToolsHandler = (_, cancellationToken) => ListAsync(cancellationToken);
         server.Handlers.CallToolWithAlternateHandler = CallAsync;
         new TaskMethods(calls).AddTo(server);
+    }
+
+    /// <summary>Cancels the cell of the request that <c>notifications/cancelled</c> names.</summary>
+    /// <remarks>
+    /// The request's token cannot do that. It is also cancelled when the server stops or the connection is lost, and no
+    /// handler has it while the user is asked for an approval.
+    /// </remarks>
+    public async ValueTask OnCancelledAsync(JsonRpcNotification notification, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (
+                notification.Params.Deserialize<CancelledNotificationParams>(McpJsonUtilities.DefaultOptions) is
+                { } asked
+            )
+                await CancelAsync(asked.RequestId, cancellationToken).ConfigureAwait(false);
+        }
+        catch (JsonException)
+        {
+            // The protocol has invalid cancellations ignored.
+        }
     }
 
     private static bool CanElicit(RequestContext<CallToolRequestParams> request) =>
@@ -81,7 +111,11 @@ internal sealed class ToolServer(CallerCalls calls, DeploymentTools deployments,
         CallToolRequestParams asked = request.Params;
         bool acceptsTask = TaskMethods.AreAccepted(request.JsonRpcRequest);
         bool canAsk = calls.CanApprove && CanElicit(request);
-        TimeSpan timeout = acceptsTask ? options.TaskThreshold : options.WaitTimeout;
+        var wait = new CellOptions
+        {
+            Timeout = acceptsTask ? options.TaskThreshold : options.WaitTimeout,
+            RequestId = calls.IdOfRequest(session, request.JsonRpcRequest.Id),
+        };
         CallProgress call;
         try
         {
@@ -92,14 +126,17 @@ internal sealed class ToolServer(CallerCalls calls, DeploymentTools deployments,
                 canAsk &= await ApprovalRequests
                     .ApplyAsync(calls, id, asked.InputResponses, cancellationToken)
                     .ConfigureAwait(false);
-                call = await calls
-                    .WaitAsync(id, timeout, waitsForApprovals: false, cancellationToken)
-                    .ConfigureAwait(false);
+                call = await calls.WaitAsync(id, wait, cancellationToken).ConfigureAwait(false);
             }
             else
             {
-                call = await StartAsync(asked, timeout, canAsk, cancellationToken).ConfigureAwait(false);
+                call = await StartAsync(asked, wait, canAsk, cancellationToken).ConfigureAwait(false);
             }
+        }
+        catch (OperationCanceledException) when (HasClosedResponse())
+        {
+            await CancelAsync(request.JsonRpcRequest.Id, CancellationToken.None).ConfigureAwait(false);
+            throw;
         }
         catch (Exception failure) when (IsExpected(failure))
         {
@@ -112,9 +149,22 @@ internal sealed class ToolServer(CallerCalls calls, DeploymentTools deployments,
         return call.Reply;
     }
 
+    private async Task CancelAsync(RequestId request, CancellationToken cancellationToken)
+    {
+        try
+        {
+            string id = calls.IdOfRequest(session, request);
+            await calls.Client.Notebooks.CancelRequestAsync(id, cancellationToken).ConfigureAwait(false);
+        }
+        catch (IridiumException)
+        {
+            // A cancellation has no reply. If the cell continues, the next one reports that it is blocked.
+        }
+    }
+
     private async Task<CallProgress> StartAsync(
         CallToolRequestParams asked,
-        TimeSpan timeout,
+        CellOptions wait,
         bool canAsk,
         CancellationToken cancellationToken
     )
@@ -127,11 +177,11 @@ internal sealed class ToolServer(CallerCalls calls, DeploymentTools deployments,
                 string notebook = TextOf(asked.Arguments, "notebook") is { Length: > 0 } named
                     ? named
                     : BuiltInTools.DefaultNotebook;
-                return await calls.RunCellAsync(notebook, code, timeout, cancellationToken).ConfigureAwait(false);
+                return await calls.RunCellAsync(notebook, code, wait, cancellationToken).ConfigureAwait(false);
             case BuiltInTools.Wait:
                 CallId awaited = calls.Resolve(TextOf(asked.Arguments, "id"));
                 return await calls
-                    .WaitAsync(awaited, timeout, waitsForApprovals: !canAsk, cancellationToken)
+                    .WaitAsync(awaited, wait with { WaitsForApprovals = !canAsk }, cancellationToken)
                     .ConfigureAwait(false);
             case BuiltInTools.Cancel:
                 CallId id = calls.Resolve(TextOf(asked.Arguments, "id"));
@@ -151,7 +201,9 @@ internal sealed class ToolServer(CallerCalls calls, DeploymentTools deployments,
                         $"There is no tool '{asked.Name}'. List the tools again.",
                         McpErrorCode.InvalidParams
                     );
-                return await calls.CallAsync(tool, asked.Arguments, timeout, cancellationToken).ConfigureAwait(false);
+                return await calls
+                    .CallAsync(tool, asked.Arguments, wait.Timeout!.Value, cancellationToken)
+                    .ConfigureAwait(false);
         }
     }
 }

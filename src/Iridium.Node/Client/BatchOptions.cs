@@ -66,7 +66,7 @@ internal sealed class BatchOptions(string action, string done)
             );
         string body = BodyOf(words, target, isOne, details ?? []);
         if (isOne)
-            await session.Api.GetAsync($"/programs/{ApiClient.PathOf(target)}");
+            await RequireProgramAsync(session, target);
         if (words.GetValue(_dryRun))
         {
             PrintDryRun(session, await PreviewAsync(session, body, dryRun: true), target);
@@ -101,6 +101,18 @@ internal sealed class BatchOptions(string action, string done)
     {
         string detail = outcome.Text("detail").ReplaceLineEndings(" ");
         return $"  {outcome.Text("program")}  {outcome.Text("status")}  {detail}".TrimEnd();
+    }
+
+    private static async Task RequireProgramAsync(ClientSession session, string program)
+    {
+        try
+        {
+            await session.Api.GetAsync($"/programs/{ApiClient.PathOf(program)}");
+        }
+        catch (ApiException rejected) when (rejected.Status == 403)
+        {
+            // The role operate may act on a program that it cannot read. The batch has its own check of roles.
+        }
     }
 
     private static async Task<JsonElement> PreviewAsync(ClientSession session, string body, bool dryRun)

@@ -12,11 +12,11 @@ internal static class TokenCommands
         var name = new Argument<string>("name") { Description = "Who or what uses the token, for the audit log" };
         var roles = new Option<string[]>("--role")
         {
-            Description = "read, call, deploy, approve or admin; repeat it, or separate them by commas",
+            Description = "read, call, deploy, approve, operate or admin; repeat it, or separate them by commas",
             Required = true,
             HelpName = "role",
         };
-        roles.CompletionSources.Add("read", "call", "deploy", "approve", "admin");
+        roles.CompletionSources.Add("read", "call", "deploy", "approve", "operate", "admin");
         var lifetime = new Option<string>("--expires-in")
         {
             Description = "How long it is valid, such as 90d; the default is no limit",

@@ -588,6 +588,9 @@ internal sealed class HostCallBroker(
                         Chains.OfAwaitedCall(machine, waiter),
                         CallKeyOf(machine)
                     );
+            // A cell that was computing when it was cancelled must not start a tool before it next waits.
+            case LoopRequest.StartFunction when inbox.DeadlineOf(inbox.RunningCall(machine)) is not null:
+                return HostResultData.Cancelled;
             case LoopRequest.StartFunction:
                 return Operations.Start(
                     machine,

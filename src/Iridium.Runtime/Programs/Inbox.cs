@@ -45,6 +45,8 @@ internal sealed class Inbox
             Occurrences.Park(call);
         }
         _cancellations.AddRange(loop.Cancellations.Select(CallKey.Parse));
+        foreach (FuelDeadline deadline in loop.Deadlines)
+            EnforceCancellation(deadline);
         _tasksStarted = loop.TasksStarted;
     }
 
@@ -69,6 +71,9 @@ internal sealed class Inbox
 
         /// <summary>Whether this activation has written its watch.</summary>
         public bool IsWatched { get; set; }
+
+        /// <remarks>It is not in the call, which may still be in an event that is not serialized.</remarks>
+        public FuelDeadline? Deadline { get; set; }
     }
 
     public DeduplicationTable Deduplication { get; }
@@ -261,6 +266,12 @@ internal sealed class Inbox
             _cancellations.Add(key);
     }
 
+    public void EnforceCancellation(FuelDeadline deadline) =>
+        _pending.GetValueOrDefault(CallKey.Parse(deadline.Key))?.Deadline = deadline;
+
+    /// <summary>Returns the deadline of a call whose cancellation is enforced; otherwise null.</summary>
+    public FuelDeadline? DeadlineOf(Call? call) => call is null ? null : _pending.GetValueOrDefault(call.Key)?.Deadline;
+
     public bool IsCancellationRequested(Call? call) =>
         _cancellations.Count > 0 && call is not null && _cancellations.Contains(call.Key);
 
@@ -391,11 +402,13 @@ internal sealed class Inbox
         snapshot.Queue.AddRange(_queue);
         snapshot.Parked.AddRange(Occurrences.Parked);
         snapshot.Senders.AddRange(Deduplication.Save());
-        if (_tasksStarted == 0 && _cancellations.Count == 0)
+        FuelDeadline[] deadlines = [.. _queue.Select(DeadlineOf).OfType<FuelDeadline>()];
+        if (_tasksStarted == 0 && _cancellations.Count == 0 && deadlines.Length == 0)
             return;
         LoopState loop = snapshot.Loop ??= new LoopState();
         loop.Tasks.Add(_tasks);
         loop.Cancellations.AddRange(_cancellations.Select(key => key.ToString()));
+        loop.Deadlines.AddRange(deadlines);
         loop.TasksStarted = _tasksStarted;
     }
 

@@ -1017,6 +1017,9 @@ internal sealed class ProgramRuntime
             case { HasCancellationRequested: true }:
                 _inbox.RequestCancellation(CallKey.Parse(happened.CancellationRequested));
                 break;
+            case { CancellationEnforced: { } deadline }:
+                _inbox.EnforceCancellation(deadline);
+                break;
             case { HasOccurrenceSkipped: true }:
                 _host.TakeDue(happened.OccurrenceSkipped);
                 break;

@@ -189,7 +189,10 @@ internal sealed class RequestHandler(
         if (inbox.FindPending(key) is null)
             return Respond((inbox.FindResult(key) ?? stored)?.ToResponse() ?? NotFound());
         if (!get.Waits)
-            return Respond(new Accepted());
+        {
+            CallKey? first = inbox.First?.Key;
+            return Respond(new Accepted { BlockedBy = first == key ? null : first?.IdempotencyKey });
+        }
         if (requester.Request.Sender == key.Sender)
             inbox.Watch(key);
         inbox.Await(key, requester);

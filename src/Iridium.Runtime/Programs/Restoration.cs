@@ -104,6 +104,7 @@ internal static class Restoration
         foreach (long task in loop.Tasks.Keys.ToArray())
             loop.Tasks[task] = new Call { Function = loop.Tasks[task].Function, Mode = (int)CallMode.OneWay };
         loop.Cancellations.Clear();
+        loop.Deadlines.Clear();
         // The other calls are made again, but one that had been cancelled must not run.
         foreach (Operation cancelled in loop.Operations.Where(operation => operation.Cancellation != 0))
             loop.Results.Add(

@@ -10,6 +10,9 @@ namespace Iridium.Runtime.Programs;
 /// </summary>
 internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
 {
+    /// <summary>What a cancelled cell may still compute: enough for its handlers and its traceback.</summary>
+    private const long CleanUpFuel = 5_000_000;
+
     private readonly ProgramContext _context;
     private readonly EventLog _log;
     private readonly OutputGate _gate;
@@ -19,6 +22,10 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
     private readonly FailureLog _failures;
     private readonly Func<RuntimeMachine> _current;
     private readonly LoopDriver<CallResult> _driver;
+
+    /// <summary>A cell that ignored its cancellation would block its notebook, and keep calling tools.</summary>
+    private readonly bool _enforcesCancellation;
+
     private Call? _inheritedFirst;
     private long? _cautionBarrier;
     private long _inheritedCalls;
@@ -43,6 +50,7 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
         _output = output;
         _host = host;
         _failures = failures;
+        _enforcesCancellation = Names.IsNotebook(context.Id.Name);
         _current = current;
         _driver = new LoopDriver<CallResult>(this) { Streak = snapshot.Loop?.Streak ?? 0 };
         Calls = snapshot.Calls;
@@ -161,9 +169,40 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
     /// <returns>The response to the request.</returns>
     public IResponse RequestCancel(Call call)
     {
+        // A second request would give the call more time, and would hide that the first has been delivered.
+        if (_inbox.DeadlineOf(call) is not null)
+            return new Accepted();
         _log.Record(new ProgramEvent { CancellationRequested = call.Key.ToString() });
         _inbox.RequestCancellation(call.Key);
+        if (_enforcesCancellation)
+        {
+            // A replay can apply the event earlier, so the deadline is a position and not an amount.
+            var deadline = new FuelDeadline { Key = call.Key.ToString(), Position = _current().Fuel + CleanUpFuel };
+            _log.Record(new ProgramEvent { CancellationEnforced = deadline });
+            _inbox.EnforceCancellation(deadline);
+        }
         return new Accepted();
+    }
+
+    /// <summary>Returns the fuel after which the running call or step is aborted.</summary>
+    public long FuelLeft(RuntimeMachine current) =>
+        DeadlineOfRunningCall(current) is { } deadline
+            ? Math.Min(current.CallFuelLeft, deadline.Position - current.Fuel)
+            : current.CallFuelLeft;
+
+    /// <summary>Aborts a call that has had its enforced cancellation, and now waits or calls the host again.</summary>
+    /// <returns>Its result; null if it may continue.</returns>
+    public CallResult? AbortIfCancelled(RuntimeMachine current, HostCallRequest request)
+    {
+        bool continues =
+            request
+            is HostCallRequest.HostFunction
+                or HostCallRequest.Sleep
+                or LoopRequest.StartFunction
+                or LoopRequest.Wait { Timeout: not { Ticks: 0 } };
+        bool hasBeenCancelled =
+            DeadlineOfRunningCall(current) is not null && !_inbox.IsCancellationRequested(_inbox.First);
+        return continues && hasBeenCancelled ? TryFinish(current, fuelLeft: 0) : null;
     }
 
     public bool TakeSnapshotRequest()
@@ -247,15 +286,20 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
 
     /// <summary>Checks the running top-level code, call or step after a slice or a reply.</summary>
     /// <returns>Its result; null if it is still running.</returns>
-    public CallResult? TryFinish(RuntimeMachine current)
+    public CallResult? TryFinish(RuntimeMachine current) => TryFinish(current, FuelLeft(current));
+
+    private CallResult? TryFinish(RuntimeMachine current, long fuelLeft)
     {
-        switch (_driver.Continue(current.CallFuelLeft, current.Function is null, out PythonException? failure))
+        bool isCancelled = DeadlineOfRunningCall(current) is not null;
+        switch (_driver.Continue(fuelLeft, current.Function is null, out PythonException? failure))
         {
             case TurnState.ReturnedCoroutine:
                 current.Begin(LoopStep.Adopt, _inbox.StartTask());
                 return TryFinish(current);
             case TurnState.Completed:
                 return current.Complete();
+            case TurnState.Failed when isCancelled && failure is LimitException aborted:
+                return EndCancelled(current, aborted);
             case TurnState.Failed:
                 return current.Failed(failure!);
             default:
@@ -348,6 +392,26 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
 
     void ILoopHost<CallResult>.Report(CallResult failure, bool isOfLoop) =>
         FailTask(isOfLoop ? "asyncio" : _current().Function!, failure);
+
+    private FuelDeadline? DeadlineOfRunningCall(RuntimeMachine current) =>
+        _enforcesCancellation && current.IsInPlainCall ? _inbox.DeadlineOf(_inbox.First) : null;
+
+    /// <summary>Ends a cell that was aborted after its cancellation.</summary>
+    /// <remarks>All tasks are dropped, because the code that knows the cell's own can no longer run.</remarks>
+    private CallResult EndCancelled(RuntimeMachine current, LimitException aborted)
+    {
+        const string Message =
+            $"{CallResult.Cancelled}: The cell was cancelled and did not end, so it was aborted with all tasks of the "
+            + "notebook. Its latest changes of variables may have been undone.";
+        current.Failed(aborted);
+        current.Calls!.DropTasks();
+        _host.Operations.Undo(0);
+        // An earlier activation may have printed more before it failed.
+        if (_log.IsLive)
+            _output.SkipStored();
+        RequireSnapshot();
+        return CallResult.Failed(FailureKind.Raised, Message, CallResult.Cancelled);
+    }
 
     private void FailTask(string function, CallResult result)
     {

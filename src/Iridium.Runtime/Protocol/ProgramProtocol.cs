@@ -265,6 +265,12 @@ internal sealed record Accepted : IResponse
 {
     /// <summary>Whether the store has a watch that wakes the <see cref="Invoke.Caller"/> when the call ends.</summary>
     public bool WakesCaller { get; init; }
+
+    /// <summary>
+    /// For a <see cref="GetResult"/> that does not wait: the idempotency key of the first call in the queue, if that is
+    /// another call and has one.
+    /// </summary>
+    public string? BlockedBy { get; init; }
 }
 
 internal sealed record Done : IResponse;

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.RegularExpressions;
 using Iridium.Actors;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
@@ -53,11 +54,39 @@ public sealed class DashboardAccessTests(DashboardHost host)
     [InlineData("ops/ui/move?name=notes/of-acme", "admin", HttpStatusCode.Forbidden)]
     [InlineData("view/call?name=notes/new&function=write", "admin", HttpStatusCode.Forbidden)]
     [InlineData("ops/ui/terminate?name=notes/missing", "admin", HttpStatusCode.NotFound)]
+    [InlineData("ops/ui/dismiss?name=notes/of-acme", "operate", HttpStatusCode.OK)]
+    [InlineData("ops/ui/resume?name=notes/missing", "operate", HttpStatusCode.NotFound)]
+    [InlineData("ops/ui/retry?name=notes/missing", "operate", HttpStatusCode.NotFound)]
+    [InlineData("ops/ui/cancel?call=nonsense", "operate", HttpStatusCode.BadRequest)]
+    [InlineData("ops/ui/delete?name=notes/of-acme", "operate", HttpStatusCode.Forbidden)]
+    [InlineData("ops/ui/terminate?name=notes/of-acme", "operate", HttpStatusCode.Forbidden)]
+    [InlineData("ops/ui/restore?name=notes/of-acme", "operate", HttpStatusCode.Forbidden)]
+    [InlineData("ops/ui/start-batch?do=Delete&deployment=notes", "operate", HttpStatusCode.Forbidden)]
+    [InlineData("ops/ui/start-batch?do=Dismiss&deployment=notes&where=True", "operate", HttpStatusCode.Forbidden)]
     public async Task A_change_needs_its_role(string action, string role, HttpStatusCode expected)
     {
         using HttpClient client = await LogInAsync(role);
 
         Assert.Equal(expected, (await client.PostAsync(action, Form("argument:value", "x"))).StatusCode);
+    }
+
+    [Fact]
+    public async Task An_operator_sees_only_the_buttons_of_its_role()
+    {
+        using HttpClient client = await LogInAsync("read,operate");
+        await host.Acme.DeployAsync("fragile", new ProgramSource("def f(): 1 / 0", "fragile.py"));
+        CallId call = await host.Acme.GetProgram("fragile").SendAsync("f", []);
+        await Assert.ThrowsAsync<Palladium.UncaughtException>(() => host.Acme.GetResultAsync<int>(call));
+
+        string program = await client.GetStringAsync("ops/ui/program?name=fragile");
+        string list = await client.GetStringAsync("ops/ui/programs?deployment=fragile");
+
+        Assert.Equal(["try-retry", "dismiss"], Find(program, "action=\"(try-retry|dismiss|terminate|delete)\\?"));
+        Assert.Equal(["Retry", "Dismiss", "Cancel", "Resume"], Find(list, "name=\"do\" value=\"(\\w+)"));
+        Assert.Contains("start-batch", await client.GetStringAsync("ops/ui/batch?do=Dismiss&deployment=fragile"));
+
+        static IEnumerable<string> Find(string page, string pattern) =>
+            Regex.Matches(page, pattern).Select(match => match.Groups[1].Value);
     }
 
     [Fact]

@@ -103,7 +103,7 @@ public sealed class DashboardHost : IAsyncLifetime
                     new ClaimsIdentity(
                         [
                             new(ClaimTypes.Name, "ada"),
-                            new(IridiumAuthorization.RoleClaim, role),
+                            .. role.Split(',').Select(one => new Claim(IridiumAuthorization.RoleClaim, one)),
                             new(IridiumAuthorization.TenantClaim, tenant),
                         ],
                         "Cookies"

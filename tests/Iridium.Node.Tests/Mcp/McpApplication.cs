@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
+using System.Threading.Channels;
 using Akka.Hosting;
 using Iridium.Actors;
 using Iridium.AspNetCore;
@@ -46,6 +47,11 @@ public sealed class McpApplication : IAsyncLifetime, INotebookToolProvider
 
     /// <summary>The orders that have been refunded.</summary>
     public ConcurrentQueue<string> Refunds { get; } = [];
+
+    /// <summary>The calls of the tool <c>hold</c>. Each waits until a test completes it, or it is cancelled.</summary>
+    public Channel<TaskCompletionSource> Held { get; } = Channel.CreateUnbounded<TaskCompletionSource>();
+
+    public IServiceProvider Services => _application.Services;
 
     public IIridiumClient Acme => _application.Services.GetRequiredService<IIridiumClient>().ForTenant("acme");
 
@@ -95,7 +101,20 @@ public sealed class McpApplication : IAsyncLifetime, INotebookToolProvider
     ValueTask<IEnumerable<NotebookTool>> INotebookToolProvider.GetToolsAsync(
         NotebookContext notebook,
         CancellationToken cancellationToken
-    ) => new([new NotebookTool("refund", RefundAsync) { RequiresApproval = true, Description = "Refunds an order." }]);
+    ) =>
+        new([
+            new NotebookTool("refund", RefundAsync) { RequiresApproval = true, Description = "Refunds an order." },
+            new NotebookTool("hold", HoldAsync),
+        ]);
+
+    private async Task<JsonElement> HoldAsync(JsonElement arguments, HostCallContext call, CancellationToken stop)
+    {
+        var held = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using CancellationTokenRegistration cancellation = stop.Register(() => held.TrySetCanceled(stop));
+        Held.Writer.TryWrite(held);
+        await held.Task;
+        return default;
+    }
 
     private Task<JsonElement> RefundAsync(JsonElement arguments, HostCallContext call, CancellationToken stop)
     {

@@ -102,6 +102,7 @@ public sealed class McpServerTests(McpApplication app) : IClassFixture<McpApplic
 
         Assert.Equal(HttpStatusCode.Unauthorized, await PostAsync(null, "{}"));
         Assert.Equal(HttpStatusCode.Forbidden, await PostAsync(reader, "{}"));
+        Assert.Equal(HttpStatusCode.Forbidden, await PostAsync(await app.CreateTokenAsync(IridiumRoles.Operate), "{}"));
         Assert.Equal(HttpStatusCode.BadRequest, await PostAsync(await app.CreateTokenAsync(Approver), "{"));
         Assert.Equal("shout", Assert.Single(await own.ListToolsAsync()).Name);
 

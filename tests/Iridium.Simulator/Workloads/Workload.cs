@@ -11,6 +11,9 @@ internal abstract partial class Workload(Simulation world, Clients clients)
     public static string[] Names =>
         [.. typeof(Workload).Assembly.GetTypes().Where(type => type.BaseType == typeof(Workload)).Select(NameOf)];
 
+    /// <summary>The share of the seeds that have this workload.</summary>
+    protected virtual double Share => this is LedgerWorkload or QueryWorkload ? 0.7 : 0.3;
+
     protected Simulation World => world;
 
     protected Clients Clients => clients;
@@ -44,13 +47,11 @@ internal abstract partial class Workload(Simulation world, Clients clients)
             new QueryWorkload(world, clients),
             new EndingWorkload(world, clients),
             new BatchWorkload(world, clients),
+            new NotebookWorkload(world, clients),
         ];
         if (world.Focus.Workloads is [_, ..] named)
             return Array.FindAll(all, one => named.Contains(NameOf(one.GetType())));
-        Workload[] chosen =
-        [
-            .. all.Where(one => world.Random.Chance(one is LedgerWorkload or QueryWorkload ? 0.7 : 0.3)),
-        ];
+        Workload[] chosen = [.. all.Where(one => world.Random.Chance(one.Share))];
         return chosen.Length > 0 ? chosen : all[..1];
     }
 

@@ -46,6 +46,7 @@ internal sealed class SimulatedNode : ILogger
         _system.EventStream.Subscribe(new CallbackRef("errors", OnActorError), typeof(Error));
         _provider = BuildServices();
         var context = _provider.GetRequiredService<ClientContext>();
+        context.NotebookCode.Compiler = context.NotebookCode.Compiler with { Kind = IsolationKind.Dedicated };
         var self = new Peer(new NodeProfile(Id, alias, SimulatedHost.FunctionNames), Address, ActorRefs.Nobody)
         {
             Uid = world.AllNodes.Count + 1,
@@ -211,6 +212,7 @@ internal sealed class SimulatedNode : ILogger
         var database = _world.Store.Connect(this, environment, _world.Settings.CommitLanes);
         services.AddSingleton(new ConfiguredStore(new SqlProgramStore(database, options.Store, this)));
         services.AddIridium().AddHostFunctions(functions => _world.Host.AddTo(functions, this));
+        services.AddSingleton<INotebookToolProvider>(_world.Host);
         return services.BuildServiceProvider();
     }
 

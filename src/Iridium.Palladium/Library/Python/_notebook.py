@@ -3,7 +3,7 @@
 import builtins
 import sys
 from _host import ask, ask_async
-from _iridium_tasks import checkpoint
+from _iridium_tasks import CancelledError, checkpoint
 from _json import dumps, loads
 from _sys import write
 from time import time
@@ -316,6 +316,10 @@ def _import_asyncio():
     return asyncio
 
 
+def _all_tasks():
+    return sys.modules["asyncio"].all_tasks() if "asyncio" in sys.modules else set()
+
+
 def _search_tools(query=""):
     """Prints the signatures and descriptions of the tools that match some words."""
     print(ask("_tools.search", str(query)))
@@ -422,7 +426,7 @@ class Notebook:
         self._calls = []                       # of tools, since the last reply
         self._omitted_calls = 0
         self._unstarted = {}
-        self._tasks_before = None              # the tasks that do not belong to the running cell
+        self._tasks_before = set()             # the tasks that do not belong to the running cell
         sys.meta_path.append(_ToolModules(self))
         sys.modules["__main__"] = _MainModule(self.variables)
 
@@ -447,15 +451,44 @@ class Notebook:
         self._cells.append({"number": number, "key": key, "code": _cut(code, 4 * _MAX_STORED), "startedAt": self._used_at})
         del self._cells[:-_MAX_CELLS]
         sys.stdout = sys.stderr = self._output
+        self._tasks_before = _all_tasks()
         checkpoint()
         try:
-            value, error = self._evaluate(_without_wrapping(code), f"<cell {number}>")
+            value, error = self._evaluate_or_cancel(_without_wrapping(code), f"<cell {number}>")
         except MemoryError:
             raise                              # it counts as the limit, so the cell is undone and later ones have room
         except BaseException as failure:
             has_exited = isinstance(failure, SystemExit) and not failure.code
             value, error = None, None if has_exited else _describe(failure)
         return self._finish(value, error)
+
+    def _evaluate_or_cancel(self, code, file):
+        """Ends the tasks of a cancelled cell within the cell, because the node aborts a cancelled cell that waits again."""
+        try:
+            try:
+                result = self._evaluate(code, file)
+            except (CancelledError, MemoryError):
+                raise
+            except BaseException:
+                self._check_cancellation()
+                raise
+            self._check_cancellation()
+            return result
+        except CancelledError:
+            while tasks := self._cancel_tasks():
+                _import_asyncio().get_event_loop().run_until_complete(_import_asyncio().wait(tasks))
+            raise
+
+    def _check_cancellation(self):
+        """A cell that has caught its cancellation, or has not got it yet, must leave no tasks. Any host call finds that out."""
+        if _all_tasks() - self._tasks_before:
+            self._look_up([])
+
+    def _cancel_tasks(self):
+        tasks = _all_tasks() - self._tasks_before
+        for task in tasks:
+            task.cancel()
+        return tasks
 
     def _evaluate(self, code, file):
         """Returns the text of the cell's value, and the error that kept it from running."""
@@ -470,7 +503,7 @@ class Notebook:
         if mistake is not None:
             return None, _describe(mistake, f'  File "{file}", line {line}\n    {(code.split("\n") + [""] * line)[line - 1].strip()}\n')
         if "asyncio" in code or "await" in code:
-            self._tasks_before = _import_asyncio().all_tasks()
+            _import_asyncio()
         value = _top_level_function(compiled)(self.variables, self.variables)
         # The first coroutine can be the cell itself, and the second its last expression.
         for _ in range(2):
@@ -552,9 +585,8 @@ class Notebook:
 
     def _finish(self, value, error):
         # What a failed cell has left running would otherwise take effect after the model has corrected and repeated it.
-        if error is not None and self._tasks_before is not None:
-            for task in _import_asyncio().all_tasks() - self._tasks_before:
-                task.cancel()
+        if error is not None:
+            self._cancel_tasks()
         for call in self._unstarted:
             self._record(call._tool, call._arguments, "notAwaited")
         reply = self._reply(value, error)
@@ -562,6 +594,6 @@ class Notebook:
             "output": _cut(reply["output"], _MAX_STORED), "value": value and _cut(value, _MAX_STORED), "toolCalls": self._calls[:20],
             "omittedToolCalls": self._omitted_calls + len(self._calls[20:])}
         self._output.clear()
-        self._calls, self._omitted_calls, self._unstarted, self._tasks_before = [], 0, {}, None
+        self._calls, self._omitted_calls, self._unstarted, self._tasks_before = [], 0, {}, set()
         self._used_at = time()
         return reply
