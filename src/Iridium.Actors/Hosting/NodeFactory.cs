@@ -95,7 +95,7 @@ internal sealed class NodeFactory(
         {
             LatestDeletion = new LatestDeletion(() => session.Store),
         };
-        var catalog = new ProgramCatalog(session);
+        var catalog = new ProgramCatalog(session, environment.Time);
         var tenants = new TenantRegistry(system, session, options, environment);
         catalog.Tenants = tenants;
         var hosts = new TenantHosts(

@@ -415,7 +415,7 @@ internal sealed class ActivationMachine
         }
         ProgramCommit commit = _gate.InFlight!;
         // The worker drops these results from its memory in its next step, so the lookups must know them from now on.
-        _requests.ResultsStored(_gate.Results);
+        _requests.ResultsStored(_gate.Results, _node.Options.Store.ResultRetention, _host.Now);
         _gate.Complete();
         _activation.IsCommitting = false;
         _row.NoteClaimed();

@@ -6,16 +6,26 @@ namespace Iridium.Actors.Node;
 /// <remarks>
 /// To make room, it drops the least recently used entry of the tenant that has the most bytes. So a tenant that fills
 /// the cache displaces its own entries. The newest entry always stays, even if it alone exceeds the bound.
+/// An addition also drops the entries that are idle. Otherwise old versions would add up with each deploy, for days.
 /// </remarks>
-internal sealed class FairCache<TValue>(long maxBytes, Func<TValue, long> sizeOf)
+/// <param name="time">Null for the system's clock.</param>
+internal sealed class FairCache<TValue>(long maxBytes, Func<TValue, long> sizeOf, TimeProvider? time = null)
     where TValue : class
 {
+    private static readonly TimeSpan MaxIdle = TimeSpan.FromMinutes(5);
+
+    private readonly TimeProvider _time = time ?? TimeProvider.System;
     private readonly Dictionary<string, LinkedListNode<Entry>> _entries = [];
     private readonly Dictionary<string, Share> _shares = [];
     private readonly ConcurrentDictionary<string, Lazy<Task<TValue>>> _loading = [];
     private long _bytes;
+    private long _checkedAt;
 
-    private sealed record Entry(string Key, TValue Value, long Bytes, Share Share);
+    private sealed record Entry(string Key, TValue Value, long Bytes, Share Share)
+    {
+        /// <summary>Whether nobody has asked for it since the latest check.</summary>
+        public bool IsIdle { get; set; }
+    }
 
     public TValue? Find(string key)
     {
@@ -23,6 +33,7 @@ internal sealed class FairCache<TValue>(long maxBytes, Func<TValue, long> sizeOf
         {
             if (!_entries.TryGetValue(key, out LinkedListNode<Entry>? node))
                 return null;
+            node.Value.IsIdle = false;
             node.Value.Share.Entries.Remove(node);
             node.Value.Share.Entries.AddLast(node);
             return node.Value.Value;
@@ -53,6 +64,7 @@ internal sealed class FairCache<TValue>(long maxBytes, Func<TValue, long> sizeOf
         {
             if (Find(key) is { } known)
                 return known;
+            DropIdle();
             if (!_shares.TryGetValue(tenant, out Share? share))
             {
                 share = new Share(tenant);
@@ -83,6 +95,19 @@ internal sealed class FairCache<TValue>(long maxBytes, Func<TValue, long> sizeOf
         {
             if (_entries.TryGetValue(key, out LinkedListNode<Entry>? node))
                 Remove(node);
+        }
+    }
+
+    private void DropIdle()
+    {
+        if (_time.GetElapsedTime(_checkedAt) < MaxIdle)
+            return;
+        _checkedAt = _time.GetTimestamp();
+        foreach (LinkedListNode<Entry> node in _entries.Values)
+        {
+            if (node.Value.IsIdle)
+                Remove(node);
+            node.Value.IsIdle = true;
         }
     }
 

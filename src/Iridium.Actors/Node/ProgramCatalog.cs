@@ -6,7 +6,7 @@ namespace Iridium.Actors.Node;
 /// <summary>
 /// Caches what programs are made from: deployments, templates and images. It never decodes an image. It is thread-safe.
 /// </summary>
-internal sealed class ProgramCatalog(StoreSession session)
+internal sealed class ProgramCatalog(StoreSession session, TimeProvider time)
 {
     /// <summary>What an entry takes besides its data.</summary>
     private const int EntryBytes = 1000;
@@ -15,10 +15,10 @@ internal sealed class ProgramCatalog(StoreSession session)
     private const int StringBytes = 32;
 
     /// <remarks>Active programs keep their images regardless.</remarks>
-    private readonly FairCache<Blob> _images = new(64 << 20, image => EntryBytes + image.Bytes.Length);
+    private readonly FairCache<Blob> _images = new(64 << 20, image => EntryBytes + image.Bytes.Length, time);
 
-    private readonly FairCache<Template> _templates = new(16 << 20, SizeOf);
-    private readonly FairCache<KnownRollout> _deployments = new(16 << 20, _ => 2 * EntryBytes);
+    private readonly FairCache<Template> _templates = new(16 << 20, SizeOf, time);
+    private readonly FairCache<KnownRollout> _deployments = new(16 << 20, _ => 2 * EntryBytes, time);
     private long _generation;
 
     private sealed record KnownRollout(Rollout Rollout, (long Revision, long Generation) ReadAt);

@@ -119,11 +119,15 @@ internal sealed class RequestQueue(bool isNew)
     }
 
     /// <summary>Notes the results that a commit has stored, and that the runtime no longer knows.</summary>
-    public void ResultsStored(IReadOnlyList<(CallKey Key, CallResult Result)> results)
+    public void ResultsStored(
+        IReadOnlyList<(CallKey Key, CallResult Result)> results,
+        TimeSpan retention,
+        DateTimeOffset now
+    )
     {
         foreach ((CallKey key, CallResult result) in results)
         {
-            Keys.Add(key);
+            Keys.Add(key, DateTimeOffset.FromUnixTimeMilliseconds(result.At) + retention, now);
             if (_lookups.TryGetValue(key, out Lookup? lookup))
                 Complete(lookup, result);
         }

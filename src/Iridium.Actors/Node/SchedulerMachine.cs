@@ -151,11 +151,15 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
         ContinueMaintenance();
     }
 
+    /// <remarks>
+    /// A backlog is swept without a pause. Waiting for the next tick would cap the rate of retention, whereas the rate
+    /// of writes grows with the cluster.
+    /// </remarks>
     public void OnSwept(bool hasMore)
     {
-        _isSweeping = false;
-        if (hasMore)
-            _sweepAt = 0;
+        _isSweeping = hasMore && IsResponsible && host.Store.IsUsable;
+        if (_isSweeping)
+            host.Sweep();
     }
 
     private void Coordinate(StoreStatus store, bool isSweepDue)

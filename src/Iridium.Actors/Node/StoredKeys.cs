@@ -9,7 +9,8 @@ namespace Iridium.Actors.Node;
 /// </summary>
 /// <remarks>
 /// Only the program's activation stores results, so the filter is complete once it has the keys that earlier
-/// activations stored. It grows in levels. When the last level is overfull, more and more keys are looked up again.
+/// activations stored. It grows in levels, and drops a level whose results have all expired. When the last level is
+/// overfull, more and more keys are looked up again.
 /// </remarks>
 /// <param name="isComplete">Whether earlier activations have stored no results.</param>
 internal sealed class StoredKeys(bool isComplete)
@@ -23,12 +24,13 @@ internal sealed class StoredKeys(bool isComplete)
     private const int FirstLevelKeys = 64;
     private const int Growth = 8;
     private const int MaxLevels = 5;
+    private const int MaxLevelKeys = 1 << 18;
 
     // With these, a full level mistakes about one new key in a thousand for a stored one.
     private const int BitsPerKey = 16;
     private const int Probes = 6;
 
-    private readonly List<ulong[]> _levels = [];
+    private readonly List<Level> _levels = [];
     private bool _isComplete = isComplete;
     private bool _hasRequestedLoad;
     private long _lookups;
@@ -42,10 +44,11 @@ internal sealed class StoredKeys(bool isComplete)
         if (!_isComplete || _levels.Count == 0)
             return !_isComplete;
         ulong hash = ResultTable.HashOf(key.ToString());
-        return _levels.Exists(level => Contains(level, hash));
+        return _levels.Exists(level => Contains(level.Words, hash));
     }
 
-    public void Add(CallKey key) => Add(ResultTable.HashOf(key.ToString()));
+    public void Add(CallKey key, DateTimeOffset expiresAt, DateTimeOffset now) =>
+        Add(ResultTable.HashOf(key.ToString()), expiresAt, now);
 
     public void CountLookups(int count) => _lookups += count;
 
@@ -61,7 +64,7 @@ internal sealed class StoredKeys(bool isComplete)
     public void Load(IReadOnlyList<ulong> hashes)
     {
         foreach (ulong hash in hashes)
-            Add(hash);
+            Add(hash, expiresAt: DateTimeOffset.MaxValue, now: DateTimeOffset.MinValue);
         _isComplete = true;
     }
 
@@ -82,20 +85,37 @@ internal sealed class StoredKeys(bool isComplete)
         return ((int)(bit / 64), 1UL << (int)(bit % 64));
     }
 
-    private void Add(ulong hash)
+    private void Add(ulong hash, DateTimeOffset expiresAt, DateTimeOffset now)
     {
-        if (_room == 0 && _levels.Count < MaxLevels)
-        {
-            int words = _levels.Count == 0 ? FirstLevelKeys * BitsPerKey / 64 : _levels[^1].Length * Growth;
-            _levels.Add(new ulong[words]);
-            _room = words * 64 / BitsPerKey;
-            Bytes += words * sizeof(ulong);
-        }
+        if (_room <= 0)
+            AddLevel(now);
         _room--;
+        Level last = _levels[^1];
+        if (expiresAt > last.ExpiresAt)
+            last.ExpiresAt = expiresAt;
         for (int probe = 0; probe < Probes; probe++)
         {
-            (int word, ulong mask) = Locate(_levels[^1], hash, probe);
-            _levels[^1][word] |= mask;
+            (int word, ulong mask) = Locate(last.Words, hash, probe);
+            last.Words[word] |= mask;
         }
+    }
+
+    private void AddLevel(DateTimeOffset now)
+    {
+        int keys = _levels is [.., var last] ? last.Words.Length * 64 / BitsPerKey : FirstLevelKeys / Growth;
+        // While levels expire as fast as they fill, they are large enough.
+        if (_levels.RemoveAll(level => level.ExpiresAt < now) == 0)
+            keys = Math.Min(keys * Growth, MaxLevelKeys);
+        if (_levels.Count == MaxLevels)
+            return;
+        _levels.Add(new Level(new ulong[keys * BitsPerKey / 64]));
+        _room = keys;
+        Bytes = _levels.Sum(level => level.Words.Length * sizeof(ulong));
+    }
+
+    private sealed record Level(ulong[] Words)
+    {
+        /// <summary>When the last of its results expires.</summary>
+        public DateTimeOffset ExpiresAt { get; set; }
     }
 }

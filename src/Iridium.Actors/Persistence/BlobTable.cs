@@ -29,6 +29,9 @@ internal static class BlobTable
 
     private static readonly TimeSpan Hold = TimeSpan.FromDays(1);
 
+    /// <summary>Far longer than the two transactions of a deploy may take.</summary>
+    private static readonly TimeSpan LastHold = TimeSpan.FromMinutes(10);
+
     public static async Task<BlobHash[]> PutAsync(
         SqlDatabase database,
         ReadOnlyMemory<byte>[] blobs,
@@ -220,6 +223,31 @@ internal static class BlobTable
 
     public static void ReleaseDeployment(SqlTransaction transaction, long tenant, string deployment) =>
         transaction.Add($"{Release} WHERE tenant = $1 AND deployment = $2", tenant, deployment);
+
+    /// <summary>
+    /// Has the holds on the blobs of a version that is being pruned end soon. They cannot end at once, because a deploy
+    /// of the same source may have stored its image, and not yet its version.
+    /// </summary>
+    public static void ShortenHolds(
+        SqlTransaction transaction,
+        long tenant,
+        string deployment,
+        long version,
+        DateTimeOffset now
+    ) =>
+        transaction.Add(
+            """
+            UPDATE iridium_blob_hold SET held_at = $4 WHERE +tenant = $1 AND deployment = $2 AND held_at > $4
+                AND hash IN (
+                    SELECT template FROM iridium_origin WHERE tenant = $1 AND deployment = $2 AND version = $3
+                    UNION SELECT template FROM iridium_deployment WHERE tenant = $1 AND name = $2 AND version = $3
+                    UNION SELECT image FROM iridium_deployment WHERE tenant = $1 AND name = $2 AND version = $3)
+            """,
+            tenant,
+            deployment,
+            version,
+            now - Hold + LastHold
+        );
 
     /// <summary>Removes one page of expired or released holds, and their blobs unless those are still needed.</summary>
     /// <returns>Whether the page was full.</returns>

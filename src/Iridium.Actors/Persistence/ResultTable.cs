@@ -12,6 +12,11 @@ internal static class ResultTable
     /// <summary>The results that one read returns have at most this size, unless there is only one.</summary>
     public const int MaxReadBytes = 4 << 20;
 
+    /// <summary>
+    /// On SQLite, the sweep and the commits take turns, so a page must have more results than a batch of commits.
+    /// </summary>
+    private const int SweepPage = 4096;
+
     // No encoded string starts with this byte.
     private const byte HashMarker = 0xFE;
 
@@ -118,44 +123,69 @@ internal static class ResultTable
             limit
         );
 
-    /// <summary>Deletes one page of expired results.</summary>
-    /// <returns>Whether the page was full.</returns>
-    public static async Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset now, int limit)
+    /// <summary>Deletes one page of expired results in each of the database's lanes.</summary>
+    /// <returns>Whether there may be more.</returns>
+    public static async Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset now)
     {
-        IReadOnlyList<(long Instance, byte[] Key)> expired = await database
+        int limit = SweepPage * database.Lanes;
+        IReadOnlyList<(long Instance, DateTimeOffset ExpiresAt)> expired = await database
             .QueryAsync(
-                "SELECT instance, key FROM iridium_call WHERE expires_at <= $1 ORDER BY expires_at LIMIT $2",
-                row => (row.Long(), row.Bytes()),
+                "SELECT instance, expires_at FROM iridium_call WHERE expires_at <= $1 ORDER BY expires_at LIMIT $2",
+                row => (row.Long(), row.Time()),
                 now,
                 limit
             )
             .ConfigureAwait(false);
-        return expired.Count > 0
-            && await database
-                .WriteAsync("sweep", async transaction =>
-                {
-                    List<LockedProgram> programs = await CatalogTable
-                        .LockAsync(transaction, expired.Select(result => result.Instance))
-                        .ConfigureAwait(false);
-                    foreach ((long instance, byte[] key) in expired)
-                    {
-                        transaction.Add(
-                            $"UPDATE iridium_program SET unbilled_bytes = unbilled_bytes {SubtractStored}",
-                            instance,
-                            key,
-                            now
-                        );
-                        transaction.Add(
-                            "DELETE FROM iridium_call WHERE instance = $1 AND key = $2 AND expires_at <= $3",
-                            instance,
-                            key,
-                            now
-                        );
-                    }
-                    StoredBytes.Bill(transaction, programs);
-                    return expired.Count == limit;
-                })
-                .ConfigureAwait(false);
+        if (expired.Count == 0)
+            return false;
+        // Each program is in one lane, so that the lanes do not wait for each other's locks.
+        long[] programs = [.. expired.Select(result => result.Instance).Distinct()];
+        int lanes = (expired.Count + SweepPage - 1) / SweepPage;
+        bool[] areFull = await Task.WhenAll(
+                programs
+                    .Chunk((programs.Length + lanes - 1) / lanes)
+                    .Select(lane =>
+                        database.WriteAsync("sweep", transaction =>
+                            DeleteExpiredAsync(transaction, lane, expired[^1].ExpiresAt)
+                        )
+                    )
+            )
+            .ConfigureAwait(false);
+        return expired.Count == limit || areFull.Contains(true);
+    }
+
+    /// <returns>Whether it has deleted a full page.</returns>
+    private static async ValueTask<bool> DeleteExpiredAsync(
+        SqlTransaction transaction,
+        long[] instances,
+        DateTimeOffset until
+    )
+    {
+        List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, instances).ConfigureAwait(false);
+        // The unary plus keeps the search off the primary key, where it would read all results of each program.
+        List<(long Instance, long Bytes)> deleted = await transaction
+            .QueryAsync(
+                $$"""
+                DELETE FROM iridium_call WHERE {rows FROM iridium_call
+                    WHERE expires_at <= $2 AND +instance {in $1} ORDER BY expires_at LIMIT $3}
+                RETURNING instance, CAST({{StoredBytes.OfResult}} AS BIGINT)
+                """,
+                row => (row.Long(), row.Long()),
+                instances,
+                until,
+                SweepPage
+            )
+            .ConfigureAwait(false);
+        foreach (var ofProgram in deleted.GroupBy(result => result.Instance))
+        {
+            transaction.Add(
+                "UPDATE iridium_program SET unbilled_bytes = unbilled_bytes - $2 WHERE instance = $1",
+                ofProgram.Key,
+                ofProgram.Sum(result => result.Bytes)
+            );
+        }
+        StoredBytes.Bill(transaction, programs);
+        return deleted.Count == SweepPage;
     }
 
     // PostgreSQL limits the size of an index entry.

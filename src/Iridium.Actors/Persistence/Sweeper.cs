@@ -9,7 +9,9 @@ namespace Iridium.Actors.Persistence;
 internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
 {
     private const int PageSize = 256;
-    private const int MaxExpiredResults = 1024;
+
+    /// <summary>A step that is behind repeats this often, and then lets the others have their turn.</summary>
+    private const int MaxPagesPerTurn = 16;
 
     private readonly UsageSamples _usage = new(database);
 
@@ -20,13 +22,14 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
         TimeSpan endedRetention =
             options.EndedRetention > options.ResultRetention ? options.EndedRetention : options.ResultRetention;
         TimeSpan nameRetention = endedRetention > DeletionLog.MinRetention ? endedRetention : DeletionLog.MinRetention;
+        bool hasMore = false;
         Func<Task<bool>>[] steps =
         [
             () => DeleteEndedAsync(HistoryRetention.Cutoff(now, endedRetention)),
             () => ImportTable.SweepAsync(database),
             () => Tombstones.PurgeAnyAsync(database),
             () => DeletionLog.SweepAsync(database, HistoryRetention.Cutoff(now, nameRetention)),
-            () => ResultTable.SweepAsync(database, now, MaxExpiredResults),
+            () => ResultTable.SweepAsync(database, now),
             () => PendingCallTable.SweepAsync(database, now, PageSize),
             () => PruneByAgeAsync(HistoryRetention.Cutoff(now, options.HistoryRetention)),
             () => VersionPruning.SweepAsync(database, now, options.HistoryRetention),
@@ -35,15 +38,15 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
             () => FailureTable.SweepAsync(database, now),
             () => _usage.SweepAsync(now),
             () => BlobTable.SweepAsync(database, now),
-            database.ReclaimSpaceAsync,
+            // Moving pages takes longer than deleting their rows, so it waits until the backlog is gone.
+            async () => !hasMore && await database.ReclaimSpaceAsync().ConfigureAwait(false),
         ];
-        bool hasMore = false;
         ExceptionDispatchInfo? failure = null;
         foreach (Func<Task<bool>> step in steps)
         {
             try
             {
-                hasMore |= await step().ConfigureAwait(false);
+                hasMore |= await TakeTurnAsync(step).ConfigureAwait(false);
             }
             catch (Exception error)
             {
@@ -53,6 +56,16 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
         }
         failure?.Throw();
         return hasMore;
+    }
+
+    private static async Task<bool> TakeTurnAsync(Func<Task<bool>> step)
+    {
+        for (int page = 0; page < MaxPagesPerTurn; page++)
+        {
+            if (!await step().ConfigureAwait(false))
+                return false;
+        }
+        return true;
     }
 
     private async Task<bool> DeleteEndedAsync(DateTimeOffset cutoff)

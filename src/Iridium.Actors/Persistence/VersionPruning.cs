@@ -17,7 +17,9 @@ internal static class VersionPruning
     private const string Origins =
         "FROM iridium_origin o WHERE o.tenant = d.tenant AND o.deployment = d.name AND o.version = d.version";
 
-    private static readonly TimeSpan CheckInterval = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MinCheckInterval = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan MaxCheckInterval = TimeSpan.FromHours(1);
 
     private sealed record Candidate(long Tenant, string Name, long Version);
 
@@ -42,10 +44,9 @@ internal static class VersionPruning
                 PageSize
             )
             .ConfigureAwait(false);
-        DateTimeOffset cutoff = HistoryRetention.Cutoff(now, historyRetention);
         foreach (Candidate version in page)
             await database
-                .WriteAsync("sweep", transaction => CheckAsync(transaction, version, now, cutoff))
+                .WriteAsync("sweep", transaction => CheckAsync(transaction, version, now, historyRetention))
                 .ConfigureAwait(false);
         return page.Count == PageSize;
     }
@@ -55,7 +56,7 @@ internal static class VersionPruning
         SqlTransaction transaction,
         Candidate version,
         DateTimeOffset now,
-        DateTimeOffset cutoff
+        TimeSpan retention
     )
     {
         SqlValue[] key = [version.Tenant, version.Name, version.Version];
@@ -81,16 +82,18 @@ internal static class VersionPruning
             .ConfigureAwait(false);
         if (found is not [var state])
             return false;
-        bool mayBeInHistory = state.WasUsed && !(state.UnusedSince <= cutoff);
+        bool mayBeInHistory = state.WasUsed && !(state.UnusedSince <= HistoryRetention.Cutoff(now, retention));
         if (state.IsInUse || mayBeInHistory)
         {
             DateTimeOffset? unusedSince = state.IsInUse ? null : state.UnusedSince ?? now;
+            long interval = Math.Clamp(retention.Ticks, MinCheckInterval.Ticks, MaxCheckInterval.Ticks);
             transaction.Add(
                 $"UPDATE iridium_deployment SET check_at = $4, unused_since = $5 WHERE {IsVersion}",
-                [.. key, now + CheckInterval, unusedSince]
+                [.. key, now.AddTicks(interval), unusedSince]
             );
             return false;
         }
+        BlobTable.ShortenHolds(transaction, version.Tenant, version.Name, version.Version, now);
         BlobTable.DeleteReferences(transaction, "iridium_deployment", IsVersion, key);
         OriginTable.DeleteUnused(transaction, version.Tenant, version.Name);
         return true;

@@ -16,23 +16,33 @@ internal sealed class SharedValues
     /// </summary>
     private const int MinCount = 4;
 
+    /// <summary>
+    /// A value is dropped once this many others have been asked for, or old versions would add up with each deploy.
+    /// The two sides have no common clock. Sending a value again costs little beside that many requests.
+    /// </summary>
+    private const int MaxIdleUses = 2048;
+
     /// <summary>The least recently used comes first.</summary>
-    private readonly OrderedDictionary<string, (object Value, int Bytes)> _values = [];
+    private readonly OrderedDictionary<string, (object Value, int Bytes, long UsedAt)> _values = [];
     private long _bytes;
+    private long _uses;
+
+    private bool IsOldestUnwanted => _bytes > MaxBytes || _uses - _values.GetAt(0).Value.UsedAt > MaxIdleUses;
 
     public object? Find(string key)
     {
-        if (!_values.Remove(key, out (object Value, int Bytes) entry))
+        _uses++;
+        if (!_values.Remove(key, out (object Value, int Bytes, long UsedAt) entry))
             return null;
-        _values.Add(key, entry);
+        _values.Add(key, entry with { UsedAt = _uses });
         return entry.Value;
     }
 
     public void Add(string key, object value, int bytes)
     {
-        _values.Add(key, (value, bytes));
+        _values.Add(key, (value, bytes, _uses));
         _bytes += bytes;
-        while (_values.Count > MaxCount || (_bytes > MaxBytes && _values.Count > MinCount))
+        while (_values.Count > MaxCount || (_values.Count > MinCount && IsOldestUnwanted))
         {
             _bytes -= _values.GetAt(0).Value.Bytes;
             _values.RemoveAt(0);

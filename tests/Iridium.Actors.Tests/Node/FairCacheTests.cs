@@ -1,4 +1,5 @@
 using Iridium.Actors.Node;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Node;
 
@@ -19,6 +20,24 @@ public sealed class FairCacheTests
         Assert.NotNull(_cache.Find("kept"));
         _cache.GetOrAdd("quiet", "next", "q");
         Assert.Null(_cache.Find("huge"));
+    }
+
+    [Fact]
+    public void An_entry_that_nobody_asks_for_is_dropped_although_there_is_room()
+    {
+        var time = new FakeTimeProvider();
+        var cache = new FairCache<string>(100, text => text.Length, time);
+        cache.GetOrAdd("acme", "used", "u");
+        cache.GetOrAdd("acme", "idle", "i");
+
+        for (int deploy = 0; deploy < 3; deploy++)
+        {
+            time.Advance(TimeSpan.FromMinutes(6));
+            Assert.NotNull(cache.Find("used"));
+            cache.GetOrAdd("acme", $"{deploy}", "d");
+        }
+
+        Assert.Null(cache.Find("idle"));
     }
 
     [Fact]

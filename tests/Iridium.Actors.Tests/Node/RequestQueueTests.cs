@@ -50,7 +50,7 @@ public sealed class RequestQueueTests
 
         if (!isReplyLate)
             _queue.CompleteLookups(batch, [null]);
-        _queue.ResultsStored([(CallKey.Of(0, 0, "a"), stored)]);
+        _queue.ResultsStored([(CallKey.Of(0, 0, "a"), stored)], TimeSpan.FromDays(1), DateTimeOffset.UnixEpoch);
         if (isReplyLate)
             _queue.CompleteLookups(batch, [null]);
 
@@ -63,10 +63,25 @@ public sealed class RequestQueueTests
         var keys = new StoredKeys(isComplete: true);
         CallKey[] all = [.. Enumerable.Range(0, 20_000).Select(key => CallKey.Of(0, 0, $"{key}"))];
         foreach (CallKey key in all[..10_000])
-            keys.Add(key);
+            keys.Add(key, DateTimeOffset.MaxValue, DateTimeOffset.UnixEpoch);
 
         Assert.Equal(10_000, all[..10_000].Count(keys.MayContain));
         Assert.InRange(all[10_000..].Count(keys.MayContain), 0, 200);
+    }
+
+    [Fact]
+    public void The_filter_stops_growing_once_keys_expire_and_never_forgets_one_that_has_not()
+    {
+        const int Retained = 300;
+        var keys = new StoredKeys(isComplete: true);
+        for (int second = 0; second < 10_000; second++)
+        {
+            DateTimeOffset now = DateTimeOffset.UnixEpoch.AddSeconds(second);
+            keys.Add(CallKey.Of(0, 0, $"{second}"), now.AddSeconds(Retained), now);
+            Assert.True(keys.MayContain(CallKey.Of(0, 0, $"{Math.Max(0, second - Retained)}")));
+        }
+
+        Assert.InRange(keys.Bytes, 1, 4096);
     }
 
     private RequestQueue.Ready? Take() => _queue.TryTake();

@@ -145,6 +145,38 @@ public sealed class CatalogTests : StoreTest
     }
 
     [Fact]
+    public async Task With_a_short_retention_an_old_version_and_its_code_are_gone_within_minutes()
+    {
+        Options.KeptVersions = 2;
+        Options.HistoryRetention = TimeSpan.FromMinutes(1);
+        DateTimeOffset today = DateTimeOffset.UtcNow;
+        var owner = new BlobOwner(Tenant, "cart");
+        var first = new DeploymentRecord(
+            Tenant,
+            "cart",
+            1,
+            await Store.PutBlobAsync(Bytes(20, 8), owner),
+            await Store.PutBlobAsync(Bytes(20, 9), owner),
+            today
+        );
+        await Store.AddDeploymentAsync(first);
+        ProgramRecord user = await CreateAsync("cart/1", of: first);
+        await DeployAsync("cart", 2);
+        await DeployAsync("cart", 3);
+        await SweepAsync(today);
+        await Store.DeleteProgramAsync(user.Instance);
+
+        await SweepAsync(today.AddMinutes(2));
+        await SweepAsync(today.AddMinutes(4));
+        Assert.Null(await Store.FindDeploymentAsync(Tenant, "cart", 1));
+        // A deploy of the same source may be in flight.
+        Assert.Equal(Bytes(20, 9), await Store.GetBlobAsync(first.Image));
+
+        await SweepAsync(today.AddMinutes(15));
+        Assert.Equal(2, Database.Count("iridium_blob"));
+    }
+
+    [Fact]
     public async Task What_large_blobs_have_in_common_is_stored_and_billed_once_and_outlives_each_of_them()
     {
         byte[] package = new byte[1 << 20];

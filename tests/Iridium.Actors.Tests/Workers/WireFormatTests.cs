@@ -89,5 +89,19 @@ public sealed class WireFormatTests
         }
     }
 
+    [Fact]
+    public void A_worker_drops_the_image_of_a_version_that_is_no_longer_used()
+    {
+        var shared = new SharedValues();
+        for (int version = 0; version < 20; version++)
+        {
+            shared.Add($"{version}", version, bytes: 1);
+            for (int use = 0; use < 1000; use++)
+                Assert.NotNull(shared.Find($"{version}"));
+        }
+
+        Assert.Equal([16, 17, 18, 19], Enumerable.Range(0, 20).Where(one => shared.Find($"{one}") is not null));
+    }
+
     private static Answer Read(byte[] frame) => WireFormat.Read<Answer>(new WireReader(frame));
 }
