@@ -43,6 +43,9 @@ internal sealed record BenchmarkOptions(string Verb, int Rounds, bool NdJson, st
     /// <summary>The module whose instances <c>creation</c> times.</summary>
     public string? Script { get; init; }
 
+    /// <summary>How long <c>soak</c> runs.</summary>
+    public int Minutes { get; init; } = 120;
+
     public int Scaled(int count) => Math.Max(1, (int)(count * Scale));
 
     public bool Wants(string name) =>
@@ -63,6 +66,10 @@ internal sealed record BenchmarkOptions(string Verb, int Rounds, bool NdJson, st
                     break;
                 case "--scale" when double.TryParse(value, out double scale) && scale is > 0 and <= 1000:
                     options = options with { Scale = scale };
+                    index++;
+                    break;
+                case "--minutes" when int.TryParse(value, out int minutes) && minutes > 0:
+                    options = options with { Minutes = minutes };
                     index++;
                     break;
                 case "--output" when value is "ndjson" or "table":

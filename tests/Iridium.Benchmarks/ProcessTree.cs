@@ -24,7 +24,9 @@ internal static class ProcessTree
     /// <summary>
     /// Returns the proportional set size (PSS) of a process and its children, in which a shared page counts once.
     /// </summary>
-    public static double Megabytes(Process root) => MembersOf(root).Sum(member => Megabytes(member, "Pss"));
+    /// <param name="kind">Another line of <c>smaps_rollup</c> to sum instead.</param>
+    public static double Megabytes(Process root, string kind = "Pss") =>
+        MembersOf(root).Sum(member => Megabytes(member, kind));
 
     /// <param name="kind">A line of <c>smaps_rollup</c>.</param>
     public static double Megabytes(int process, string kind) =>
@@ -34,7 +36,7 @@ internal static class ProcessTree
             .Where(words => words.FirstOrDefault() == $"{kind}:")
             .Sum(words => long.Parse(words[1], CultureInfo.InvariantCulture) * 1024 / 1e6);
 
-    /// <summary>Returns the largest <see cref="Megabytes(Process)"/> that it sees until some work has ended.</summary>
+    /// <summary>Returns the largest <see cref="Megabytes(Process, string)"/> until some work has ended.</summary>
     public static async Task<double> PeakMegabytesAsync(Process root, Task work, TimeSpan interval)
     {
         double peak = Megabytes(root);

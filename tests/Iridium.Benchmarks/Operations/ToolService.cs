@@ -32,6 +32,8 @@ internal sealed class ToolService : CounterService
             RedirectStandardOutput = true,
             Environment = { ["IRIDIUM_STORE"] = store },
         };
+        if (File.Exists(SettingsIn(folder)))
+            start.ArgumentList.Add($"--config={SettingsIn(folder)}");
         foreach ((string name, string value) in variables)
             start.Environment[name] = value;
         if (!variables.Any(variable => variable.Name == BenchmarkIsolation.Variable))
@@ -44,6 +46,9 @@ internal sealed class ToolService : CounterService
     public Process Process => Processes[0];
 
     public HttpClient Client => Http;
+
+    /// <summary>Returns the path of the HOCON file that a daemon in a folder reads, if it exists.</summary>
+    public static string SettingsIn(string folder) => Path.Combine(folder, "settings.conf");
 
     public void WaitUntilReady() =>
         PollAsync(async () => (await Http.GetAsync("/health/ready")).IsSuccessStatusCode).Wait();
