@@ -240,6 +240,10 @@ public interface IProgramHandle
     /// Removes a named program with its data, in any status, without activating it. The next call creates a new
     /// instance. Calls that were made earlier fail with <see cref="ProgramEndedException"/>, and never run in that one.
     /// </summary>
+    /// <remarks>
+    /// The programs that it has started without giving them names are deleted with it, and so are theirs.
+    /// <see cref="ProgramQuery.Parent"/> lists those that stay.
+    /// </remarks>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>Whether the program existed.</returns>
     /// <exception cref="ProgramRejectedException">

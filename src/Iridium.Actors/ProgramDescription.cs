@@ -127,6 +127,9 @@ public sealed record ProgramQuery
     /// <summary>Only programs that have failed in the <see cref="Actors.FailureGroup"/> with this id.</summary>
     public string? FailureGroup { get; init; }
 
+    /// <summary>Only programs that a program of this name has started, even if it has been deleted since.</summary>
+    public string? Parent { get; init; }
+
     /// <summary>Only programs that were created at this time or later.</summary>
     public DateTimeOffset? CreatedSince { get; init; }
 

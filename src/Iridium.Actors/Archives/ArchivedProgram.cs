@@ -56,6 +56,10 @@ internal sealed partial class ArchivedProgram
         };
         if ((state.Owner is null ? state.WakeAt : now) is { } wakeAt)
             program.WakeAt = Math.Clamp(ArchiveFormat.TimeOf(wakeAt), 0, ArchiveFormat.MaxTime);
+        if (record.Parent is { } parent)
+            program.Parent = parent.NameHash;
+        if (record.Parent?.Sender is { } sender)
+            program.ParentSender = sender;
         if (state.EndedAt is { } endedAt)
             program.EndedAt = ArchiveFormat.TimeOf(endedAt);
         if (state.Rejection is { } rejection)

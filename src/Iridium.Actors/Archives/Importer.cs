@@ -221,6 +221,9 @@ internal sealed class Importer(IProgramStore store, string tenant, TenantLimits 
             ImportedSender = program.Sender,
             PreviousDeletion = program.PreviousDeletion,
             StartedBy = program.StartedBy,
+            Parent = program.HasParent
+                ? new Parentage(program.Parent, program.HasParentSender ? program.ParentSender : null)
+                : null,
         };
         _program = new StagedProgram(record, program.LastSequence, program.OutputEnd);
         _historyBytes = 0;

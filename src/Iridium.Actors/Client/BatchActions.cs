@@ -119,6 +119,11 @@ internal sealed class BatchActions(
                     ? new BatchDecision(program, Status: null)
                     : await RetryAsync(program, row, matches, selector).ConfigureAwait(false);
             }
+            // A program whose retry crashes every worker must not keep the others from their outcomes.
+            catch (NodeUnavailableException outage)
+            {
+                return Postpone(program, outage.Message);
+            }
             finally
             {
                 retries.Release();

@@ -130,6 +130,7 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
             Query.WaitingAt is { } place ? $"waiting at {place}" : null,
             .. LabelTexts().Select(label => $"label {label}"),
             Query.FailureGroup is { } group ? $"failure {group}" : null,
+            Query.Parent is { } parent ? $"started by {parent}" : null,
             Query.CreatedSince is { } since ? $"created since {Format(since)}" : null,
             Query.CreatedBefore is { } before ? $"created before {Format(before)}" : null,
             Query.HasFailure ? "with failures" : null,

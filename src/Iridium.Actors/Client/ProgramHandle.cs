@@ -308,7 +308,8 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         await context
             .EvictAsync(id.Tenant, new Evict(id.Name, record.Instance), cancellationToken)
             .ConfigureAwait(false);
-        await store.PurgeProgramAsync(record.Instance).WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (await store.PurgeProgramAsync(record.Instance).WaitAsync(cancellationToken).ConfigureAwait(false))
+            await context.EvictAsync(id.Tenant, new EvictDeleted(), cancellationToken).ConfigureAwait(false);
         return true;
     }
 

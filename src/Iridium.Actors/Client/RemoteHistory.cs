@@ -138,20 +138,13 @@ internal sealed class RemoteHistory : IProgramHistory
         where T : WorkerResponse =>
         RunAsync<T>(new UseHistory(_open.Session, command), cancellationToken).GetAwaiter().GetResult();
 
-    private async Task<T> RunAsync<T>(UseHistory request, CancellationToken cancellationToken)
+    private Task<T> RunAsync<T>(UseHistory request, CancellationToken cancellationToken)
         where T : WorkerResponse
     {
         WorkerKey key = _tenant.ToolsWorker;
-        WorkerResponse response = await _pool
-            .SendAsync<T>(key, _tenant.Name, request, cancellationToken)
-            .ConfigureAwait(false);
-        if (response is WorkerLost or RequestFailed { Kind: RequestFailure.UnknownHistory })
-        {
-            await _pool
-                .AskAsync<HistoryMoved>(key, _tenant.Name, _open with { Position = Position }, cancellationToken)
-                .ConfigureAwait(false);
-            response = await _pool.SendAsync<T>(key, _tenant.Name, request, cancellationToken).ConfigureAwait(false);
-        }
-        return response as T ?? throw WorkerRequests.ToException(response);
+        return _pool.AskAsync<T>(key, _tenant.Name, request, cancellationToken, ReopenAsync);
+
+        Task ReopenAsync() =>
+            _pool.AskAsync<HistoryMoved>(key, _tenant.Name, _open with { Position = Position }, cancellationToken);
     }
 }

@@ -67,6 +67,38 @@ internal sealed class KvModule(NodeAccessor accessor)
         cancellationToken.ThrowIfCancellationRequested();
     }
 
+    /// <summary>Stores the code of a tenant's program of values.</summary>
+    private static async Task<Creation> StoreAsync(NodeServices node, string tenant, CancellationToken stop)
+    {
+        TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
+        Compile compile = TenantTools.CompilationOf(new ProgramSource(Source, "kv.py"), host: null);
+        Compiled compiled = await AskAsync<Compiled>(compile).ConfigureAwait(false);
+        Blob image = node.Catalog.Intern(tenant, compiled.Image);
+        Examined examined = await AskAsync<Examined>(new Examine(image)).ConfigureAwait(false);
+        var template = Template.For(examined.Summary, image.Hash, "kv.py", ProgramKind.Service);
+        BlobHash hash = await node
+            .Catalog.PutAsync(new BlobOwner(tenant, ""), template, image.Bytes)
+            .ConfigureAwait(false);
+        return new Creation(hash.Hex, null);
+
+        // An exception would become the result of the host call, and the journal would keep it.
+        async Task<T> AskAsync<T>(WorkerRequest request)
+            where T : WorkerResponse
+        {
+            while (true)
+            {
+                try
+                {
+                    return await tools.AskBesideProgramsAsync<T>(request, stop).ConfigureAwait(false);
+                }
+                catch (NodeUnavailableException) when (!node.HasStopped)
+                {
+                    await node.Session.PauseAsync(stop).ConfigureAwait(false);
+                }
+            }
+        }
+    }
+
     private async Task<object?> CallAsync(
         HostCallContext call,
         string function,
@@ -85,26 +117,7 @@ internal sealed class KvModule(NodeAccessor accessor)
         if (response is Failed { Kind: FailureKind.NotFound })
         {
             await RequireCallerAsync(node, call.Tenant, cancellationToken).ConfigureAwait(false);
-            TenantTools tools = await node.ToolsOfAsync(call.Tenant).ConfigureAwait(false);
-            Compile compile = TenantTools.CompilationOf(new ProgramSource(Source, "kv.py"), host: null);
-            Compiled compiled = await tools
-                .AskBesideProgramsAsync<Compiled>(compile, cancellationToken)
-                .ConfigureAwait(false);
-            Blob image = node.Catalog.Intern(call.Tenant, compiled.Image);
-            Examined examined = await tools
-                .AskBesideProgramsAsync<Examined>(new Examine(image), cancellationToken)
-                .ConfigureAwait(false);
-            var template = Template.For(examined.Summary, image.Hash, "kv.py", ProgramKind.Service);
-            response = await SendAsync(
-                    new Creation(
-                        (
-                            await node
-                                .Catalog.PutAsync(new BlobOwner(call.Tenant, ""), template, image.Bytes)
-                                .ConfigureAwait(false)
-                        ).Hex,
-                        null
-                    )
-                )
+            response = await SendAsync(await StoreAsync(node, call.Tenant, cancellationToken).ConfigureAwait(false))
                 .ConfigureAwait(false);
         }
         return response is Returned returned

@@ -139,6 +139,7 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
         new(
             NewRecord(id, template, templateHash, creation?.Node, clock) with
             {
+                Parent = creation?.Parent,
                 PreviousDeletion = previousDeletion,
                 StartedBy = creation?.StartId ?? 0,
             },

@@ -54,7 +54,7 @@ internal sealed record ActivationFailure(
     {
         if (IsPermanent)
             return Quarantine.Fault(state, Reason, now);
-        if (Lost is { WasRunning: true, WasKilled: false } lost)
+        if (Lost is { WasRunning: true, End: not WorkerEnd.Killed } lost)
             return Quarantine.OnWorkerDeath(state, lost.WasAlone, lost.Reason, now);
         if (!IsBug)
             return state with { MemoryBytes = Math.Max(state.MemoryBytes, MemoryBytes) };

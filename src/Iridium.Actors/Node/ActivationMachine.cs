@@ -228,6 +228,16 @@ internal sealed class ActivationMachine
         Continue();
     }
 
+    /// <summary>It is the program's turn to be on probation.</summary>
+    /// <param name="group">How many suspects share the turn.</param>
+    public void OnTurn(int group)
+    {
+        if (_phase != Phase.Starting)
+            return;
+        _row.JoinGroup(group);
+        _host.Load(_row.Claim);
+    }
+
     /// <param name="stored">Null if another activation has claimed the program.</param>
     public void OnLoaded(StoredProgram? stored)
     {
@@ -422,7 +432,7 @@ internal sealed class ActivationMachine
         _ownedAt = _host.Milliseconds;
         _mustCommitFirst = false;
         _inputs.HasConfirmation = true;
-        // The next suspect starts only when this one's marker is cleared.
+        // The next group starts only when the markers of this one are cleared.
         if (_probation is not null && commit.State?.Crashes is { IsOnProbation: false })
         {
             Coverage.Reach(RareBranch.ProbationPassed);
@@ -638,8 +648,13 @@ internal sealed class ActivationMachine
         if (_phase != Phase.Starting || _isLoading)
             return;
         _isLoading = true;
+        // A suspect in the death of a worker process needs no turn, because each of its steps runs alone there.
+        bool mayHaveCrashedNode =
+            _activation.Record.State.Status == ProgramStatus.Running || !_activation.Tenant.ProgramsWorker.IsProcess;
         if (_activation.IsNew)
             Open(stored: null);
+        else if (_activation.Crashes is { IsOnProbation: true } crashes && mayHaveCrashedNode)
+            _host.TakeTurn(Quarantine.MaxGroupOf(crashes));
         else
             _host.Load(_activation.Crashes is null ? null : _row.Claim);
     }
@@ -863,6 +878,7 @@ internal sealed class ActivationMachine
         if (IsLive)
             _host.SpendFuel(fuel);
         CheckProbation();
+        _row.NoteActivity(_program, _host.Now);
         bool mayBeReplaced = IsNamed && result.Commit is null;
         ImmutableArray<StepEffect> effects = mayBeReplaced
             ? _gate.HoldForNextCommit(result.Effects, _needsOwnership)

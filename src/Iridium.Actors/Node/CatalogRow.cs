@@ -242,6 +242,19 @@ internal sealed class CatalogRow(
         activation.Image = linked ?? offer.Target.Image;
     }
 
+    /// <summary>After a crash, keeps the row saying whether the program runs, for the case of a second one.</summary>
+    public void NoteActivity(ProgramState program, DateTimeOffset now)
+    {
+        // In the node's own process, any step can crash the node before anything is committed.
+        if (_state.Crashes is not { } crashes || !activation.Tenant.ProgramsWorker.IsProcess)
+            return;
+        if (Quarantine.IsAtRest(crashes, program, now) is { } isAtRest && isAtRest != crashes.IsAtRest)
+            Change(_state with { Crashes = crashes with { IsAtRest = isAtRest } });
+    }
+
+    /// <summary>Has the <see cref="Claim"/> record how many suspects are on probation together.</summary>
+    public void JoinGroup(int size) => _state = _state with { Crashes = _state.Crashes! with { Group = size } };
+
     public void PassProbation() => Change(_state with { Crashes = Quarantine.OnProbationPassed(_state.Crashes!) });
 
     /// <summary>Returns what the store must write for a worker's commit.</summary>

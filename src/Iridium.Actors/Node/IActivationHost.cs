@@ -118,7 +118,10 @@ internal interface IActivationHost
     /// <summary>Says that the program cannot be passivated to make room.</summary>
     void DeclinePassivation();
 
-    /// <summary>Lets the next suspect start.</summary>
+    /// <summary>Waits for the suspect's turn, and calls <see cref="ActivationMachine.OnTurn"/>.</summary>
+    void TakeTurn(int maxGroup);
+
+    /// <summary>Ends the suspect's turn.</summary>
     void EndProbation();
 
     /// <summary>

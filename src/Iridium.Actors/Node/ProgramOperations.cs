@@ -110,6 +110,7 @@ internal sealed class ProgramOperations(
             {
                 Node = start.Node.Length > 0 ? start.Node : null,
                 StartId = BitConverter.ToInt64(call.Cause.ToByteArray()) ^ activation.Record.Sender ^ call.Number,
+                Parent = ParentageOf(start),
             },
         };
         // The wait is bounded even for a durable program, because the new program's top-level code could call back.
@@ -122,6 +123,14 @@ internal sealed class ProgramOperations(
             )
             : HostResultData.OfProgram(name);
     }
+
+    private Parentage? ParentageOf(HostCallRequest.Start start) =>
+        Id.Node is null
+            ? new Parentage(DeletionLog.SubjectOf(Id.Name), start.Name.Length == 0 ? activation.Record.Sender : null)
+            {
+                Instance = activation.Record.Instance,
+            }
+            : null;
 
     private async Task<HostResultData> FindAsync(string name)
     {

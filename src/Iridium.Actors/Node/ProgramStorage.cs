@@ -30,24 +30,25 @@ internal sealed class ProgramStorage(
 
     private long Instance => activation.Record.Instance;
 
-    /// <summary>Reads the program. A suspect first waits until no other is on probation.</summary>
+    /// <inheritdoc cref="ProbationTurns.TakeAsync" path="/summary"/>
+    public Task<int> TakeTurnAsync(int maxGroup)
+    {
+        _probation = CancellationTokenSource.CreateLinkedTokenSource(_stopped.Token);
+        return turns.TakeAsync(activation.Id.Tenant, maxGroup, _probation.Token);
+    }
+
+    /// <summary>Reads the program.</summary>
     /// <param name="claim">The row to write first; null if the first commit claims the program.</param>
     /// <returns>Null if another activation has claimed the program.</returns>
     public async Task<StoredProgram?> LoadAsync(ProgramRecord? claim)
     {
-        if (activation.Crashes is { IsOnProbation: true })
-        {
-            _probation = CancellationTokenSource.CreateLinkedTokenSource(_stopped.Token);
-            await turns.TakeAsync(activation, _probation).ConfigureAwait(false);
-        }
-        _stopped.Token.ThrowIfCancellationRequested();
         IProgramStore store = await session.GetAsync().ConfigureAwait(false);
         if (claim is not null && !await store.ReplaceAsync(activation.Record, claim).ConfigureAwait(false))
             return null;
         return await store.LoadAsync(Instance).ConfigureAwait(false);
     }
 
-    /// <summary>Lets the next suspect start.</summary>
+    /// <summary>Ends the suspect's turn.</summary>
     public void EndProbation() => _probation?.Cancel();
 
     /// <summary>Ends the waits of an activation that has given up its program.</summary>

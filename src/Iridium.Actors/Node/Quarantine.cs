@@ -4,8 +4,9 @@ namespace Iridium.Actors.Node;
 
 /// <summary>
 /// Finds the program that crashes its node or ends its worker. Programs that were running at two such deaths in quick
-/// succession are suspects. Each is then activated on probation: alone among the node's suspects, behind a committed
-/// marker, and with nothing beside its steps in the worker. Only a death under those conditions counts against it.
+/// succession are suspects. They are then activated on probation: one group at a time, behind a committed marker, and
+/// with nothing beside their steps in the worker. A death of the node halves the group that it has interrupted. Only a
+/// death while a program is alone counts against it.
 /// </summary>
 internal static class Quarantine
 {
@@ -30,9 +31,10 @@ internal static class Quarantine
         {
             record = record with
             {
-                Interruptions = now - record.InterruptedAt < QuickSuccession ? record.Interruptions + 1 : 1,
+                Interruptions = IsRecent(record, now) && !record.IsAtRest ? record.Interruptions + 1 : 1,
                 InterruptedAt = now,
-                Strikes = record.Strikes + (record.IsOnProbation ? 1 : 0),
+                Strikes = record.Strikes + (record is { IsOnProbation: true, Group: <= 1 } ? 1 : 0),
+                Group = record.IsOnProbation ? (record.Group + 1) / 2 : 0,
             };
         }
         else if (before is null)
@@ -43,15 +45,34 @@ internal static class Quarantine
                 (hasNodeDied ? record.Interruptions >= InterruptionsOfSuspect : record.IsOnProbation)
                 || record.Strikes > 0
                 || record.SkipsCall,
+            IsAtRest = false,
         };
     }
+
+    /// <summary>Returns how many suspects may be on probation together, if a program is one of them.</summary>
+    public static int MaxGroupOf(CrashRecord record) =>
+        record.Strikes > 0 || record.SkipsCall ? 1
+        : record.Group > 0 ? record.Group
+        : int.MaxValue;
+
+    /// <summary>Returns whether a program's row must say that it is at rest; null if that no longer matters.</summary>
+    /// <remarks>
+    /// A program in a worker process can reach its node only by a host call, and that follows a commit. So the row
+    /// always shows a program that may crash the node, without a commit of its own for that.
+    /// </remarks>
+    public static bool? IsAtRest(CrashRecord record, ProgramState program, DateTimeOffset now) =>
+        IsRecent(record, now)
+            ? !record.IsOnProbation
+                && program is { IsLive: true, IsCallingHost: false }
+                && (program.IsIdle || program.IsWaitingForProgram)
+            : null;
 
     /// <summary>Returns the row of a program that had a step in its worker when that ended.</summary>
     /// <param name="wasAlone">Whether nothing else was running there.</param>
     public static CatalogState OnWorkerDeath(CatalogState state, bool wasAlone, string reason, DateTimeOffset now)
     {
         CrashRecord before = state.Crashes ?? new CrashRecord(0, now, 0, IsOnProbation: false, SkipsCall: false);
-        int interruptions = now - before.InterruptedAt < QuickSuccession ? before.Interruptions + 1 : 1;
+        int interruptions = IsRecent(before, now) ? before.Interruptions + 1 : 1;
         int strikes = before.Strikes + (wasAlone ? 1 : 0);
         if (strikes >= MaxStrikes)
         {
@@ -90,6 +111,7 @@ internal static class Quarantine
             Strikes = 0,
             IsOnProbation = false,
             SkipsCall = false,
+            Group = 0,
         };
 
     /// <summary>Returns the state of a program that must not be activated until an operator resumes it.</summary>
@@ -124,4 +146,7 @@ internal static class Quarantine
             WakeAt = null,
             Detail = "terminated while it could not run",
         };
+
+    private static bool IsRecent(CrashRecord record, DateTimeOffset now) =>
+        now - record.InterruptedAt < QuickSuccession;
 }

@@ -46,6 +46,10 @@ internal sealed class ScriptSpawner(
             template.Environment.AddRange(given.Environment);
             return new Verified(request, template, image, tenant);
         }
+        catch (NodeUnavailableException outage)
+        {
+            return request.ReplyWith(new Failed(FailureKind.NodeUnavailable, outage.Message));
+        }
         catch (Exception invalid) when (IsRejection(invalid))
         {
             return request.ReplyWith(new Failed(FailureKind.Rejected, invalid.Message));

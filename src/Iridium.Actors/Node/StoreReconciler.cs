@@ -83,7 +83,7 @@ internal sealed class StoreReconciler(
     /// <remarks>
     /// Only the store can tell them from those of a successor with the same name. A deletion affects all programs that
     /// its deployment had at the time, and so always the one that was activated first. Only that one is looked up,
-    /// unless it has been deleted.
+    /// unless it has been deleted. So are the children without names, which go with their parents.
     /// </remarks>
     public async Task<List<ActiveProgram>> FindDeletedAsync(ActiveProgram[] named)
     {
@@ -93,8 +93,11 @@ internal sealed class StoreReconciler(
             return [];
         IProgramStore store = await session.GetAsync().ConfigureAwait(false);
         IEnumerable<ActiveProgram> oldest = deployments.Select(group => group.MinBy(one => one.Activation.Number)!);
+        IEnumerable<ActiveProgram> children = deployments
+            .SelectMany(group => group)
+            .Where(program => program.Activation.Record.Parent?.Sender is not null);
         HashSet<ActiveProgram> deleted = new(
-            await FindDeletedAsync(store, oldest).ConfigureAwait(false),
+            await FindDeletedAsync(store, oldest.Concat(children)).ConfigureAwait(false),
             ReferenceEqualityComparer.Instance
         );
         IEnumerable<ActiveProgram> suspects = deployments

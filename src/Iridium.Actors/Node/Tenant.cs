@@ -118,9 +118,6 @@ internal sealed class Tenant
     /// <summary>Held while a client reads one of its stored results, or converts a large one.</summary>
     public SemaphoreSlim ResultTurn { get; } = new(1);
 
-    /// <summary>Held by its one suspect that is on probation, or next to be; see <see cref="Quarantine"/>.</summary>
-    public SemaphoreSlim Probation { get; } = new(1);
-
     public ActivityWindow Activity { get; } = new();
 
     /// <summary>The usage that has not been written to the store yet.</summary>

@@ -50,6 +50,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
         ClusterClock Clock
     );
 
+    private sealed record TurnTaken(int Group);
+
     private sealed record Loaded(StoredProgram? Program);
 
     private sealed record LookedUp(RequestQueue.Lookup[] Batch, CallResult?[] Results);
@@ -133,6 +135,9 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
                 break;
             case ActivationTimer timer:
                 _machine.OnTimer(timer);
+                break;
+            case TurnTaken turn:
+                _machine.OnTurn(turn.Group);
                 break;
             case Loaded loaded:
                 _machine.OnLoaded(loaded.Program);
@@ -273,6 +278,9 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
     void IActivationHost.ExpediteAdmission() => _parts.Memory.Expedite();
 
     void IActivationHost.DeclinePassivation() => _parts.Memory.Decline();
+
+    void IActivationHost.TakeTurn(int maxGroup) =>
+        _parts.Storage.TakeTurnAsync(maxGroup).PipeTo(_self, success: group => new TurnTaken(group));
 
     void IActivationHost.EndProbation() => _parts.Storage.EndProbation();
 

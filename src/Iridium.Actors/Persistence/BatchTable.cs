@@ -251,7 +251,7 @@ internal sealed class BatchTable(SqlDatabase database)
         switch (job.Description.Action)
         {
             case JobAction.Delete:
-                Deletions.Delete(transaction, locked);
+                Deletions.DeleteWithChildren(transaction, locked);
                 // A node that is not told in time finds the activations of deleted programs with its next lease.
                 if (locked.Exists(program => program.Record.State.Owner is not null))
                     Revisions.Advance(transaction, job.Description.Tenant);

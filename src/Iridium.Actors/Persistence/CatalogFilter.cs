@@ -27,6 +27,8 @@ internal sealed class CatalogFilter
             _labels = [(LabelTable.FailureKey, group), .. _labels];
         if (query.Instances is { } instances)
             Where("p.instance {in ?}", instances);
+        if (query.Parent is { } parent)
+            Where("p.parent = ? AND p.parent IS NOT NULL", DeletionLog.SubjectOf(parent));
         if (query.HasFailure)
             Where("p.last_failure IS NOT NULL");
         if (query.HasRejectedUpgrade)
@@ -48,6 +50,7 @@ internal sealed class CatalogFilter
         _query switch
         {
             { Instances: not null } => KeyIndex,
+            { Parent: not null } => "parent",
             _ when _labels.Length > 0 => LabelIndex,
             { WaitingAt: not null } => "waiting",
             { HasFailure: true } => "failure",

@@ -15,7 +15,7 @@ internal static class CatalogTable
         p.wake_at, p.ended_at, p.exit_code, p.restarts, p.calls, p.fuel, p.memory_bytes, p.failures, p.crashes,
         p.detail, p.last_failure,
         p.held_version, p.rejection, p.reserved_until, p.unobserved_failures, p.waits_at, p.labels, p.preferred_node,
-        p.dismissed_failures, p.sender, p.previous_deletion, p.started_by, p.suspension,
+        p.dismissed_failures, p.sender, p.previous_deletion, p.started_by, p.parent, p.parent_sender, p.suspension,
         CASE WHEN p.suspension IS NOT NULL THEN (SELECT i.id FROM iridium_import i WHERE i.id = p.suspension) END
         """;
 
@@ -89,6 +89,15 @@ internal static class CatalogTable
             WHERE instance = $1
             """,
             [.. StateArguments(commit, dismissed: long.MaxValue), commit.State!.ReservedUntil]
+        );
+
+    /// <summary>Records who has started a program that the transaction has inserted.</summary>
+    public static void SetParent(SqlTransaction transaction, long instance, Parentage parent) =>
+        transaction.Add(
+            "UPDATE iridium_program SET parent = $2, parent_sender = $3 WHERE instance = $1",
+            instance,
+            parent.NameHash,
+            parent.Sender
         );
 
     /// <summary>Writes the labels of a commit that has no checkpoint.</summary>
@@ -195,6 +204,9 @@ internal static class CatalogTable
             ImportedSender = row.LongOrNull(),
             PreviousDeletion = row.Long(),
             StartedBy = row.Long(),
+            Parent = (row.LongOrNull(), row.LongOrNull()) is (long name, var sender)
+                ? new Parentage(name, sender)
+                : null,
             Suspension = row.LongOrNull(),
             IsStaged = row.LongOrNull() is not null,
         };

@@ -67,16 +67,28 @@ internal static class ColumnCodec
             writer.Write(crashes.Strikes);
             writer.Write(crashes.IsOnProbation);
             writer.Write(crashes.SkipsCall);
+            writer.Write(crashes.Group);
+            writer.Write(crashes.IsAtRest);
         });
 
-    public static CrashRecord? DecodeCrashes(byte[]? bytes) =>
-        Read(bytes, static reader => new CrashRecord(
-            reader.ReadInt32(),
-            ReadTime(reader),
-            reader.ReadInt32(),
-            reader.ReadBoolean(),
-            reader.ReadBoolean()
-        ));
+    public static CrashRecord? DecodeCrashes(byte[]? bytes) => Read(bytes, static reader =>
+        {
+            var crashes = new CrashRecord(
+                reader.ReadInt32(),
+                ReadTime(reader),
+                reader.ReadInt32(),
+                reader.ReadBoolean(),
+                reader.ReadBoolean()
+            );
+            // Earlier builds wrote no more.
+            return reader.BaseStream.Position == reader.BaseStream.Length
+                ? crashes
+                : crashes with
+                {
+                    Group = reader.ReadInt32(),
+                    IsAtRest = reader.ReadBoolean(),
+                };
+        });
 
     private static DateTimeOffset ReadTime(BinaryReader reader) => new(reader.ReadInt64(), TimeSpan.Zero);
 

@@ -186,6 +186,11 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         ProgramCommit commit = pending.Commit;
         if (commit.Kind == CommitKind.Create && pending.Entry is { } entry)
             HistoryTables.Insert(transaction, pending.Instance, entry);
+        if (commit is { Kind: CommitKind.Create, Program.Parent: { } parent })
+        {
+            CatalogTable.SetParent(transaction, pending.Instance, parent);
+            Tombstones.RenewIfDeleted(transaction, pending.Instance, parent);
+        }
         if (commit.Output.Count > 0)
             OutputTable.Append(transaction, pending.Instance, commit.Output, options.MaxOutputCharacters);
         if (commit.ReopenedCall is { } reopened)

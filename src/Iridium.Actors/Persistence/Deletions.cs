@@ -13,7 +13,10 @@ internal static class Deletions
         {
             DeletionLog.Hold(transaction);
             List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, [instance]).ConfigureAwait(false);
-            Delete(transaction, programs, isReplacement);
+            if (isReplacement)
+                Delete(transaction, programs, isReplacement);
+            else
+                DeleteWithChildren(transaction, programs);
             return programs.SingleOrDefault()?.Record;
         });
 
@@ -26,19 +29,32 @@ internal static class Deletions
             return Revisions.Advance(transaction, tenant: null);
         });
 
-    /// <summary>Removes the data of a deleted program, and the sources that only it used.</summary>
-    public static async Task PurgeProgramAsync(SqlDatabase database, long instance)
+    /// <summary>
+    /// Removes the data of a deleted program, its children without names, and the sources that only they used.
+    /// </summary>
+    /// <returns>Whether it has found such children.</returns>
+    public static async Task<bool> PurgeProgramAsync(SqlDatabase database, long instance)
     {
-        IReadOnlyList<long> tenants = await database
-            .QueryAsync("SELECT tenant FROM iridium_tombstone WHERE instance = $1", row => row.Long(), instance)
+        IReadOnlyList<(long Tenant, bool HasOrphans)> found = await database
+            .QueryAsync(
+                $"""
+                SELECT tenant, CASE WHEN {Tombstones.HasOrphans} THEN 1 ELSE 0 END
+                FROM iridium_tombstone WHERE instance = $1
+                """,
+                row => (row.Long(), row.Bool()),
+                instance
+            )
             .ConfigureAwait(false);
+        if (found is [(var ofFamily, HasOrphans: true)])
+            await PurgeTenantAsync(database, ofFamily).ConfigureAwait(false);
         while (await Tombstones.PurgeProgramAsync(database, instance).ConfigureAwait(false))
             continue;
         // Without a tombstone, the sweep has come first, and goes on to remove the sources.
-        while (tenants is [long tenant] && await BlobTable.SweepReleasedAsync(database, tenant).ConfigureAwait(false))
+        while (found is [var (tenant, _)] && await BlobTable.SweepReleasedAsync(database, tenant).ConfigureAwait(false))
             continue;
         // On a full disk the node may have no lease, and then nothing sweeps.
         await database.ReclaimSpaceAsync().ConfigureAwait(false);
+        return found is [(_, HasOrphans: true)];
     }
 
     /// <summary>Removes the data of all deleted programs of a tenant, and the sources that only they used.</summary>
@@ -88,6 +104,24 @@ internal static class Deletions
                     return true;
                 })
                 .ConfigureAwait(false);
+    }
+
+    /// <summary>Deletes programs as a user asks for it: their children without names follow them.</summary>
+    /// <remarks>
+    /// Retention does not come here. A child can have work left long after its parent has ended, and a program that has
+    /// not ended never expires.
+    /// </remarks>
+    public static void DeleteWithChildren(SqlTransaction transaction, List<LockedProgram> programs)
+    {
+        Delete(transaction, programs);
+        foreach (LockedProgram program in programs)
+        {
+            transaction.Add(
+                "UPDATE iridium_tombstone SET sender = $2 WHERE instance = $1",
+                program.Instance,
+                program.Record.Sender
+            );
+        }
     }
 
     /// <param name="isReplacement">Whether the programs have ended, and a request needs their names.</param>

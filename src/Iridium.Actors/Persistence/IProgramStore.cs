@@ -127,7 +127,8 @@ internal interface IProgramStore : IAsyncDisposable
     Task<ProgramRecord?> DeleteProgramAsync(long instance, bool isReplacement = false);
 
     /// <summary>Removes the data of a deleted program, and the sources that only it used.</summary>
-    Task PurgeProgramAsync(long instance);
+    /// <returns>Whether it has also deleted children of the program.</returns>
+    Task<bool> PurgeProgramAsync(long instance);
 
     /// <summary>
     /// Stores a blob if it is new, and protects it from the sweep for a day or until its owner is deleted.

@@ -220,9 +220,9 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             INSERT INTO iridium_program (instance, tenant, sender, name, origin, created_at, epoch, suspension, status,
                 wake_at, ended_at, exit_code, restarts, calls, fuel, memory_bytes, failures, held_version, detail,
                 last_failure, rejection, billed_bytes, billed_sequence, output_end, oldest_at, unobserved_failures,
-                waits_at, labels, started_by, previous_deletion)
+                waits_at, labels, started_by, previous_deletion, parent, parent_sender)
             SELECT $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22,
-                $23, $24, $25, $26, $27, $28, $29, {DeletionLog.Imported("$30")}
+                $23, $24, $25, $26, $27, $28, $29, {DeletionLog.Imported("$30")}, $31, $32
             WHERE NOT EXISTS (SELECT 1 FROM iridium_program WHERE instance = $3 AND tenant = $2)
             ON CONFLICT DO NOTHING
             """,
@@ -255,7 +255,9 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
             StoredStatus.PlaceOf(state),
             ColumnCodec.Encode(state.Labels),
             program.StartedBy,
-            program.PreviousDeletion
+            program.PreviousDeletion,
+            program.Parent?.NameHash,
+            program.Parent?.Sender
         );
         LabelTable.Replace(transaction, program.Instance, "", state.Labels);
         return insert;

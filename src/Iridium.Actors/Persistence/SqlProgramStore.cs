@@ -127,7 +127,7 @@ internal sealed class SqlProgramStore : IProgramStore
     public Task<ProgramRecord?> DeleteProgramAsync(long instance, bool isReplacement = false) =>
         Deletions.DeleteProgramAsync(_database, instance, isReplacement);
 
-    public Task PurgeProgramAsync(long instance) => Deletions.PurgeProgramAsync(_database, instance);
+    public Task<bool> PurgeProgramAsync(long instance) => Deletions.PurgeProgramAsync(_database, instance);
 
     public async Task<BlobHash> PutBlobAsync(ReadOnlyMemory<byte> blob, BlobOwner owner) =>
         (await PutBlobsAsync([blob], owner, maxStoredBytes: null).ConfigureAwait(false))[0];

@@ -50,6 +50,9 @@ internal sealed record ProgramRecord(
     /// </summary>
     public bool WasStartedBy(Creation? creation) => StartedBy != 0 && creation?.StartId == StartedBy;
 
+    /// <summary>Null unless a named program has started it.</summary>
+    public Parentage? Parent { get; init; }
+
     /// <summary>The id of the move or import that has suspended the program; null if it may run.</summary>
     public long? Suspension { get; init; }
 
@@ -153,7 +156,7 @@ internal sealed record CatalogState
 /// <param name="Interruptions">How many in quick succession.</param>
 /// <param name="InterruptedAt">When the latest was noticed.</param>
 /// <param name="Strikes">How many failed on probation or with an unexpected exception, in a row.</param>
-/// <param name="IsOnProbation">The committed marker: the program is the only suspect running on its node.</param>
+/// <param name="IsOnProbation">The committed marker: the program is among the suspects that run on its node.</param>
 /// <param name="SkipsCall">An operator asked to fail the offending call at the next activation.</param>
 internal sealed record CrashRecord(
     int Interruptions,
@@ -161,7 +164,16 @@ internal sealed record CrashRecord(
     int Strikes,
     bool IsOnProbation,
     bool SkipsCall
-);
+)
+{
+    /// <summary>
+    /// On probation, the size of the program's group. Before its turn, the size that the group may have, or 0 for any.
+    /// </summary>
+    public int Group { get; init; }
+
+    /// <summary>Whether it had nothing to run at its latest commit, and so cannot have crashed its node.</summary>
+    public bool IsAtRest { get; init; }
+}
 
 /// <summary>Everything that one activation writes at once. It commits entirely or not at all.</summary>
 /// <param name="Program">

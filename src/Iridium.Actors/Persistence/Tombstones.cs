@@ -4,10 +4,28 @@ namespace Iridium.Actors.Persistence;
 
 /// <summary>
 /// Purges the data of deleted programs, a bounded number of rows at a time. A tombstone stays until its program has no
-/// rows left. Each method returns whether more work may be waiting.
+/// rows left. Each method that purges returns whether more work may be waiting.
 /// </summary>
+/// <remarks>
+/// A tombstone that has a sender also deletes the children that its program has started without a name. Those get such
+/// tombstones in turn, so a family of any size goes in short transactions, and no crash leaves a part of it behind.
+/// </remarks>
 internal static class Tombstones
 {
+    /// <summary>
+    /// A condition on a tombstone and a program <c>c</c>. An import can bring a deleted parent back with its children,
+    /// and those are not the tombstone's.
+    /// </summary>
+    private static readonly string IsOrphan = $"""
+        c.tenant = iridium_tombstone.tenant AND c.parent_sender = iridium_tombstone.sender
+        AND {ImportTable.IsPublished("c")}
+        AND NOT EXISTS (SELECT 1 FROM iridium_program p WHERE p.tenant = c.tenant AND p.sender = c.parent_sender)
+        """;
+
+    /// <summary>A condition on a tombstone.</summary>
+    public static readonly string HasOrphans =
+        $"(iridium_tombstone.sender IS NOT NULL AND EXISTS (SELECT 1 FROM iridium_program c WHERE {IsOrphan}))";
+
     private const int PageSize = 256;
     private const int MaxPurgedRows = 4096;
 
@@ -38,6 +56,27 @@ internal static class Tombstones
     public static Task<bool> PurgeProgramAsync(SqlDatabase database, long instance) =>
         PurgeAsync(database, "instance = $1", instance);
 
+    /// <summary>Has a new child without a name deleted, if its parent was deleted during its start.</summary>
+    /// <remarks>
+    /// The shared lock has a deletion wait until it can see the child. The update keeps a purge that cannot see
+    /// the child from removing the tombstone.
+    /// </remarks>
+    public static void RenewIfDeleted(SqlTransaction transaction, long child, Parentage parent)
+    {
+        if (parent.Sender is null)
+            return;
+        transaction.Add(
+            """
+            INSERT INTO iridium_tombstone (instance, tenant, sender)
+            SELECT $2, tenant, parent_sender FROM iridium_program
+            WHERE instance = $1 AND NOT EXISTS (SELECT 1 FROM iridium_program WHERE instance = $2 {share})
+            ON CONFLICT (instance) DO UPDATE SET sender = excluded.sender
+            """,
+            child,
+            parent.Instance
+        );
+    }
+
     private static async Task<bool> PurgeAsync(SqlDatabase database, string condition, long argument)
     {
         IReadOnlyList<long> page = await database
@@ -54,12 +93,14 @@ internal static class Tombstones
 
     private static async ValueTask<bool> PurgeAsync(SqlTransaction transaction, long[] page)
     {
+        DeletionLog.Hold(transaction);
         // A job and the sweep can purge the same program. The lock makes them take turns instead of deadlocking.
         transaction.Add(
             "SELECT instance FROM iridium_tombstone WHERE instance {in $1} ORDER BY instance {lock}",
             _ => true,
             page
         );
+        bool hadOrphans = await DeleteOrphansAsync(transaction, page).ConfigureAwait(false);
         List<SqlStatement> deletions =
         [
             .. DataTables.Select(table =>
@@ -70,8 +111,36 @@ internal static class Tombstones
                 )
             ),
         ];
-        transaction.Add($$"""DELETE FROM iridium_tombstone WHERE instance {in $1} AND {{HasNoData}}""", page);
+        transaction.Add(
+            $$"""DELETE FROM iridium_tombstone WHERE instance {in $1} AND {{HasNoData}} AND NOT {{HasOrphans}}""",
+            page
+        );
         await transaction.FlushAsync().ConfigureAwait(false);
-        return page.Length == PageSize || deletions.Exists(deletion => deletion.Changes == MaxPurgedRows);
+        return hadOrphans || page.Length == PageSize || deletions.Exists(deletion => deletion.Changes == MaxPurgedRows);
+    }
+
+    /// <returns>Whether there were any.</returns>
+    private static async ValueTask<bool> DeleteOrphansAsync(SqlTransaction transaction, long[] page)
+    {
+        List<long> orphans = await transaction
+            .QueryAsync(
+                $$"""
+                SELECT c.instance FROM iridium_tombstone CROSS JOIN iridium_program c
+                WHERE iridium_tombstone.instance {in $1} AND {{IsOrphan}} LIMIT $2
+                """,
+                row => row.Long(),
+                page,
+                PageSize
+            )
+            .ConfigureAwait(false);
+        if (orphans.Count == 0)
+            return false;
+        List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, orphans).ConfigureAwait(false);
+        Deletions.DeleteWithChildren(transaction, locked);
+        // Nodes find the activations of deleted programs with their next leases.
+        IEnumerable<LockedProgram> active = locked.Where(program => program.Record.State.Owner is not null);
+        foreach (string tenant in active.Select(program => program.Record.Id.Tenant).Distinct())
+            Revisions.Advance(transaction, tenant);
+        return true;
     }
 }

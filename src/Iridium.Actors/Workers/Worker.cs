@@ -25,6 +25,19 @@ internal sealed record WorkerKey(IsolationKind Kind, string Owner, WorkerRole Ro
     }
 }
 
+/// <summary>Why a worker has ended.</summary>
+internal enum WorkerEnd
+{
+    /// <summary>It has crashed, hung or lied, or the node no longer needs it.</summary>
+    Fault,
+
+    /// <summary>An operator or the system has killed it, for which no program is to blame.</summary>
+    Killed,
+
+    /// <summary>It has used too much memory or CPU time.</summary>
+    OverLimit,
+}
+
 /// <summary>The answer to a request whose worker has ended. No worker can send it.</summary>
 /// <param name="HadStarted">False if the worker never became ready.</param>
 /// <param name="WasRunning">Whether the request had reached the worker.</param>
@@ -32,8 +45,7 @@ internal sealed record WorkerKey(IsolationKind Kind, string Owner, WorkerRole Ro
 internal sealed record WorkerLost(string Reason, bool HadStarted, bool WasRunning = false, bool WasAlone = false)
     : WorkerResponse
 {
-    /// <summary>Whether an operator or the system has killed it, for which no program is to blame.</summary>
-    public bool WasKilled { get; init; }
+    public WorkerEnd End { get; init; }
 }
 
 /// <summary>Receives the answer to a request, and the size of its frame. It must not block.</summary>
@@ -237,9 +249,9 @@ internal sealed class Worker(int maxFrameBytes)
     /// <summary>Ends the worker, and answers all its requests with <see cref="WorkerLost"/>.</summary>
     /// <param name="reason">Completes the sentence "The worker has ended because".</param>
     /// <returns>False if it had ended already.</returns>
-    public bool End(string reason, bool wasKilled = false)
+    public bool End(string reason, WorkerEnd end = WorkerEnd.Fault)
     {
-        var lost = new WorkerLost(reason, HadStarted: Ready.IsCompleted) { WasKilled = wasKilled };
+        var lost = new WorkerLost(reason, HadStarted: Ready.IsCompleted) { End = end };
         Pending[] sent;
         Pending[] waiting;
         lock (_lock)

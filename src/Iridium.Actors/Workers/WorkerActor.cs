@@ -124,13 +124,7 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers
             if (worker.Lost.IsCompleted)
                 return;
             string reason = await ExplainExitAsync(process, errors).ConfigureAwait(false);
-            const int SigKill = 9;
-            const int SigTerm = 15;
-            pool.Fail(
-                worker,
-                reason,
-                wasKilled: process.HasExited && process.ExitCode - FirstSignalCode is SigKill or SigTerm
-            );
+            pool.Fail(worker, reason, process.HasExited ? EndOf(process.ExitCode) : WorkerEnd.Fault);
         }
         catch (InvalidDataException violation)
         {
@@ -144,6 +138,18 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers
         {
             Kill(process);
         }
+    }
+
+    private static WorkerEnd EndOf(int exitCode)
+    {
+        const int SigKill = 9;
+        const int SigTerm = 15;
+        return exitCode switch
+        {
+            WorkerProgram.OutOfMemoryCode => WorkerEnd.OverLimit,
+            FirstSignalCode + SigKill or FirstSignalCode + SigTerm => WorkerEnd.Killed,
+            _ => WorkerEnd.Fault,
+        };
     }
 
     private static void Kill(Process? process)
@@ -198,7 +204,7 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers
         try
         {
             if ((Worker.Ready.IsCompleted ? Measure() : _watch.InspectStart()) is { } reason)
-                _pool.Fail(Worker, reason);
+                _pool.Fail(Worker, reason, _watch.IsOverLimit ? WorkerEnd.OverLimit : WorkerEnd.Fault);
         }
         catch (Exception exited) when (exited is InvalidOperationException or IOException or Win32Exception)
         {

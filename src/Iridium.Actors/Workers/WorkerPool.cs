@@ -116,8 +116,7 @@ internal sealed class WorkerPool(
 
     /// <summary>Ends a worker that has died or misbehaved.</summary>
     /// <param name="reason">Completes the sentence "The worker has ended because".</param>
-    /// <param name="wasKilled">As in <see cref="WorkerLost.WasKilled"/>.</param>
-    public void Fail(Worker worker, string reason, bool wasKilled = false)
+    public void Fail(Worker worker, string reason, WorkerEnd end = WorkerEnd.Fault)
     {
         if (worker.Key is { IsProcess: false } || worker.Lost.IsCompleted)
             return;
@@ -129,7 +128,7 @@ internal sealed class WorkerPool(
             else
                 _spareDeaths = _spareDeaths.Add(now);
         }
-        if (!worker.End(reason, wasKilled) || _isDisposed)
+        if (!worker.End(reason, end) || _isDisposed)
             return;
         Telemetry.WorkerFailures.Add(1);
         logger.WorkerFailed(worker.ProcessId, worker.Key?.ToString() ?? "no tenant yet", reason);

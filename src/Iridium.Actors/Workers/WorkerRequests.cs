@@ -3,35 +3,54 @@ using Iridium.Actors.Diagnostics;
 namespace Iridium.Actors.Workers;
 
 /// <summary>Sends the requests that concern no active program, and translates their failures to exceptions.</summary>
+/// <remarks>
+/// A lost worker is an outage, and no caller sees it as anything else. The one exception is a request that exceeds a
+/// worker's limits although it runs alone, because that would happen every time.
+/// </remarks>
 internal static class WorkerRequests
 {
-    /// <summary>
-    /// Sends a request, and once more if its worker ends, because another request may have caused that.
-    /// </summary>
-    /// <exception cref="ProgramRejectedException">The request is invalid, or it has ended its worker twice.</exception>
-    /// <exception cref="NodeUnavailableException">No worker could be started.</exception>
+    private const int MaxAttempts = 4;
+
+    /// <summary>Sends a request, and repeats it if its worker ends.</summary>
+    /// <param name="reopen">Gives a worker the history that the request uses; null if it uses none.</param>
+    /// <exception cref="ProgramRejectedException">The request is invalid, or too much for a worker.</exception>
+    /// <exception cref="NodeUnavailableException">No worker could be started, or all that were have ended.</exception>
     public static async Task<T> AskAsync<T>(
         this WorkerPool pool,
         WorkerKey key,
         string tenant,
         WorkerRequest request,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        Func<Task>? reopen = null
     )
         where T : WorkerResponse
     {
-        WorkerResponse response = await pool.SendAsync<T>(key, tenant, request, cancellationToken)
-            .ConfigureAwait(false);
-        if (response is WorkerLost)
-            response = await pool.SendAsync<T>(key, tenant, request, cancellationToken).ConfigureAwait(false);
-        return response as T ?? throw ToException(response);
+        bool isAlone = false;
+        for (int attempt = 1; ; attempt++)
+        {
+            WorkerResponse response = await pool.SendAsync<T>(key, tenant, request, isAlone, cancellationToken)
+                .ConfigureAwait(false);
+            if (response is not (WorkerLost or RequestFailed { Kind: RequestFailure.UnknownHistory }))
+                return response as T ?? throw ToException(response);
+            if (response is WorkerLost { End: WorkerEnd.OverLimit, WasAlone: true } exceeded)
+                throw new ProgramRejectedException($"The request is too much for a worker: {exceeded.Reason}.");
+            bool cannotStart = attempt > 1 && response is WorkerLost { HadStarted: false, End: not WorkerEnd.Killed };
+            if (attempt == MaxAttempts || cannotStart)
+                throw ToException(response);
+            // Another request may have used up the worker's memory or time.
+            isAlone |= response is WorkerLost { End: WorkerEnd.OverLimit, WasRunning: true };
+            if (reopen is not null)
+                await reopen().ConfigureAwait(false);
+        }
     }
 
     /// <returns>A <typeparamref name="T"/>, a <see cref="RequestFailed"/> or a <see cref="WorkerLost"/>.</returns>
-    public static async Task<WorkerResponse> SendAsync<T>(
+    private static async Task<WorkerResponse> SendAsync<T>(
         this WorkerPool pool,
         WorkerKey key,
         string tenant,
         WorkerRequest request,
+        bool isAlone,
         CancellationToken cancellationToken
     )
         where T : WorkerResponse
@@ -40,11 +59,16 @@ internal static class WorkerRequests
         var user = new RequestUser();
         var answered = new TaskCompletionSource<WorkerResponse>(TaskCreationOptions.RunContinuationsAsynchronously);
         Worker worker = pool.Acquire(key, user);
-        long id = worker.Send(tenant, request, (response, bytes) =>
-        {
-            worker.Release(bytes);
-            answered.SetResult(response);
-        });
+        long id = worker.Send(
+            tenant,
+            request,
+            (response, bytes) =>
+            {
+                worker.Release(bytes);
+                answered.SetResult(response);
+            },
+            isAlone
+        );
         WorkerResponse response;
         // The wait continues after a cancellation, so that the caller's place in any queue lasts as long as its work
         // does.
@@ -78,8 +102,8 @@ internal static class WorkerRequests
             WorkerLost { HadStarted: false } lost => new NodeUnavailableException(
                 $"No worker is available: {lost.Reason}."
             ),
-            WorkerLost lost => new ProgramRejectedException(
-                $"The worker for this request has ended, because {lost.Reason}."
+            WorkerLost lost => new NodeUnavailableException(
+                $"The worker for this request has ended, because {lost.Reason}. Try again."
             ),
             RequestFailed failed => ToException(failed.Kind, Log.Shorten(failed.Message)),
             _ => new InvalidOperationException($"A worker has answered with {failure.GetType().Name}."),
@@ -92,6 +116,7 @@ internal static class WorkerRequests
             RequestFailure.Divergence => new ReplayDivergenceException(message),
             RequestFailure.InvalidArgument => new ArgumentException(message),
             RequestFailure.Rejected => new ProgramRejectedException(message),
+            RequestFailure.UnknownHistory => new NodeUnavailableException($"{message} Try again."),
             RequestFailure.OutOfMemory => new InsufficientMemoryException(),
             _ => new InvalidOperationException(message),
         };

@@ -28,6 +28,9 @@ internal sealed class WorkerWatch(TimeSpan deadline)
     private TimeSpan _blocked;
     private TimeSpan _starting;
 
+    /// <summary>Whether it must be ended for its memory, or for the CPU time of a request.</summary>
+    public bool IsOverLimit { get; private set; }
+
     /// <summary>Call it once per <see cref="Interval"/> while the worker is starting.</summary>
     /// <returns>Why it must be ended; null if it may continue.</returns>
     public string? InspectStart()
@@ -43,7 +46,8 @@ internal sealed class WorkerWatch(TimeSpan deadline)
     /// <returns>Why it must be ended; null if it may continue.</returns>
     public string? Inspect(WorkerRole role, long heapBytes, Worker.Load load, TimeSpan cpu, long privateBytes)
     {
-        if (privateBytes > heapBytes + NativeBytes)
+        IsOverLimit = privateBytes > heapBytes + NativeBytes;
+        if (IsOverLimit)
             return $"it used {privateBytes >> 20:N0} MiB of memory, and its heap's limit is {heapBytes >> 20:N0} MiB";
         bool isIdle = load.Oldest == 0;
         bool isSame = isIdle
@@ -65,6 +69,7 @@ internal sealed class WorkerWatch(TimeSpan deadline)
             return $"it did nothing for {deadline.TotalSeconds:0.#} s although a request was waiting";
         if (cpu - _cpuAtStart <= limit)
             return null;
+        IsOverLimit = !isIdle && !load.IsOldestCancelled;
         return isIdle ? $"it used {limit.TotalSeconds:0.#} s of CPU time without a request"
             : load.IsOldestCancelled ? "it continued a request that was cancelled"
             : $"one request took more than {limit.TotalSeconds:0.#} s of CPU time (iridium.isolation.deadline)";

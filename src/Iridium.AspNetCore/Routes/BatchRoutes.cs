@@ -28,6 +28,8 @@ internal sealed record BatchBody
 
     public string? Failure { get; init; }
 
+    public string? Parent { get; init; }
+
     public string? CreatedSince { get; init; }
 
     public string? CreatedBefore { get; init; }

@@ -43,6 +43,11 @@ internal static class ProgramFilters
         "string",
         "Only programs that have failed in the group with this id."
     );
+    private static readonly ApiParameter Parent = new(
+        "parent",
+        "string",
+        "Only programs that a program of this name has started, even if it has been deleted since."
+    );
     private static readonly ApiParameter CreatedSince = new(
         "createdSince",
         "string",
@@ -68,6 +73,7 @@ internal static class ProgramFilters
             WaitingAt,
             Label,
             Failure,
+            Parent,
             CreatedSince,
             CreatedBefore,
             HasFailure,
@@ -86,6 +92,7 @@ internal static class ProgramFilters
             WaitingAt = request.Text(WaitingAt) is { } place ? ParseLocation(place) : null,
             Labels = ReadLabels(request),
             FailureGroup = request.Text(Failure),
+            Parent = request.Text(Parent),
             CreatedSince = request.PastTime(CreatedSince),
             CreatedBefore = request.PastTime(CreatedBefore),
             HasFailure = request.Flag(HasFailure),
@@ -104,6 +111,7 @@ internal static class ProgramFilters
             WaitingAt = body.WaitingAt is { } place ? ParseLocation(place) : null,
             Labels = body.Labels,
             FailureGroup = body.Failure,
+            Parent = body.Parent,
             CreatedSince = request.PastTime(CreatedSince, body.CreatedSince),
             CreatedBefore = request.PastTime(CreatedBefore, body.CreatedBefore),
             HasFailure = body.HasFailure,

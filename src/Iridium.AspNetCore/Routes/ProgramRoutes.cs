@@ -192,7 +192,7 @@ internal sealed class ProgramRoutes(IServiceProvider services)
                 "DELETE",
                 Program,
                 IridiumRoles.Admin,
-                "Deletes a program with its data.",
+                "Deletes a program with its data, and the programs that it has started without names.",
                 ApiHandler.NoContent(DeleteAsync)
             ),
         ];

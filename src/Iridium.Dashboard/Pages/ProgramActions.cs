@@ -55,7 +55,7 @@ internal static class ProgramActions
         Html delete = Button(
             visit.Link("delete", id),
             "Delete",
-            $"Delete {id.Name} with its state and history? This cannot be undone.",
+            $"Delete {id.Name} with its state, its history and its unnamed children? This cannot be undone.",
             "danger"
         );
         return H(
@@ -315,7 +315,10 @@ internal static class ProgramActions
     public static async Task<Html> DeleteAsync(Visit visit)
     {
         await visit.Program.DeleteAsync(visit.Cancellation);
-        visit.SetLocation(visit.Link("programs"));
+        string name = visit.Program.Id.Name;
+        bool hasChildren =
+            await visit.Client.CountProgramsAsync(new ProgramQuery { Parent = name }, visit.Cancellation) > 0;
+        visit.SetLocation(visit.Link("programs", ("parent", hasChildren ? name : null)));
         return None;
     }
 

@@ -14,6 +14,7 @@ internal sealed class ProgramFilter(Visit visit)
         "waiting",
         "label",
         "failure",
+        "parent",
         "failed",
         "since",
         "where",
@@ -29,6 +30,7 @@ internal sealed class ProgramFilter(Visit visit)
             WaitingAt = visit.Text("waiting") is { } place ? ParseLocation(place) : null,
             Labels = visit.Text("label") is { } label ? ParseLabel(label) : null,
             FailureGroup = visit.Text("failure"),
+            Parent = visit.Text("parent"),
             HasFailure = visit.Text("failed") is not null,
             CreatedSince = visit.Text("since") is { } since ? Period.Parse(since).Since : null,
         };
@@ -69,6 +71,7 @@ internal sealed class ProgramFilter(Visit visit)
             ("waiting", $"Waiting at {Query.WaitingAt}"),
             ("label", $"Label {visit.Text("label")}"),
             ("failure", $"Failed with {(group is null ? Query.FailureGroup : FailuresPage.TitleOf(group))}"),
+            ("parent", $"Started by {Query.Parent}"),
             ("failed", "Has failed at some time"),
             ("since", $"Created since {visit.Text("since")}"),
             ("where", $"Where {Where}"),

@@ -38,6 +38,12 @@ internal sealed class FilterOptions
         HelpName = "group",
     };
 
+    private readonly Option<string> _parent = new("--parent")
+    {
+        Description = "Only programs that this program has started, even if it has been deleted since",
+        HelpName = "program",
+    };
+
     private readonly Option<string> _createdSince = new("--created-since")
     {
         Description = "Only named programs that were created since this time (UTC), or within a duration such as 2h",
@@ -59,7 +65,7 @@ internal sealed class FilterOptions
         _status.CompletionSources.Add(_ => Enum.GetNames<ProgramStatus>().Select(name => name.ToLowerInvariant()));
 
     public Option[] All =>
-        [_where, _status, _waitingAt, _labels, _failure, _createdSince, _createdBefore, _withFailures];
+        [_where, _status, _waitingAt, _labels, _failure, _parent, _createdSince, _createdBefore, _withFailures];
 
     public string? WhereOf(ParseResult words) => words.GetValue(_where);
 
@@ -108,6 +114,7 @@ internal sealed class FilterOptions
             ("status", words.GetValue(_status)),
             ("waitingAt", words.GetValue(_waitingAt)),
             ("failure", words.GetValue(_failure)),
+            ("parent", words.GetValue(_parent)),
             ("createdSince", words.GetValue(_createdSince)),
             ("createdBefore", words.GetValue(_createdBefore)),
         ];

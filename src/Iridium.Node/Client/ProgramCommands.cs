@@ -86,10 +86,31 @@ internal static class ProgramCommands
             WithBatch("terminate", "Terminated", "Stop a program for good, and keep its data", (words, session) =>
                 ChangeAsync(words, session, HttpMethod.Post, "/-/terminate", "Terminated")
             ),
-            WithBatch("delete", "Deleted", "Delete a program with its data", (words, session) =>
-                ChangeAsync(words, session, HttpMethod.Delete, "", "Deleted")
+            WithBatch(
+                "delete",
+                "Deleted",
+                "Delete a program with its data and its unnamed children",
+                async (words, session) =>
+                {
+                    await ChangeAsync(words, session, HttpMethod.Delete, "", "Deleted");
+                    await ShowChildrenAsync(session, words.GetRequiredValue(target));
+                }
             ),
         ];
+    }
+
+    /// <summary>Names the programs that a deleted one leaves behind.</summary>
+    private static async Task ShowChildrenAsync(ClientSession session, string parent)
+    {
+        JsonElement page = await session.Api.GetAsync(
+            ApiClient.WithQuery("/programs", [("parent", parent), ("limit", "10")])
+        );
+        string[] names = [.. page.Items("items").Select(child => child.Text("id"))];
+        if (names.Length > 0)
+            session.Confirm(
+                $"The programs that it has started under names stay, such as {string.Join(", ", names)}. "
+                    + $"`iridium ps --parent {parent}` lists them all."
+            );
     }
 
     private static async Task DismissAsync(ClientSession session, string path, string name)

@@ -194,6 +194,18 @@ internal sealed record Creation(string? Template, string? Node, string? SourceHa
 
     /// <summary>Identifies a call of <c>start()</c> in all its repetitions; otherwise 0.</summary>
     public long StartId { get; init; }
+
+    /// <summary>Null unless a named program starts it.</summary>
+    public Parentage? Parent { get; init; }
+}
+
+/// <summary>Which program has started another.</summary>
+/// <param name="NameHash">A hash of the parent's name, which can be personal data and must not outlast it.</param>
+/// <param name="Sender">The parent's id as a sender, if it has given the child no name; otherwise null.</param>
+internal sealed record Parentage(long NameHash, long? Sender)
+{
+    /// <summary>The id of the parent's row. Only the child's creation has it.</summary>
+    public long Instance { get; init; }
 }
 
 /// <param name="Line">Null closes the input.</param>

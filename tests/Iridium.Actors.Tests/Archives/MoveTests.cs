@@ -71,6 +71,8 @@ public sealed class MoveTests : IDisposable
         // Reading the output activates nothing, so only the scheduler can have fired the timer.
         IProgramHandle ada = moved.GetProgram("shop", "ada");
         await TestNode.Until(() => _store.Count("iridium_output") == 2);
+        // The store shows a commit before the program's node learns of it, and releases its output.
+        await TestNode.Until(async () => await ada.OutputAsync(follow: false) != "first\n");
         Assert.Equal("first\nlater\n", await ada.OutputAsync(follow: false));
         Assert.Equal(1, await ada.CallAsync<int>("note", ["first"], once));
         Assert.Equal(2, await ada.Call<int>("visit"));
@@ -85,6 +87,27 @@ public sealed class MoveTests : IDisposable
 
         Assert.Equal(3, await old.ResumeAsync());
         Assert.Equal(1, await old.GetProgram("shop", "new").Call<int>("note", "again"));
+    }
+
+    [Fact]
+    public async Task An_imported_parent_takes_its_active_child_with_it()
+    {
+        const string Parent = "import kid\nfrom iridium import start\ndef grow(): start(kid)";
+        await using TestNode source = await TestNode.StartAsync(":memory:");
+        await using TestNode target = await TestNode.StartAsync(_store.Location);
+        await (await source.DeployAsync("elder", Parent, modules: ("kid", "age = 1"))).Call("grow");
+        await target.Client.ImportAsync(await source.Client.ExportAsync(new ExportOptions { Move = true }));
+        await target.Client.ResumeAsync();
+        // A node that looks for deleted activations begins with the oldest of each deployment.
+        await target.Client.GetProgram("elder", "other").StartAsync();
+        ProgramDescription child = await target.Client.ListProgramsAsync(new() { Parent = "elder" }).SingleAsync();
+        IProgramHandle kid = target.Client.GetProgram(child.Id);
+        Assert.Equal(1, await kid.QueryAsync<int>("age"));
+
+        await target.Client.GetProgram("elder").DeleteAsync();
+
+        await Assert.ThrowsAsync<ProgramNotFoundException>(() => kid.QueryAsync<int>("age"));
+        await target.AssertIntactAsync();
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Node;
 
@@ -34,6 +35,81 @@ public sealed class QuarantineTests
             if (record.IsOnProbation)
                 record = Quarantine.OnProbationPassed(record);
         }
+    }
+
+    [Fact]
+    public void A_program_that_was_at_rest_is_no_suspect_until_it_runs_at_a_death()
+    {
+        CrashRecord first = Quarantine.OnActivation(null, hasNodeDied: true, Now)!;
+        CrashRecord second = Quarantine.OnActivation(first with { IsAtRest = true }, hasNodeDied: true, Now)!;
+
+        Assert.False(second.IsOnProbation);
+        Assert.True(Quarantine.OnActivation(second, hasNodeDied: true, Now)!.IsOnProbation);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(37)]
+    [InlineData(99)]
+    public async Task Bisection_finds_one_culprit_among_a_hundred_suspects_and_blames_no_other(int culprit)
+    {
+        CrashRecord[] rows = [.. Enumerable.Repeat(Quarantine.OnActivation(null, hasNodeDied: true, Now)!, 100)];
+        for (int deaths = 2; ; deaths++)
+        {
+            CrashRecord[] next = Array.ConvertAll(rows, row => Quarantine.OnActivation(row, hasNodeDied: true, Now)!);
+            if (next[culprit].Strikes == Quarantine.MaxStrikes)
+                return;
+            Assert.InRange(deaths, 2, 10);
+            Assert.All(next.Where((_, index) => index != culprit), row => Assert.Equal(0, row.Strikes));
+            await RunUntilDeathAsync(next);
+        }
+
+        // The others stay busy after they have passed, so they are suspects again after each death.
+        async Task RunUntilDeathAsync(CrashRecord[] next)
+        {
+            var turns = new ProbationTurns(new FakeTimeProvider());
+            CancellationTokenSource[] passed = Array.ConvertAll(next, _ => new CancellationTokenSource());
+            Dictionary<int, Task<int>> waiting = next.Index()
+                .ToDictionary(
+                    one => one.Index,
+                    one =>
+                        turns.TakeAsync(
+                            $"tenant{one.Index % 3}",
+                            Quarantine.MaxGroupOf(one.Item),
+                            passed[one.Index].Token
+                        )
+                );
+            while (true)
+            {
+                int[] group = [.. waiting.Keys.Where(index => waiting[index].IsCompleted)];
+                Assert.NotEmpty(group);
+                foreach (int member in group)
+                    rows[member] = next[member] with { Group = await waiting[member] };
+                if (group.Contains(culprit))
+                    return;
+                foreach (int member in group)
+                {
+                    rows[member] = Quarantine.OnProbationPassed(rows[member]);
+                    waiting.Remove(member);
+                    await passed[member].CancelAsync();
+                }
+            }
+        }
+    }
+
+    [Fact]
+    public void A_tenant_whose_suspects_keep_their_turns_holds_up_another_for_a_limited_time()
+    {
+        var time = new FakeTimeProvider();
+        var turns = new ProbationTurns(time);
+        for (int suspect = 0; suspect < 10; suspect++)
+            _ = turns.TakeAsync("hostile", maxGroup: 1, CancellationToken.None);
+        Task<int> turn = turns.TakeAsync("other", maxGroup: 1, CancellationToken.None);
+
+        time.Advance(3 * Quarantine.MaxProbation);
+        Assert.False(turn.IsCompleted);
+        time.Advance(3 * Quarantine.MaxProbation);
+        Assert.True(turn.IsCompleted);
     }
 
     [Fact]

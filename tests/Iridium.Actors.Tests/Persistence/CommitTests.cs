@@ -24,7 +24,7 @@ public sealed class CommitTests : StoreTest
             Detail = Hostile,
             Failures = 6,
             LastFailure = new ProgramFailure(Now, "", "E", Hostile, "\0"),
-            Crashes = new CrashRecord(1, Now, 2, true, false),
+            Crashes = new CrashRecord(1, Now, 2, true, false) { Group = 3, IsAtRest = true },
         };
         ProgramRecord program = NewProgram("cart/ädä", state, await DeployAsync("cart")) with
         {

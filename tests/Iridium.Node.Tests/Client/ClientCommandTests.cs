@@ -63,6 +63,25 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
     }
 
     [Fact]
+    public async Task A_deletion_takes_unnamed_children_with_it_and_names_the_others()
+    {
+        node.Folder.File("tracker.py", "ticks = 0");
+        string parent = node.Folder.File(
+            "elder.py",
+            "import tracker\nfrom iridium import start\ndef place():\n    start(tracker)\n    start(tracker, name='kept')"
+        );
+        (await node.RunAsync("deploy", parent)).Succeeded();
+        (await node.RunAsync("call", "elder/1", "place")).Succeeded();
+        Assert.Contains("tracker-", (await node.RunAsync("ps", "--parent", "elder/1")).Succeeded());
+
+        Assert.Contains("such as kept.", (await node.RunAsync("delete", "elder/1")).Succeeded());
+
+        string left = (await node.RunAsync("ps", "--parent", "elder/1")).Succeeded();
+        Assert.Contains("kept", left);
+        Assert.DoesNotContain("tracker-", left);
+    }
+
+    [Fact]
     public async Task Describe_shows_each_waiting_task_with_its_line()
     {
         string file = node.Folder.File(

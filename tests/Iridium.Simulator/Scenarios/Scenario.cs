@@ -19,6 +19,7 @@ internal sealed record Scenario(string Name, Func<ScenarioRun, Task<string[]>> P
         .. RetryScenarios.All,
         .. OutageScenarios.All,
         .. ScaleScenarios.All,
+        .. UpkeepScenarios.All,
     ];
 
     /// <summary>Whether it also runs with passivation and crashes. One that counts work does not.</summary>

@@ -113,7 +113,7 @@ internal sealed class ScenarioRun : IDisposable
 
     public void Dispose() => World.Dispose();
 
-    private Task UntilNodesAreUpAsync() =>
+    public Task UntilNodesAreUpAsync() =>
         World.UntilAsync("both nodes are up", () =>
             World.Nodes.TrueForAll(node =>
                 node.IsSettled

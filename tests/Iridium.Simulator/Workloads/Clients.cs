@@ -30,8 +30,6 @@ internal sealed class Clients(Simulation world)
             QuotaExceededException => true,
             // A placement can read a row before a rewind, and its code after it.
             ProgramFaultedException => world.HasQuarantined || MayHaveMetRewind(began),
-            // A request that is not for a program fails if its worker has ended twice.
-            ProgramRejectedException => failure.Message.Contains("worker", StringComparison.Ordinal),
             ProgramEndedException or CallNotFoundException => MayHaveMetRewind(began),
             _ => false,
         };

@@ -38,6 +38,7 @@ internal abstract partial class Workload(Simulation world, Clients clients)
             new ChildWorkload(world, clients),
             new WakeWorkload(world, clients),
             new DeadlockWorkload(world, clients),
+            new OrphanWorkload(world, clients),
             new QuotaWorkload(world, clients),
             new JobWorkload(world, clients),
             new SilentFailureWorkload(world, clients),

@@ -7,6 +7,7 @@ using Iridium.Actors.Hosting;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
+using Iridium.Actors.Workers;
 using Iridium.Runtime.Protocol;
 using Iridium.Runtime.Workers;
 using Microsoft.Extensions.DependencyInjection;
@@ -62,6 +63,7 @@ internal sealed class SimulatedNode : ILogger
         _services.Workers.SetSupervisor(start =>
         {
             var worker = new SimulatedWorker(start.Worker, Process, world.Timeline, world.Random);
+            worker.Receiving += request => KillIfDoomed(worker, request);
             Workers.Add(worker);
             worker.Start(start.Delay);
         });
@@ -95,6 +97,9 @@ internal sealed class SimulatedNode : ILogger
     public bool RefusesNewConnections { get; set; }
 
     public List<SimulatedWorker> Workers { get; } = [];
+
+    /// <summary>How many of its next compilations, plans, retries and such will lose their workers.</summary>
+    public int DoomedRequests { get; set; }
 
     public SimulatedStore.Outage StoreOutage { get; set; }
 
@@ -140,7 +145,11 @@ internal sealed class SimulatedNode : ILogger
 
     /// <param name="isBlamed">Whether it looks as if one of its programs had ended it.</param>
     public void Kill(SimulatedWorker worker, bool isBlamed) =>
-        _services.Workers.Fail(worker.Worker, "the simulator has killed it", wasKilled: !isBlamed);
+        _services.Workers.Fail(
+            worker.Worker,
+            "the simulator has killed it",
+            isBlamed ? WorkerEnd.Fault : WorkerEnd.Killed
+        );
 
     /// <summary>
     /// Gives an activation an answer that no worker has sent. That violates an invariant if no step is in flight, and
@@ -187,6 +196,15 @@ internal sealed class SimulatedNode : ILogger
             _world.CheckQuarantine(program, text);
         else if (logLevel >= LogLevel.Error && !IsExpected(eventId, exception))
             _world.Log.Fail(program, $"{this} has logged an error: {text} {exception}");
+    }
+
+    private void KillIfDoomed(SimulatedWorker worker, WorkerRequest request)
+    {
+        if (DoomedRequests == 0 || request is Step || worker.Worker.Lost.IsCompleted)
+            return;
+        DoomedRequests--;
+        _world.Log.Write("fault", $"the worker for {worker.Worker.Key} on {this} ends in {request.GetType().Name}");
+        Kill(worker, isBlamed: _world.Random.Chance(0.5));
     }
 
     private bool IsExpected(EventId error, Exception? failure)

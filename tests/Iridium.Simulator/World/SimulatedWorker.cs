@@ -16,6 +16,9 @@ internal sealed class SimulatedWorker(Worker worker, SimulatedProcess process, T
 
     private readonly RequestServer _server = new(new ImageCache(), Interpreter.Instance);
 
+    /// <summary>Occurs just before it would answer a request.</summary>
+    public event Action<WorkerRequest>? Receiving;
+
     public Worker Worker => worker;
 
     /// <summary>It answers nothing before this time.</summary>
@@ -35,6 +38,7 @@ internal sealed class SimulatedWorker(Worker worker, SimulatedProcess process, T
         TimeSpan pause = PausedUntil > timeline.Now ? PausedUntil - timeline.Now : TimeSpan.Zero;
         process.Post(pause + random.Between(0.00005, 0.005), () =>
         {
+            Receiving?.Invoke(message.Request);
             if (!worker.Lost.IsCompleted)
                 worker.Receive(AnswerTo(work), bytes: 0);
         });

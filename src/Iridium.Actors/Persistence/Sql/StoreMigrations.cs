@@ -275,5 +275,14 @@ internal static class StoreMigrations
 
         -- Identifies the start() that has created the program, or is 0.
         ALTER TABLE iridium_program ADD COLUMN started_by BIGINT NOT NULL DEFAULT 0;
+
+        -- parent is the hash of the name of the program that has started it. If that has given it no name,
+        -- parent_sender is its sender id, and a tombstone with that sender takes the child with it.
+        ALTER TABLE iridium_program ADD COLUMN parent BIGINT;
+        ALTER TABLE iridium_program ADD COLUMN parent_sender BIGINT;
+        ALTER TABLE iridium_tombstone ADD COLUMN sender BIGINT;
+        CREATE INDEX iridium_program_parent ON iridium_program (tenant, parent, name) WHERE parent IS NOT NULL;
+        CREATE INDEX iridium_program_parent_sender ON iridium_program (tenant, parent_sender)
+            WHERE parent_sender IS NOT NULL;
         """;
 }

@@ -1,0 +1,48 @@
+using Iridium.Actors.Workers;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Iridium.Actors.Tests.Workers;
+
+public sealed class LostWorkerTests
+{
+    private static readonly WorkerKey Key = new(IsolationKind.Dedicated, "acme", WorkerRole.Tools, 1 << 20, 1 << 20);
+
+    [Theory]
+    [InlineData("Killed Killed Killed", null)]
+    [InlineData("Fault OverLimit Killed", null)]
+    [InlineData("Fault Fault Killed Fault", typeof(NodeUnavailableException))]
+    [InlineData("OverLimit OverLimit", typeof(ProgramRejectedException))]
+    public async Task Only_a_request_that_exceeds_a_limit_alone_is_rejected(string ends, Type? expected)
+    {
+        var fates = new Queue<WorkerEnd>(ends.Split(' ').Select(Enum.Parse<WorkerEnd>));
+        using var pool = new WorkerPool(new(), new(), 1 << 30, NullLogger.Instance, NodeEnvironment.Default);
+        pool.SetSupervisor(start => start.Worker.Connect(new Doomed(start.Worker, fates), new WorkerReady("", null)));
+
+        Exception? failure = await Record.ExceptionAsync(() =>
+            pool.AskAsync<NamesFound>(Key, "acme", new Examine(Blob.Of(new byte[1])), CancellationToken.None)
+        );
+
+        Assert.Equal(expected, failure?.GetType());
+        Assert.Empty(fates);
+    }
+
+    /// <summary>Ends its worker at a request, as long as fates are left.</summary>
+    private sealed class Doomed(Worker worker, Queue<WorkerEnd> fates) : IWorkerTransport
+    {
+        private long _request;
+
+        public bool IsFull => false;
+
+        public void Send(WorkerMessage message) => _request = message.Id;
+
+        public void Flush(bool isUrgent)
+        {
+            if (_request == 0)
+                return;
+            if (fates.TryDequeue(out WorkerEnd end))
+                worker.End("the test has ended it", end);
+            else
+                worker.Receive(new Answer(_request, new NamesFound([])), bytes: 0);
+        }
+    }
+}
