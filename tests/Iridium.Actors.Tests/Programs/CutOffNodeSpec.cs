@@ -97,7 +97,7 @@ public sealed class CutOffNodeSpec : IAsyncLifetime
         Assert.Equal(2, await _other.Client.GetProgram(counter.Id).Call<int>("add", 1));
         var query = new Request(counter.Id, new Query("total"));
         Reply reply = await _oldest.Services.Routes.LocalNode.Ask<Reply>(query, TestNode.Patience);
-        Assert.Equal(new Busy("its node oldest has no lease"), reply.Body);
+        Assert.Equal("its node oldest has no lease", Assert.IsType<Busy>(reply.Body).Reason);
     }
 
     [Trait("Category", "Long")]
