@@ -40,6 +40,15 @@ public sealed record Batch(JobAction Action, ProgramQuery Query)
     /// <summary>For <see cref="JobAction.Resume"/>: whether to fail the call that caused each quarantine.</summary>
     public bool Skip { get; init; }
 
+    /// <summary>
+    /// For <see cref="JobAction.Retry"/>: whether to move the calls that wait on an earlier version to the current one,
+    /// instead of retrying failures.
+    /// </summary>
+    public bool Waiting { get; init; }
+
+    /// <summary>For <see cref="JobAction.Retry"/>: see <see cref="RetryOptions.RepeatStep"/>.</summary>
+    public bool RepeatStep { get; init; }
+
     /// <summary>The most programs to act on in a second; <see langword="null"/> for no limit.</summary>
     public int? Rate { get; init; }
 

@@ -23,6 +23,12 @@ public sealed record DeploymentPlan(string Deployment, int FromVersion, int ToVe
     /// <summary>The copies that rejected the upgrade.</summary>
     public long Rejected { get; init; }
 
+    /// <summary>The tried instances in which a call or a task would go on waiting on old code.</summary>
+    public long WaitingOnOldCode { get; init; }
+
+    /// <summary>Those of them that a retry could move; see <see cref="RetryOptions.Waiting"/>.</summary>
+    public long Movable { get; init; }
+
     /// <summary>The first 100 rejections.</summary>
     public ImmutableArray<UpgradeRejection> Rejections { get; init; } = [];
 

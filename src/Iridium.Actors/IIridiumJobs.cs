@@ -112,7 +112,7 @@ public enum JobAction
     /// </summary>
     Call = 3,
 
-    /// <summary>A batch that retries the latest failure of each program.</summary>
+    /// <summary>A batch that retries the latest failure of each program, or moves its waiting calls.</summary>
     Retry = 4,
 
     /// <summary>A batch that marks the open failures of each service as dealt with.</summary>

@@ -199,7 +199,8 @@ public interface IProgramHandle
 
     /// <summary>
     /// Resumes a failed call of a durable service on the current version, at the step that has failed. Nothing that the
-    /// failed attempt has done outside happens twice.
+    /// failed attempt has done outside happens twice. It also resumes a cancelled call, and with
+    /// <see cref="RetryOptions.Waiting"/> it moves a call that still waits to the current version.
     /// </summary>
     /// <remarks>
     /// The program is rewound to the start of the call, upgraded, and replayed with the recorded results, times and

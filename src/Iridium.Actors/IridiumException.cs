@@ -149,8 +149,8 @@ public sealed class PendingCallClosedException(string message, PendingCall call)
     public PendingCall Call => call;
 }
 
-/// <summary>A failed call cannot be retried safely. Nothing was changed.</summary>
-/// <param name="message">The reason and the difference.</param>
+/// <summary>A call cannot be retried safely. Nothing was changed.</summary>
+/// <param name="message">The reason, the difference, and what can be done next.</param>
 /// <param name="reason">Why it was rejected.</param>
 /// <param name="difference">The first difference from the failed attempt, if there is one.</param>
 public sealed class RetryRejectedException(string message, RetryRejection reason, string? difference = null)
@@ -160,8 +160,8 @@ public sealed class RetryRejectedException(string message, RetryRejection reason
     public RetryRejection Reason => reason;
 
     /// <summary>
-    /// The first difference between the failed attempt and the new code, or the effect that followed the failure;
-    /// <see langword="null"/> if the reason has none.
+    /// The first difference between the failed attempt and the new code, the effect that followed the failure, or what
+    /// a step would repeat; <see langword="null"/> if the reason has none.
     /// </summary>
     public string? Difference => difference;
 }

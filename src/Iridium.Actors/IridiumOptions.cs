@@ -267,6 +267,7 @@ public sealed class StoreOptions
     /// <summary>
     /// The further bytes per program that keep the history of failed calls for <see cref="HistoryRetention"/>, whatever
     /// <see cref="MaxHistoryBytes"/> says. Once they are used up, later failures are kept only like other history.
+    /// A call that waits keeps up to as many bytes of its history, however old, so that a retry can move it.
     /// </summary>
     [Range(0, int.MaxValue)]
     public int MaxPinnedHistoryBytes { get; set; } = 32 << 20;

@@ -6,8 +6,8 @@ namespace Iridium.Actors;
 public sealed record RetryOptions
 {
     /// <summary>
-    /// The call that has failed. With <see langword="null"/>, it is the program's latest open failure, or else its
-    /// latest failure.
+    /// The call to retry. With <see langword="null"/>, it is the program's latest open failure, or else its latest call
+    /// that has failed or was cancelled.
     /// </summary>
     public CallId? Call { get; init; }
 
@@ -16,6 +16,18 @@ public sealed record RetryOptions
     /// happen again. A failure is sent again at most once.
     /// </summary>
     public bool Again { get; init; }
+
+    /// <summary>
+    /// Whether to move a call that still waits to the current version. It keeps its deadlines and its steps in flight.
+    /// Without a <see cref="Call"/>, all calls of the program that wait are moved.
+    /// </summary>
+    public bool Waiting { get; init; }
+
+    /// <summary>
+    /// Whether a step may be made anew although it has done something, which then happens again. That is a failed call
+    /// to a program that has moved on, or a host function that is still running when a waiting call is moved.
+    /// </summary>
+    public bool RepeatStep { get; init; }
 
     /// <summary>Whether to try the retry on a copy, and change nothing.</summary>
     public bool DryRun { get; init; }
@@ -31,7 +43,7 @@ public sealed record RetryOptions
 /// <param name="Program">
 /// The name of the program whose call is retried. It is the caller's, if another program had made the call.
 /// </param>
-/// <param name="Function">The function that had failed.</param>
+/// <param name="Function">The function that is retried.</param>
 /// <param name="Version">The deployment's version on which it continues.</param>
 public sealed record RetryResult(string Program, string Function, int Version)
 {
@@ -41,7 +53,7 @@ public sealed record RetryResult(string Program, string Function, int Version)
     /// </summary>
     public CallId? Call { get; init; }
 
-    /// <summary>The first line of the failure.</summary>
+    /// <summary>The first line of the failure; empty for a call that was waiting.</summary>
     public string Failure { get; init; } = "";
 
     /// <summary>
@@ -66,4 +78,10 @@ public sealed record RetryResult(string Program, string Function, int Version)
 
     /// <summary>The programs in which a failed step is retried too.</summary>
     public ImmutableArray<string> Callees { get; init; } = [];
+
+    /// <summary>The failed calls that are made anew, because the programs that they called have moved on.</summary>
+    public ImmutableArray<string> RepeatedSteps { get; init; } = [];
+
+    /// <summary>What those calls do a second time, which needs <see cref="RetryOptions.RepeatStep"/>.</summary>
+    public ImmutableArray<string> RepeatedEffects { get; init; } = [];
 }

@@ -131,7 +131,7 @@ internal sealed class Importer(IProgramStore store, string tenant, TenantLimits 
         bool isPayload = record is { Watch: not null } or { Result: not null } or { Output: not null };
         if (isPayload && length > (long)programLimits.PayloadBytes + MaxEnvelopeBytes)
             throw TooLarge($"a watch, result or output of {length:N0} bytes", "iridium.limits.max-payload-bytes");
-        long maxHistoryBytes = 2 * MaxSnapshotBytes + Retention.MaxHistoryBytes + Retention.MaxPinnedHistoryBytes;
+        long maxHistoryBytes = 2 * MaxSnapshotBytes + Retention.MaxHistoryBytes + 2L * Retention.MaxPinnedHistoryBytes;
         bool isHistory = record is { Entry: not null } or { Snapshot: not null };
         if (isHistory && (length > MaxSnapshotBytes || _historyBytes > maxHistoryBytes))
             throw TooLarge("too large a history", "the tenant's max-program-memory-bytes");

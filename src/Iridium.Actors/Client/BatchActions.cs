@@ -33,7 +33,8 @@ internal sealed class BatchActions(
     IProgramStore store
 )
 {
-    private const int MaxDetailLength = 300;
+    /// <summary>Long enough for the rejection of a retry, which ends with what to do next.</summary>
+    private const int MaxDetailLength = 600;
 
     /// <summary>A larger result is not converted for its outcome.</summary>
     private const int MaxShownResultBytes = 4096;
@@ -216,8 +217,8 @@ internal sealed class BatchActions(
             return Decided(program, JobOutcomeStatus.Skipped, BatchReceipt.Ended.Detail);
         if (tenant.CallRate?.TryTake() == false)
             return new BatchDecision(program, Status: null);
-        var retrier = new Retrier(context, node, store) { Matches = MatchesAgainAsync };
-        var options = new RetryOptions { IdempotencyKey = $"job {job.Description.Id}" };
+        var retrier = new Retrier(context, node, store) { Matches = MatchesAgainAsync, IsOfBatch = true };
+        RetryOptions options = batch.RetryOptions with { IdempotencyKey = $"job {job.Description.Id}" };
         // A program that no longer matches is still searched for the key, because this job may have retried it.
         string? where = matches ? batch.Where : Retrier.NoProgram;
         Task<RetryResult?> retry = retrier.RetryAsync(row, options, where, CancellationToken.None);

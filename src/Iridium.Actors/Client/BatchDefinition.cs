@@ -22,12 +22,19 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
 
     public bool Skip { get; init; }
 
+    public bool Waiting { get; init; }
+
+    public bool RepeatStep { get; init; }
+
+    [JsonIgnore]
+    public RetryOptions RetryOptions => new() { Waiting = Waiting, RepeatStep = RepeatStep };
+
     /// <summary>Finds the programs that match the indexed filters, without most of those to leave alone.</summary>
     [JsonIgnore]
     public ProgramQuery Candidates =>
         Action switch
         {
-            JobAction.Retry => Query with { HasFailure = true },
+            JobAction.Retry when !Waiting => Query with { HasFailure = true },
             JobAction.Dismiss => Query with { Status = Query.Status ?? ProgramStatus.Failed },
             JobAction.Delete => Query,
             _ => Query with { IsAlive = true },
@@ -81,6 +88,8 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
         return Action switch
         {
             JobAction.Call => isLiveService,
+            JobAction.Retry when Waiting => isLiveService
+                && (MayBeInCall(program, now) || program.Description.Status == ProgramStatus.Waiting),
             JobAction.Retry => isLiveService && (Instances is not null || !HasClosedItsFailures(row)),
             JobAction.Dismiss => isLiveService && row.OpenFailures > 0,
             JobAction.Cancel => isLiveService && MayBeInCall(program, now),
@@ -124,6 +133,7 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
         List<string?> parts =
         [
             Instances is null ? null : $"{Instances.Length} selected",
+            Waiting ? "waiting calls" : null,
             Query.Version is { } version ? $"version {version}" : null,
             Query.NamePrefix is { } prefix ? $"prefix {prefix}" : null,
             Query.Status is { } status ? $"status {status.ToString().ToLowerInvariant()}" : null,
@@ -136,6 +146,7 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
             Query.HasFailure ? "with failures" : null,
             Query.HasRejectedUpgrade ? "with a rejected upgrade" : null,
             Where is null ? null : $"where {Where}",
+            RepeatStep ? "repeating steps" : null,
         ];
         string text = string.Join(", ", parts.OfType<string>());
         return text.Length == 0 ? null : Excerpt.Of(text, MaxFilterText);

@@ -116,6 +116,11 @@ internal sealed class BatchStarter(string tenant, ClientContext context)
             );
         if (batch.Skip && batch.Action != JobAction.Resume)
             throw new ArgumentException("Only a batch that resumes programs can skip their calls.", nameof(batch));
+        if ((batch.Waiting || batch.RepeatStep) && batch.Action != JobAction.Retry)
+            throw new ArgumentException(
+                "Only a batch of retries can move waiting calls or repeat steps.",
+                nameof(batch)
+            );
         bool describesCall =
             batch is { Function: not null } or { Arguments.Count: > 0 } or { NamedArguments.Count: > 0 };
         if (batch.Action != JobAction.Call && describesCall)
@@ -160,6 +165,8 @@ internal sealed class BatchStarter(string tenant, ClientContext context)
             Function = batch.Function ?? "",
             Arguments = arguments,
             Skip = batch.Skip,
+            Waiting = batch.Waiting,
+            RepeatStep = batch.RepeatStep,
         };
     }
 
@@ -190,8 +197,8 @@ internal sealed class BatchStarter(string tenant, ClientContext context)
             (NodeServices node, IProgramStore store) = await context
                 .GetStoreAsync(cancellationToken)
                 .ConfigureAwait(false);
-            var options = new RetryOptions { DryRun = true };
-            Task<RetryResult?> retry = new Retrier(context, node, store).RetryAsync(
+            RetryOptions options = definition.RetryOptions with { DryRun = true };
+            Task<RetryResult?> retry = new Retrier(context, node, store) { IsOfBatch = true }.RetryAsync(
                 program,
                 options,
                 null,

@@ -19,6 +19,8 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
     private readonly OrderedDictionary<string, List<ReplayDifference>> _differences = [];
     private readonly OrderedDictionary<(string Type, string Location), NewFailure> _failures = [];
     private (long Count, string First) _skipped;
+    private (long Count, string First) _immovable;
+    private long _waitingOnOldCode;
     private long _tried;
     private long _rejected;
     private bool _hasTriedReplay;
@@ -57,6 +59,10 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
             Add(report);
         else
             Skip(program, "It is not waiting at a point where it can be upgraded.");
+        if (tried.WaitsOnOldCode)
+            _waitingOnOldCode++;
+        if (tried is { WaitsOnOldCode: true, Obstacle: { } obstacle })
+            _immovable = (_immovable.Count + 1, _immovable.First ?? $"{program}: {BatchActions.Shorten(obstacle)}");
         if (tried.Replay is not { } replay)
             return;
         _hasTriedReplay = true;
@@ -142,6 +148,8 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
             Instances = instances,
             Tried = _tried,
             Rejected = _rejected,
+            WaitingOnOldCode = _waitingOnOldCode,
+            Movable = _waitingOnOldCode - _immovable.Count,
             StartFailure = StartFailure,
             Rejections = [.. _rejections],
             Items = [.. Items(), .. Warnings()],
@@ -209,6 +217,17 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
                     : Format($"{count:N0} instances are waiting in {where}; they finish it on version {place.Version}")
             );
         }
+        if (_waitingOnOldCode == 0)
+            yield break;
+        long movable = _waitingOnOldCode - _immovable.Count;
+        string verb = _waitingOnOldCode == 1 ? "waits" : "wait";
+        yield return new PlanItem(
+            PlanItemKind.OldCode,
+            Format($"{_waitingOnOldCode:N0} of {_tried:N0} {verb} on old code, and a retry can move {movable:N0}")
+                + (movable > 0 ? $": `iridium retry {candidate.Template.Deployment} --waiting`" : "")
+        );
+        if (_immovable.Count > 0)
+            yield return new PlanItem(PlanItemKind.OldCode, $"a retry cannot move {_immovable.First}");
     }
 
     private IEnumerable<PlanItem> Warnings()

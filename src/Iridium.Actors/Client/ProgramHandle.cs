@@ -250,6 +250,12 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             throw new ArgumentException($"The call belongs to '{call.Program}', and not to '{id}'.", nameof(options));
         if (options.IdempotencyKey is { } key)
             Names.ValidateNonEmpty(key, nameof(options), "idempotency key");
+        if (options is { Again: true } and ({ Waiting: true } or { RepeatStep: true }))
+            throw new ArgumentException(
+                "Sending a call again repeats all of it, and cannot be combined with moving a waiting call or "
+                    + "repeating one step. Choose one.",
+                nameof(options)
+            );
         if (options is { Again: true, Call: null, IdempotencyKey: not null })
             throw new ArgumentException(
                 "An idempotency key does not apply to sending the latest failure again. Name the failed call instead, "

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
@@ -5,7 +6,7 @@ using Iridium.Actors.Protocol;
 namespace Iridium.Actors.Client;
 
 /// <summary>
-/// Resumes failed calls. It works on the store and on copies in the tenant's worker. It is thread-safe.
+/// Resumes failed and waiting calls. It works on the store and on copies in the tenant's worker. It is thread-safe.
 /// </summary>
 /// <remarks>
 /// <para>
@@ -15,7 +16,8 @@ namespace Iridium.Actors.Client;
 /// </para>
 /// <para>
 /// If the failed step was a call to another program, all programs are prepared first, and commit in one transaction.
-/// So a callee never continues for a caller that has acted on the failure meanwhile.
+/// So a callee never continues for a caller that has acted on the failure meanwhile. A callee that has moved on is only
+/// read, and the caller makes its call anew.
 /// </para>
 /// </remarks>
 internal sealed class Retrier(ClientContext context, NodeServices node, IProgramStore store)
@@ -32,10 +34,16 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
     /// <summary>A worker holds these heaps at once: the present, rewound, upgraded and previewed.</summary>
     private const int CopiesPerTrial = 4;
 
+    /// <summary>The most effects that a rejection names. A dry run that repeats the step lists more.</summary>
+    private const int MaxListed = 10;
+
     private static readonly TimeSpan HostCallWait = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Decides whether a program is still to be retried, after its row has changed.</summary>
     public Func<Task<bool>>? Matches { get; init; }
+
+    /// <inheritdoc cref="TryRetry.IsOfBatch"/>
+    public bool IsOfBatch { get; init; }
 
     /// <param name="where">A Python expression that the program's variables must satisfy; null for none.</param>
     /// <returns>Null if the program does not satisfy it, or <see cref="Matches"/>.</returns>
@@ -47,17 +55,30 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
         CancellationToken cancellationToken
     )
     {
-        var order = new Order(RetryMode.Resume, options.Call?.Key) { Key = options.IdempotencyKey, Filter = where };
+        var order = new Order(RetryMode.Resume, options.Call?.Key)
+        {
+            Key = options.IdempotencyKey,
+            Filter = where,
+            IsWaiting = options.Waiting,
+        };
         DateTimeOffset patience = node.Clock.Now + node.Options.Limits.CallTimeout / 2;
         for (int attempts = 0; attempts < MaxAttempts; )
         {
-            var plan = new Plan(options.IdempotencyKey, cancellationToken);
+            var plan = new Plan(options.IdempotencyKey, options.RepeatStep, cancellationToken);
             RetryResult? result = await PlanAsync(plan, program, order).ConfigureAwait(false);
             if (result is null || options.DryRun)
                 return result;
             // Taking the row would interrupt a parallel step, which would then be called a second time.
-            if (plan.Changes.Exists(change => change.InterruptsHostCall) && node.Clock.Now < patience)
+            bool interrupts = plan.Changes.Exists(change => change.InterruptsHostCall);
+            if (interrupts && node.Clock.Now < patience)
                 await Task.Delay(HostCallWait, node.Environment.Time, cancellationToken).ConfigureAwait(false);
+            else if (interrupts && options is { Waiting: true, RepeatStep: false })
+                throw RetryRules.Reject(
+                    program.Id,
+                    RetryRejection.StepWouldRepeat,
+                    "a host function is still running, and would be called again unless you wait until it returns",
+                    string.Join(", ", result.Next.Take(MaxListed))
+                );
             else if (await TryCommitAsync(plan).ConfigureAwait(false))
                 return result;
             else
@@ -107,12 +128,26 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
                 return await PlanCallerAsync(plan, program.Id, caller).ConfigureAwait(false);
             case RetryVerdict.Prepared:
                 Change change = await AddAsync(plan, trial).ConfigureAwait(false);
+                if (plan is { RepeatedEffects.Count: > 0, RepeatsStep: false })
+                    throw RetryRules.Reject(
+                        program.Id,
+                        RetryRejection.StepWouldRepeat,
+                        $"{plan.RepeatedSteps[0]} would have to run again from its start, because its program has "
+                            + "moved on, and it had done something before it failed",
+                        string.Join("; ", plan.RepeatedEffects.Take(MaxListed))
+                            + (plan.RepeatedEffects.Count > MaxListed ? "; and more" : "")
+                    );
                 RetryResult result = RetryRules.ResultOf(
                     program.Id,
                     change.Summary,
                     change.Commit.Program.Origin.Version
                 );
-                return result with { Callees = [.. plan.Changes.SkipLast(1).Select(one => one.Before.Id.Name)] };
+                return result with
+                {
+                    Callees = [.. plan.Changes.SkipLast(1).Select(one => one.Before.Id.Name)],
+                    RepeatedSteps = [.. plan.RepeatedSteps.Take(RetrySummary.MaxLines)],
+                    RepeatedEffects = [.. plan.RepeatedEffects.Take(RetrySummary.MaxLines)],
+                };
             default:
                 throw FailureOf(trial);
         }
@@ -129,7 +164,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
             {
                 var order = new Order(RetryMode.Resume, Call: null) { Key = plan.Key };
                 RetryResult? result = await PlanAsync(plan, caller, order).ConfigureAwait(false);
-                if (plan.Calls.Contains((callee.Name, has.Message)))
+                if (plan.Calls.Contains((callee.Name, has.Program, has.Message)))
                     return result!;
             }
         }
@@ -151,60 +186,99 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
     private async Task<Change> AddAsync(Plan plan, Trial trial)
     {
         ProgramRecord program = trial.Program;
-        // Two retries of one program would each be prepared without the other.
-        if (!plan.Programs.Add(program.Id.Name))
-            throw RetryRules.Reject(program.Id, RetryRejection.NotRetryable, "more than one failed step has called it");
-        List<(long, CallResult)> results = [];
+        plan.Programs.Add(program.Id.Name);
+        TryRetry request = trial.Request;
         foreach (ReopenedCall call in ((RetryVerdict.Prepared)trial.Verdict).Callees)
-        {
-            if (!plan.Calls.Add((call.Program, call.Message)) || plan.Calls.Count > MaxPrograms)
-                throw RetryRules.Reject(
-                    program.Id,
-                    RetryRejection.NotRetryable,
-                    $"more than {MaxPrograms} calls have failed"
-                );
-            if (await PlanCalleeAsync(plan, program, call).ConfigureAwait(false) is { } result)
-                results.Add((call.Message, result));
-        }
-        if (results.Count > 0)
-        {
-            // The commit is guarded by the history for which the callees were examined.
-            TryRetry request = trial.Request with { CalleeResults = [.. results] };
+            request = await PlanCalleeAsync(plan, program, call, request).ConfigureAwait(false);
+        // The commit is guarded by the history for which the callees were examined.
+        if (!ReferenceEquals(request, trial.Request))
             trial = await AskAsync(program, () => Task.FromResult(request), plan.Cancellation).ConfigureAwait(false);
-        }
         Change change = ChangeOf(trial, trial.Verdict as RetryVerdict.Prepared ?? throw FailureOf(trial));
         plan.Changes.Add(change);
         return change;
     }
 
-    /// <returns>The call's result if it has one that is no failure; null if the caller is to wait for it.</returns>
-    private async Task<CallResult?> PlanCalleeAsync(Plan plan, ProgramRecord caller, ReopenedCall call)
+    /// <summary>Decides whether a failed step is resumed in its callee, has its result, or is made anew.</summary>
+    /// <returns>The caller's request, with whatever it must know about that.</returns>
+    private async Task<TryRetry> PlanCalleeAsync(Plan plan, ProgramRecord caller, ReopenedCall call, TryRetry request)
     {
-        if (await FindAsync(caller.Id.Tenant, call.Program).ConfigureAwait(false) is not { } callee)
-            return call.WasRefused ? null : throw Unknown();
-        string key = CallKey.Of(caller.Sender, call.Message, null).ToString();
-        var order = new Order(RetryMode.ResumeForCaller, key) { Key = plan.Key };
-        Trial trial = await TryAsync(callee, order, plan.Cancellation).ConfigureAwait(false);
-        switch (trial.Verdict)
+        // Two retries of one program would each be prepared without the other.
+        RetryMode mode = plan.Programs.Contains(call.Program) ? RetryMode.Examine : RetryMode.ResumeForCaller;
+        Trial? trial = await TryCalleeAsync(plan, caller, call, mode).ConfigureAwait(false);
+        switch (trial?.Verdict)
         {
-            case RetryVerdict.NotFailed settled:
-                return settled.Result;
-            case RetryVerdict.Rejected { Reason: RetryRejection.NoFailure }:
-                return call.WasRefused ? null : throw Unknown();
+            case RetryVerdict.NotFailed { Result: { } result }:
+                return request with { CalleeResults = request.CalleeResults.Add((call.Message, result)) };
+            case RetryVerdict.NotFailed:
+            case null when call.WasRefused:
+                return request;
             case RetryVerdict.Prepared:
                 await AddAsync(plan, trial).ConfigureAwait(false);
-                return null;
+                return request;
+            // A program that has been deleted may have run the call, and its successor would run it again.
+            case null when !(call.HasEnded && plan.RepeatsStep):
+                throw RetryRules.Reject(
+                    caller.Id,
+                    RetryRejection.HistoryGone,
+                    $"'{call.Program}' has no record of {call.Text}, because "
+                        + (
+                            call.HasEnded
+                                ? "it was deleted or its history has expired; choosing to repeat the step runs it again"
+                                : "it has been deleted or has yet to receive it"
+                        )
+                );
             default:
-                throw FailureOf(trial);
+                plan.RepeatedSteps.Add(call.Text);
+                KeptKey? keys = await CollectAsync(plan, call, trial).ConfigureAwait(false);
+                var repeated = new RepeatedCall(call.Message, keys?.ToByteArray());
+                return request with { RepeatedCalls = request.RepeatedCalls.Add(repeated) };
         }
+    }
 
-        // A program that has been deleted may have run the call, and its successor would run it again.
-        RetryRejectedException Unknown() =>
-            RetryRules.Reject(
+    /// <summary>Adds what a call that is made anew has done to the plan, also through its own failed calls.</summary>
+    /// <returns>Its idempotency keys; null if they are unknown.</returns>
+    private async Task<KeptKey?> CollectAsync(Plan plan, ReopenedCall call, Trial? trial)
+    {
+        if (trial?.Verdict is not RetryVerdict.MovedOn moved)
+        {
+            if (trial is not null || !call.WasRefused)
+                plan.RepeatedEffects.Add($"{call.Program} may have run {call.Text}");
+            return null;
+        }
+        plan.RepeatedEffects.AddRange(moved.Effects.Select(effect => $"{call.Program} {effect}"));
+        var keys = new KeptKey { Request = (ulong)call.Request };
+        foreach ((long request, Guid key) in moved.Keys)
+            keys.Steps.Add(new KeptKey { Request = (ulong)request, Key = Causes.ToBytes(key) });
+        foreach (ReopenedCall inner in moved.Callees)
+        {
+            Trial? callee = await TryCalleeAsync(plan, trial.Program, inner, RetryMode.Examine).ConfigureAwait(false);
+            if (await CollectAsync(plan, inner, callee).ConfigureAwait(false) is { } innerKeys)
+                keys.Steps.Add(innerKeys);
+        }
+        return keys;
+    }
+
+    /// <returns>Null if the callee has no record of the call.</returns>
+    private async Task<Trial?> TryCalleeAsync(Plan plan, ProgramRecord caller, ReopenedCall call, RetryMode mode)
+    {
+        if (!plan.Calls.Add((call.Program, caller.Id.Name, call.Message)) || plan.Calls.Count > MaxPrograms)
+            throw RetryRules.Reject(
                 caller.Id,
-                RetryRejection.HistoryGone,
-                $"'{call.Program}' has no record of its call, because it has been deleted or has yet to receive it"
+                RetryRejection.NotRetryable,
+                $"more than {MaxPrograms} calls have failed"
             );
+        if (await FindAsync(caller.Id.Tenant, call.Program).ConfigureAwait(false) is not { } callee)
+            return null;
+        string key = CallKey.Of(caller.Sender, call.Message, null).ToString();
+        var order = new Order(mode, key) { Key = plan.Key, RepeatsStep = plan.RepeatsStep };
+        Trial trial = await TryAsync(callee, order, plan.Cancellation).ConfigureAwait(false);
+        return trial.Verdict switch
+        {
+            RetryVerdict.Rejected { Reason: RetryRejection.NoFailure or RetryRejection.HistoryGone } => null,
+            RetryVerdict.NotFailed or RetryVerdict.MovedOn => trial,
+            RetryVerdict.Prepared when mode == RetryMode.ResumeForCaller => trial,
+            _ => throw FailureOf(trial),
+        };
     }
 
     private async Task<ProgramRecord?> FindAsync(string tenant, string name)
@@ -244,6 +318,9 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
                 PrefersUnobserved = program.OpenFailures > 0,
                 IdempotencyKey = order.Key,
                 Filter = order.Filter,
+                IsWaiting = order.IsWaiting,
+                IsOfBatch = IsOfBatch,
+                RepeatsStep = order.RepeatsStep,
             };
         }
     }
@@ -386,6 +463,10 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
         public string? Key { get; init; }
 
         public string? Filter { get; init; }
+
+        public bool IsWaiting { get; init; }
+
+        public bool RepeatsStep { get; init; }
     }
 
     private sealed record Trial(ProgramRecord Program, TryRetry Request, RetryVerdict Verdict);
@@ -399,14 +480,20 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
 
     /// <summary>The commits of one retry, and what it has examined.</summary>
     /// <param name="Key">The idempotency key, which each of its programs records.</param>
-    private sealed record Plan(string? Key, CancellationToken Cancellation)
+    private sealed record Plan(string? Key, bool RepeatsStep, CancellationToken Cancellation)
     {
         /// <summary>Callees come before their callers.</summary>
         public List<Change> Changes { get; } = [];
 
         public HashSet<string> Programs { get; } = [];
 
-        public HashSet<(string Callee, long Message)> Calls { get; } = [];
+        public HashSet<(string Callee, string Caller, long Message)> Calls { get; } = [];
+
+        /// <inheritdoc cref="RetryResult.RepeatedSteps"/>
+        public List<string> RepeatedSteps { get; } = [];
+
+        /// <summary>What those calls have done.</summary>
+        public List<string> RepeatedEffects { get; } = [];
 
         /// <summary>How often the retry has been passed on to a caller.</summary>
         public int Callers { get; set; }

@@ -33,11 +33,25 @@ internal static class RetryRules
     {
         string detail = difference is null ? "" : $": {difference.TrimEnd('.')}";
         return new RetryRejectedException(
-            $"'{program}' cannot be retried: {why}{detail}. Nothing was changed.",
+            $"'{program}' cannot be retried: {why}{detail}. Nothing was changed. {AdviceFor(reason)}",
             reason,
             difference
         );
     }
+
+    /// <summary>Returns what the reader can do next. A customer reads it too, so it names no command.</summary>
+    private static string AdviceFor(RetryRejection reason) =>
+        reason switch
+        {
+            RetryRejection.NoFailure => "Its status shows which calls have failed, and which still wait.",
+            RetryRejection.NotRetryable => "Its status shows whether it can still run.",
+            RetryRejection.EffectNotRepeated or RetryRejection.ArgumentsChanged =>
+                "Deploy a version that keeps the earlier steps and replies as they were, and retry again.",
+            RetryRejection.UpgradeRejected => "Deploy a version that accepts that state, and retry again.",
+            RetryRejection.StepWouldRepeat => "If that may happen twice, retry again and choose to repeat the step.",
+            RetryRejection.CallerContinued => "Check what the caller has done, and make a new call if one is needed.",
+            _ => "Check what the call has done. Then finish the work with a new call, or dismiss the failure.",
+        };
 
     /// <summary>Returns what cannot be true in a worker's answer; null if it can.</summary>
     public static string? Check(RetryTried answer, StoredHistory stored)
@@ -48,6 +62,10 @@ internal static class RetryRules
         {
             RetryVerdict.Prepared { Commit.Snapshot: null } => "it has no state",
             RetryVerdict.Prepared prepared when !AreShort([prepared.SourceHash]) => TooLong,
+            RetryVerdict.Prepared { Callees: var calls } when !calls.All(call => AreShort([call.Text])) => TooLong,
+            RetryVerdict.MovedOn { Keys.Length: > RetryVerdict.MovedOn.MaxKeys } => "it has too many keys",
+            RetryVerdict.MovedOn { Callees: var calls } when !calls.All(call => AreShort([call.Text])) => TooLong,
+            RetryVerdict.MovedOn moved when !AreShort(moved.Effects) => TooLong,
             RetryVerdict.Prepared prepared => Check(prepared.Summary)
                 ?? new StepCheck(isDurable: true, stored.LastSequence, stored.OutputEnd, fuel: 0).Check(
                     prepared.Commit

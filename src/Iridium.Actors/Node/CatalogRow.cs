@@ -96,6 +96,7 @@ internal sealed class CatalogRow(
             AnsweredHostCalls = taken.AnsweredHostCalls,
             CallWatches = taken.CallWatches,
             SettledAt = now,
+            WaitingSince = taken.WaitingSince,
             Results = taken.Results.Count == 0 ? [] : ResultsOf(taken, options.ResultRetention),
         };
 

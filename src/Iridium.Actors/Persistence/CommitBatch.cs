@@ -162,20 +162,20 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
 
     private async ValueTask WriteRestAsync(List<PendingCommit> accepted)
     {
-        List<(PendingCommit Commit, SqlQuery<HistoryBounds> Bounds)> snapshots = [];
+        List<(PendingCommit Commit, SqlQuery<HistoryBounds> Bounds, SqlQuery<HistoryBounds>? Waiting)> snapshots = [];
         foreach (PendingCommit commit in accepted)
         {
             transaction.Subject = commit.Alone;
             WriteData(commit);
             if (commit.Snapshot is { } snapshot)
-                snapshots.Add((commit, WriteSnapshot(commit, snapshot)));
+                snapshots.Add((commit, WriteSnapshot(commit, snapshot), FindWaitingHistory(commit)));
         }
         if (snapshots.Count > 0)
             await transaction.FlushAsync().ConfigureAwait(false);
-        foreach ((PendingCommit commit, SqlQuery<HistoryBounds> bounds) in snapshots)
+        foreach ((PendingCommit commit, SqlQuery<HistoryBounds> bounds, SqlQuery<HistoryBounds>? waiting) in snapshots)
         {
             transaction.Subject = commit.Alone;
-            HistoryRetention.Prune(transaction, commit.Instance, bounds.Rows);
+            HistoryRetention.Prune(transaction, commit.Instance, bounds.Rows, waiting?.Rows.SingleOrDefault());
         }
         foreach (PendingCommit[] commits in ByTenant(accepted.Where(commit => commit.ChangesTenant)))
             WriteCatalog(commits);
@@ -221,6 +221,11 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
         DateTimeOffset cutoff = HistoryRetention.Cutoff(snapshot.Timestamp, options.HistoryRetention);
         return HistoryRetention.FindBounds(transaction, commit.Instance, options.MaxHistoryBytes, cutoff);
     }
+
+    private SqlQuery<HistoryBounds>? FindWaitingHistory(PendingCommit commit) =>
+        commit.Commit.WaitingSince is { } since
+            ? HistoryRetention.FindBounds(transaction, commit.Instance, options.MaxPinnedHistoryBytes, since)
+            : null;
 
     /// <summary>Writes the usage and the catalog rows of one tenant's commits.</summary>
     private void WriteCatalog(PendingCommit[] commits)

@@ -74,10 +74,20 @@ internal static class HistoryRetention
     }
 
     /// <summary>Deletes what precedes the history's new start, and tells the sweep when to look again.</summary>
-    public static void Prune(SqlTransaction transaction, long instance, List<HistoryBounds> found)
+    /// <param name="waiting">
+    /// The bounds for the start of the oldest call that waits. A retry needs the history from there, so it is kept if
+    /// it fits their size limit.
+    /// </param>
+    public static void Prune(
+        SqlTransaction transaction,
+        long instance,
+        List<HistoryBounds> found,
+        HistoryBounds? waiting = null
+    )
     {
         if (found is not [{ Previous: > 0 } bounds])
             return;
+        long start = waiting?.BySize <= waiting?.ByAge ? Math.Min(bounds.Start, waiting!.ByAge) : bounds.Start;
         // A pin expires when its snapshot passes the age limit.
         const string Pins =
             "SELECT 1 FROM iridium_snapshot pin WHERE pin.instance = $1 AND pin.sequence > $3 AND "
@@ -100,13 +110,13 @@ internal static class HistoryRetention
             WHERE instance = $1
             """,
             instance,
-            bounds.Start,
+            start,
             bounds.ByAge,
-            bounds.NextAt
+            start < bounds.Start ? waiting!.NextAt : bounds.NextAt
         );
-        if (bounds.Start == 0)
+        if (start == 0)
             return;
-        transaction.Add($"DELETE {OldEntries}", instance, bounds.Start, bounds.ByAge);
-        transaction.Add($"DELETE {OldSnapshots}", instance, bounds.Start, bounds.ByAge);
+        transaction.Add($"DELETE {OldEntries}", instance, start, bounds.ByAge);
+        transaction.Add($"DELETE {OldSnapshots}", instance, start, bounds.ByAge);
     }
 }

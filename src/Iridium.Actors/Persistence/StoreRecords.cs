@@ -223,6 +223,9 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     /// </summary>
     public bool PinsHistory { get; init; }
 
+    /// <inheritdoc cref="RuntimeCommit.WaitingSince"/>
+    public DateTimeOffset? WaitingSince { get; init; }
+
     public IReadOnlyList<OutputChunk> Output { get; init; } = [];
 
     /// <summary>Results to retain. One whose key exists replaces it.</summary>

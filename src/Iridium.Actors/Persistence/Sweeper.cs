@@ -101,6 +101,11 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
                 .ConfigureAwait(false);
     }
 
+    /// <summary>The row of a program that is active, or is about to be, does not show whether a call waits.</summary>
+    private static bool MayWait(ProgramRecord program, DateTimeOffset now) =>
+        program is { Origin.Kind: ProgramKind.Service, State: { Status: < ProgramStatus.Completed } state }
+        && (state.WaitsAt is not null || state.Owner is not null || state.WakeAt <= now);
+
     private async Task<bool> PruneByAgeAsync(DateTimeOffset cutoff)
     {
         const int Programs = PageSize / 8;
@@ -132,16 +137,26 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
                         )
                     );
                     await transaction.FlushAsync().ConfigureAwait(false);
+                    HashSet<long> waiting =
+                    [
+                        .. programs
+                            .Where(program => MayWait(program.Record, cutoff + options.HistoryRetention))
+                            .Select(program => program.Instance),
+                    ];
                     foreach ((long instance, var history, var output) in found)
                     {
                         (long Offset, DateTimeOffset Timestamp)? kept = output.Rows is [var first] ? first : null;
                         OutputTable.DeleteUpTo(transaction, instance, kept?.Offset ?? long.MaxValue);
+                        // Only a program's own snapshots know how much history its waiting calls need. The sweep looks
+                        // again after another period, because a call can end without a snapshot.
+                        bool mayWait = waiting.Contains(instance);
                         transaction.Add(
                             "UPDATE iridium_program SET oldest_at = $2 WHERE instance = $1",
                             instance,
-                            kept?.Timestamp
+                            kept?.Timestamp ?? (mayWait ? cutoff + options.HistoryRetention : null)
                         );
-                        HistoryRetention.Prune(transaction, instance, history.Rows);
+                        if (!mayWait)
+                            HistoryRetention.Prune(transaction, instance, history.Rows);
                     }
                     StoredBytes.Bill(transaction, programs);
                     return page.Count == Programs;

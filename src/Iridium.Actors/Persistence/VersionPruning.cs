@@ -6,7 +6,8 @@ namespace Iridium.Actors.Persistence;
 /// <remarks>
 /// The latest <see cref="StoreOptions.KeptVersions"/> always stay, for a rollback. An older one stays while it is a
 /// canary's stable version or a program is on it, and for <see cref="StoreOptions.HistoryRetention"/> after that,
-/// because the debugger and a restore need it for the history of the programs that have left it.
+/// because the debugger and a restore need it for the history of the programs that have left it. It also stays
+/// while a program waits that may have run on it, because moving that program's call replays its history.
 /// </remarks>
 internal static class VersionPruning
 {
@@ -51,6 +52,29 @@ internal static class VersionPruning
         return page.Count == PageSize;
     }
 
+    private static async ValueTask<bool> HasWaitingProgramAsync(
+        SqlTransaction transaction,
+        Candidate version,
+        DateTimeOffset createdBy
+    )
+    {
+        var found = await transaction
+            .QueryAsync(
+                """
+                SELECT 1 FROM iridium_program p {index iridium_program_waiting}
+                WHERE p.tenant = $1 AND p.waits_at IS NOT NULL AND p.created_at <= $3
+                    AND p.origin IN (SELECT o.id FROM iridium_origin o WHERE o.tenant = $1 AND o.deployment = $2)
+                LIMIT 1
+                """,
+                _ => true,
+                version.Tenant,
+                version.Name,
+                createdBy
+            )
+            .ConfigureAwait(false);
+        return found.Count > 0;
+    }
+
     /// <returns>Whether the version was deleted.</returns>
     private static async ValueTask<bool> CheckAsync(
         SqlTransaction transaction,
@@ -83,6 +107,9 @@ internal static class VersionPruning
         if (found is not [var state])
             return false;
         bool mayBeInHistory = state.WasUsed && !(state.UnusedSince <= HistoryRetention.Cutoff(now, retention));
+        if (state is { IsInUse: false, WasUsed: true } && !mayBeInHistory)
+            mayBeInHistory = await HasWaitingProgramAsync(transaction, version, state.UnusedSince!.Value)
+                .ConfigureAwait(false);
         if (state.IsInUse || mayBeInHistory)
         {
             DateTimeOffset? unusedSince = state.IsInUse ? null : state.UnusedSince ?? now;

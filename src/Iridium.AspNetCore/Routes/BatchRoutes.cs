@@ -45,6 +45,10 @@ internal sealed record BatchBody
 
     public bool Skip { get; init; }
 
+    public bool Waiting { get; init; }
+
+    public bool RepeatStep { get; init; }
+
     public int? Rate { get; init; }
 }
 
@@ -180,6 +184,8 @@ internal sealed class BatchRoutes(InterfaceCache interfaces)
             Function = body.Function,
             Arguments = body.Function is null ? [] : [await BindAsync(request, body, body.Function)],
             Skip = body.Skip,
+            Waiting = body.Waiting,
+            RepeatStep = body.RepeatStep,
             Rate = body.Rate,
         };
     }

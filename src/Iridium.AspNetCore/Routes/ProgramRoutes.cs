@@ -17,7 +17,15 @@ internal sealed record RestoreRequest(string To);
 /// <param name="Call">The id of the failed call; null for the program's latest failure.</param>
 /// <param name="Again">Whether to send the same call anew, which repeats its effects, instead of resuming it.</param>
 /// <param name="DryRun">Whether to try it on a copy, and change nothing.</param>
-internal sealed record RetryRequest(string? Call = null, bool Again = false, bool DryRun = false);
+/// <param name="Waiting">Whether to move a call that still waits to the current version.</param>
+/// <param name="RepeatStep">Whether a step may be made anew although it has done something.</param>
+internal sealed record RetryRequest(
+    string? Call = null,
+    bool Again = false,
+    bool DryRun = false,
+    bool Waiting = false,
+    bool RepeatStep = false
+);
 
 /// <param name="Dismissed">The number of failures that were open.</param>
 internal sealed record Dismissal(long Dismissed);
@@ -156,7 +164,7 @@ internal sealed class ProgramRoutes(IServiceProvider services)
                 "POST",
                 $"{Program}/-/retry",
                 IridiumRoles.Operate,
-                "Resumes a failed call on the current version, without repeating its effects.",
+                "Resumes a failed, cancelled or waiting call on the current version, without repeating its effects.",
                 ApiHandler.Json(RetryAsync) with
                 {
                     Body = typeof(RetryRequest),
@@ -213,12 +221,17 @@ internal sealed class ProgramRoutes(IServiceProvider services)
             throw ApiProblem.BadRequest(
                 "'call' is not a call id. Pass the whole id, or omit it for the latest failure."
             );
-        string how = (body.Again ? "again" : "resume") + (body.DryRun ? ", dry run" : "");
-        request.AuditDetail = $"{call?.ToString() ?? "latest failure"}, {how}";
+        string how =
+            (body.Again ? "again" : "resume")
+            + (body.RepeatStep ? ", repeat step" : "")
+            + (body.DryRun ? ", dry run" : "");
+        request.AuditDetail = $"{call?.ToString() ?? (body.Waiting ? "waiting calls" : "latest failure")}, {how}";
         var options = new RetryOptions
         {
             Call = call,
             Again = body.Again,
+            Waiting = body.Waiting,
+            RepeatStep = body.RepeatStep,
             DryRun = body.DryRun,
             IdempotencyKey = request.Text(RetryKey),
         };

@@ -12,6 +12,13 @@ internal static class BatchPage
 {
     private const int ShownTrials = 10;
 
+    /// <summary>The value of the button that stands for a retry of waiting calls.</summary>
+    private const string Move = "Move";
+
+    private const string MoveEffect =
+        "Each call that waits on an earlier version continues on the current one. It keeps its deadlines and its "
+        + "steps in progress, and no step runs again.";
+
     private static readonly (JobAction Action, string Effect)[] Actions =
     [
         (
@@ -41,6 +48,7 @@ internal static class BatchPage
             <form class="row batch" id="batch" action="batch">
               <span class="grow muted"><span class="if-none">For all that match, on every page</span><span
                 class="if-some">For the selected programs</span></span>
+              <button class="small" name="do" value="{Move}">Use new code…</button>
               {buttons}<input type="hidden" name="deployment" value="{deployment}">
               {filter.HiddenFields("deployment")}</form>
             """
@@ -51,7 +59,8 @@ internal static class BatchPage
     {
         Batch batch = Read(visit);
         var filter = new ProgramFilter(visit);
-        string title = $"{batch.Action} programs of {batch.Query.Deployment}";
+        string title = $"{VerbOf(batch)} programs of {batch.Query.Deployment}";
+        string effect = batch.Waiting ? MoveEffect : Actions.First(one => one.Action == batch.Action).Effect;
         bool isChosen = batch is not { Action: JobAction.Call, Function: null };
         Html body = H($"{(batch.Action == JobAction.Call ? await FunctionFormAsync(visit, filter, batch) : None)}");
         if (isChosen)
@@ -63,9 +72,7 @@ internal static class BatchPage
         );
         Html content = H(
             $"""
-            <div class="single"><h1>{title}</h1><div class="lead"><p class="muted">{Actions.First(one =>
-                one.Action == batch.Action
-            ).Effect}</p></div>
+            <div class="single"><h1>{title}</h1><div class="lead"><p class="muted">{effect}</p></div>
             <div class="chips totals">{chips}{selection}</div>{body}</div>
             """
         );
@@ -102,10 +109,15 @@ internal static class BatchPage
 
     private static bool IsDestructive(JobAction action) => action is JobAction.Terminate or JobAction.Delete;
 
+    private static string VerbOf(Batch batch) => batch.Waiting ? Move : $"{batch.Action}";
+
     private static Batch Read(Visit visit)
     {
         var filter = new ProgramFilter(visit);
-        JobAction[] named = [.. Actions.Select(one => one.Action).Where(one => $"{one}" == visit.Text("do"))];
+        bool isMove = visit.Text("do") == Move;
+        JobAction[] named = isMove
+            ? [JobAction.Retry]
+            : [.. Actions.Select(one => one.Action).Where(one => $"{one}" == visit.Text("do"))];
         if (named is not [var action] || filter.Query.Deployment is null)
             throw new BadHttpRequestException(
                 "A batch needs an action and a deployment. Start from the list of programs."
@@ -126,6 +138,8 @@ internal static class BatchPage
             Programs = selected.Length == 0 ? null : selected,
             Function = visit.Text("function"),
             Arguments = [.. arguments],
+            Waiting = isMove,
+            RepeatStep = visit.Text("repeat") is not null,
         };
     }
 
@@ -184,9 +198,18 @@ internal static class BatchPage
             """
         );
         Html question = When(
-            IsDestructive(batch.Action),
-            $"data-confirm=\"{batch.Action} {count} of {batch.Query.Deployment}?\""
+            IsDestructive(batch.Action) || batch.RepeatStep,
+            $"data-confirm=\"{VerbOf(batch)} {count} of {batch.Query.Deployment}?\""
         );
+        Html repetition = batch.RepeatStep
+            ? H($"""<div class="notice warn">A step that cannot be resumed runs again, with all its effects.</div>""")
+            : When(
+                batch.Action == JobAction.Retry,
+                $"""
+                <p class="muted">A program is left as it is if one of its steps would repeat an effect.
+                  <a href="batch{address}&amp;repeat=1">Allow that</a></p>
+                """
+            );
         Html sample = Card(
             preview.Count > preview.Sample.Length ? $"The first {preview.Sample.Length} of {count}" : count,
             Table(rows, H($"The search has found none yet."), "Name", "Status", "~Detail")
@@ -197,7 +220,7 @@ internal static class BatchPage
             <div id="preview"><div class="row pager">
               <form method="post" action="start-batch{address}" data-target="result" {question}>
                 <input type="hidden" name="key" value="{Guid.NewGuid()}">
-                <button class="{style}">{batch.Action} {count}</button></form>{trial}{back}</div>
+                <button class="{style}">{VerbOf(batch)} {count}</button></form>{trial}{back}</div>{repetition}
             {await UnchangedNoticeAsync(visit, batch, preview)}<div id="result" aria-live="polite"></div>{sample}
             <p class="muted">The filter is checked again for each program, together with the action.
               One that no longer matches is skipped.</p></div>
@@ -207,7 +230,10 @@ internal static class BatchPage
 
     private static async Task<Html> UnchangedNoticeAsync(Visit visit, Batch batch, BatchPreview preview)
     {
-        if (batch.Action != JobAction.Retry || preview.Sample is not [{ LastFailure: { } failure } first, ..])
+        if (
+            batch is not { Action: JobAction.Retry, Waiting: false }
+            || preview.Sample is not [{ LastFailure: { } failure } first, ..]
+        )
             return None;
         return When(
             await FindLaterVersionAsync(visit, first.Id, failure) is null,

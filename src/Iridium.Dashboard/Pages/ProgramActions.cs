@@ -63,7 +63,7 @@ internal static class ProgramActions
             {When(program.IsDurable, $"""<a class="button primary" href="{visit.Link("debug", id)}">Debug</a>""")}
             {move}
             {(canOperate ? ResumeButtons(visit, program) : None)}
-            {RetryActions.RenderButton(visit, program)}
+            {RetryActions.RenderButtons(visit, program)}
             {(canOperate && program.OpenFailures > 0 ? dismiss : None)}
             {(isAdmin && !program.HasEnded ? terminate : None)}
             {(isAdmin && id.Node is null ? delete : None)}

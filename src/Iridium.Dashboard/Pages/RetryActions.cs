@@ -2,53 +2,90 @@ using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
 
-/// <summary>Retries one program's latest failure. The user first sees what a dry run has found.</summary>
+/// <summary>
+/// Retries one program's latest failure, or moves its waiting calls. The user first sees what a dry run has found.
+/// </summary>
 internal static class RetryActions
 {
-    public static Html RenderButton(Visit visit, ProgramDescription program) =>
-        When(
-            visit.Can(IridiumRoles.Operate) && program is { IsDurable: true, HasEnded: false, OpenFailures: > 0 },
-            $"""
-            <form method="post" action="{visit.Link("try-retry", program.Id)}"
-              data-target="result"><button>Retry…</button></form>
-            """
-        );
+    public static Html RenderButtons(Visit visit, ProgramDescription program)
+    {
+        bool mayRetry = visit.Can(IridiumRoles.Operate) && program is { IsDurable: true, HasEnded: false };
+        bool hasFailed = program is { OpenFailures: > 0 } or { LastFailure.Type: "CancelledError", WaitingAt: null };
+        bool waits = program is { Kind: ProgramKind.Service, WaitingAt: not null };
+        return H($"{Button(hasFailed, "Retry…", null)}{Button(waits, "Use new code…", 1)}");
+
+        Html Button(bool applies, string label, int? move) =>
+            When(
+                mayRetry && applies,
+                $"""
+                <form method="post" action="{visit.Link("try-retry", program.Id, ("move", move))}"
+                  data-target="result"><button>{label}</button></form>
+                """
+            );
+    }
 
     public static async Task<Html> TryAsync(Visit visit)
     {
-        RetryResult trial = await visit.Program.RetryAsync(new RetryOptions { DryRun = true }, visit.Cancellation);
+        RetryOptions options = OptionsOf(visit) with { DryRun = true };
+        RetryResult trial;
+        try
+        {
+            trial = await visit.Program.RetryAsync(options, visit.Cancellation);
+        }
+        catch (RetryRejectedException rejected) when (rejected.Reason == RetryRejection.StepWouldRepeat)
+        {
+            options = options with { RepeatStep = true };
+            trial = await visit.Program.RetryAsync(options, visit.Cancellation);
+        }
         string verdict = trial switch
         {
             { FailsAgain: true } => $"It would fail again: {visit.Wording.Of(trial.Outcome)}",
+            _ when options.RepeatStep => "A step would run again, and repeat what it has done.",
             { Outcome: { } value } => $"It would return {value}",
             _ => "It would continue.",
         };
         Html done = Rows(trial.Effects, "Not repeated", "");
         Html next = Rows(trial.Next, "Next", "info");
         Html callees = Rows(trial.Callees, "Also retried", "info");
+        Html repeated = H(
+            $"{Rows(trial.RepeatedSteps, "Made anew", "info")}{Rows(trial.RepeatedEffects, "Repeated", "warn")}"
+        );
+        string label =
+            options.RepeatStep ? "Repeat the step"
+            : options.Waiting ? "Continue"
+            : "Retry";
         // Each preview has its own key, so a second click retries nothing.
-        string retry = visit.Link("retry", visit.Program.Id, ("key", Guid.NewGuid()));
+        string retry = visit.Link(
+            "retry",
+            visit.Program.Id,
+            ("key", Guid.NewGuid()),
+            ("move", options.Waiting ? 1 : null),
+            ("repeat", options.RepeatStep ? 1 : null)
+        );
         return H(
             $"""
-            <div class="notice {(trial.FailsAgain ? "warn" : "info")}"><div class="row">
+            <div class="notice {(trial.FailsAgain || options.RepeatStep ? "warn" : "info")}"><div class="row">
               <span class="grow"><strong>{verdict}</strong><br>{trial.Function}() of {trial.Program}
                 was retried on a copy. Nothing was changed.</span>
               <form method="post" action="{retry}"
-                data-target="result"><button class="primary">Retry on version {trial.Version}</button></form></div>
-              <ul class="plan">{done}{next}{callees}</ul></div>
+                data-target="result"><button class="primary">{label} on version {trial.Version}</button></form></div>
+              <ul class="plan">{done}{repeated}{next}{callees}</ul></div>
             """
         );
     }
 
     public static async Task<Html> RetryAsync(Visit visit)
     {
-        var options = new RetryOptions { IdempotencyKey = visit.Text("key") };
+        RetryOptions options = OptionsOf(visit) with { IdempotencyKey = visit.Text("key") };
         RetryResult result = await visit.Program.RetryAsync(options, visit.Cancellation);
         visit.Histories.Invalidate(visit.Program.Id);
         return result.FailsAgain
             ? Problem($"{result.Function}() has failed again: {visit.Wording.Of(result.Outcome)}")
             : Done(H($"{result.Function}() was retried on version {result.Version}."));
     }
+
+    private static RetryOptions OptionsOf(Visit visit) =>
+        new() { Waiting = visit.Text("move") is not null, RepeatStep = visit.Text("repeat") is not null };
 
     private static Html Rows(IEnumerable<string> lines, string label, string tone) =>
         Each(lines, line => PlanView.Row(Badge(label, tone), H($"<pre>{line}</pre>")));

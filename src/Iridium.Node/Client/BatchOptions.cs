@@ -51,15 +51,17 @@ internal sealed class BatchOptions(string action, string done)
     /// <summary>Shows what a batch would act on, asks, and runs it.</summary>
     /// <param name="target">A deployment, or one program.</param>
     /// <param name="details">The batch's properties that belong to its action.</param>
+    /// <param name="impliesAll">Whether another option has made a name without a key mean the whole deployment.</param>
     public async Task RunAsync(
         ParseResult words,
         ClientSession session,
         string target,
         JsonObject? details = null,
-        string? idempotencyKey = null
+        string? idempotencyKey = null,
+        bool impliesAll = false
     )
     {
-        bool isOne = target.Contains('/') || !(words.GetValue(All) || _filters.AreGiven(words));
+        bool isOne = target.Contains('/') || !(impliesAll || words.GetValue(All) || _filters.AreGiven(words));
         if (isOne && words.GetValue(All))
             throw new UserErrorException(
                 new($"--all needs a deployment, and `{target}` is a program", $"iridium {action}", "leave out the key")

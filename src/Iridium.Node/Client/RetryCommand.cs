@@ -14,7 +14,16 @@ internal static class RetryCommand
         var target = new Argument<string>("call")
         {
             Description =
-                "A failed call's id, or a program for its latest failure; with a filter or --all, a deployment",
+                "A call's id, or a program for its latest failure; with a filter, --all or --waiting, a deployment",
+        };
+        var waiting = new Option<bool>("--waiting")
+        {
+            Description = "Move calls that still wait to the current version, with their deadlines and steps in flight",
+        };
+        var repeatStep = new Option<bool>("--repeat-step")
+        {
+            Description =
+                "Make a step anew even if it has changed variables or had an effect, which then happens again",
         };
         var again = new Option<bool>("--again")
         {
@@ -23,48 +32,62 @@ internal static class RetryCommand
         var batch = new BatchOptions("retry", "Retried");
         return commands.Define(
             "retry",
-            "Resume a failed call on the current version, without repeating its effects",
-            [target, again, .. batch.Options],
+            "Resume a failed, cancelled or waiting call on the current version, without repeating its effects",
+            [target, waiting, repeatStep, again, .. batch.Options],
             RunAsync
         );
 
         Task RunAsync(ParseResult words, ClientSession session)
         {
             string name = words.GetRequiredValue(target);
-            return (batch.AreGivenBesideDryRun(words), words.GetValue(again)) switch
+            bool isWaiting = words.GetValue(waiting);
+            var how = new JsonObject { ["waiting"] = isWaiting, ["repeatStep"] = words.GetValue(repeatStep) };
+            bool movesAll = isWaiting && !name.Contains('/') && !CallId.TryParse(name, out _);
+            return (movesAll || batch.AreGivenBesideDryRun(words), words.GetValue(again)) switch
             {
+                (_, true) when isWaiting || words.GetValue(repeatStep) => throw new UserErrorException(
+                    new(
+                        "--again repeats the whole call",
+                        "iridium retry",
+                        "leave out --waiting and --repeat-step, or --again"
+                    )
+                ),
                 (true, true) => throw new UserErrorException(
                     new("--again takes one call", "iridium retry", "to call many programs anew, use `iridium call`")
                 ),
-                (true, false) => batch.RunAsync(words, session, name),
+                (true, false) => batch.RunAsync(words, session, name, how, impliesAll: movesAll),
                 (false, true) => SendAgainAsync(session, name, batch.IsDryRun(words), batch.IsConfirmed(words)),
-                (false, false) => ResumeAsync(session, name, batch.IsDryRun(words)),
+                (false, false) => ResumeAsync(session, name, how, batch.IsDryRun(words)),
             };
         }
     }
 
-    /// <summary>Returns what to do after a retry has been rejected for a reason of the API.</summary>
+    /// <summary>Returns the commands that can follow a retry that has been rejected for a reason of the API.</summary>
     public static string AdviceFor(string reason) =>
         reason switch
         {
-            "noFailure" or "notRetryable" => "`iridium describe PROGRAM` shows its status and its last failure",
+            "noFailure" => "`iridium describe PROGRAM` shows its status; --waiting moves a call that waits to new code",
+            "notRetryable" => "`iridium describe PROGRAM` shows its status and its last failure",
+            "stepWouldRepeat" => "add --repeat-step to allow that",
             "effectNotRepeated" or "argumentsChanged" or "upgradeRejected" =>
-                "deploy a fix that keeps the earlier steps, send the call anew with --again, or use `iridium dismiss`",
-            "historyGone" => "call the function anew, or use `iridium dismiss`",
-            _ => "send the call anew with --again, or use `iridium dismiss`",
+                "after `iridium deploy`, --dry-run shows whether the retry is accepted",
+            "historyGone" => "use `iridium call` or `iridium dismiss`",
+            _ => "--again sends the call anew, and repeats its effects; `iridium dismiss` closes the failure",
         };
 
-    private static async Task ResumeAsync(ClientSession session, string target, bool isDryRun)
+    private static async Task ResumeAsync(ClientSession session, string target, JsonObject how, bool isDryRun)
     {
-        JsonElement retry = await PostAsync(session, target, isAgain: false, isDryRun);
+        JsonElement retry = await PostAsync(session, target, how, isDryRun);
         bool failsAgain = retry.Flag("failsAgain");
         string? outcome = retry.TextOrNull("outcome");
         string[] lines =
         [
             $"{(isDryRun ? "A retry would resume" : "Resumed")} {NameOf(retry)} on version {retry.Number("version")}.",
-            .. Rows("Had raised", [retry.Text("failure")]),
+            .. Rows("Had raised", retry.Text("failure") is { Length: > 0 } failure ? [failure] : []),
             .. Rows("Not repeated", retry.Texts("effects")),
             .. Rows("Also retried", retry.Texts("callees")),
+            .. Rows("Made anew", retry.Texts("repeatedSteps")),
+            .. Rows("Repeats", retry.Texts("repeatedEffects")),
             .. Rows("Continues at", retry.Texts("next")),
             .. Rows(failsAgain ? "Fails again" : "Returns", outcome is null ? [] : [outcome]),
             .. isDryRun ? ["Nothing was changed."]
@@ -78,7 +101,7 @@ internal static class RetryCommand
 
     private static async Task SendAgainAsync(ClientSession session, string target, bool isDryRun, bool isConfirmed)
     {
-        JsonElement attempt = await PostAsync(session, target, isAgain: true, isDryRun: true);
+        JsonElement attempt = await PostAsync(session, target, new JsonObject { ["again"] = true }, isDryRun: true);
         string[] lines =
         [
             $"{NameOf(attempt)} has failed with {attempt.Text("failure")}",
@@ -96,15 +119,15 @@ internal static class RetryCommand
         JsonElement sent = await PostAsync(
             session,
             attempt.TextOrNull("call") ?? target,
-            isAgain: true,
+            new JsonObject { ["again"] = true },
             isDryRun: false
         );
         session.Print(sent, string.Join('\n', [$"Sent {NameOf(sent)} again.", .. WaitHint(sent)]));
     }
 
-    private static Task<JsonElement> PostAsync(ClientSession session, string target, bool isAgain, bool isDryRun)
+    private static Task<JsonElement> PostAsync(ClientSession session, string target, JsonObject body, bool isDryRun)
     {
-        var body = new JsonObject { ["again"] = isAgain, ["dryRun"] = isDryRun };
+        body["dryRun"] = isDryRun;
         if (CallId.TryParse(target, out CallId? call))
             body["call"] = target;
         return session.Api.PostAsync($"/programs/{ApiClient.PathOf(call?.Program ?? target)}/-/retry", body);

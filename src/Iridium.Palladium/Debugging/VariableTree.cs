@@ -106,6 +106,32 @@ internal sealed partial class VariableTree(ValueMachine machine, int depth)
         return digest.GetHashCode() | 1;
     }
 
+    /// <summary>Hashes and previews the variables and the classes' attributes in all of the user's modules.</summary>
+    /// <param name="cost">About how many values were visited.</param>
+    public Dictionary<string, (long Digest, string Preview)> FingerprintAll(out long cost)
+    {
+        var contents = new WatchedContents(machine);
+        Dictionary<string, (long, string)> all = [];
+        foreach ((int number, ModuleCode module) in machine.Program.Modules.Index().Where(one => !one.Item.IsLibrary))
+        {
+            string prefix = number == machine.Modules.MainNumber ? "" : $"{module.Name}.";
+            foreach (var global in module.Globals)
+                Add(prefix + global.Name, GrowingString.Peek(machine.Globals[global.Slot], HostHeap.Create().Meter));
+        }
+        Add("(files)", FileView.RootOf(machine));
+        cost = contents.Cost;
+        return all;
+
+        void Add(string name, Value value)
+        {
+            if (value.IsBound)
+                all[name] = (
+                    contents.Digest(value.Ref is ClassObject { Attributes: { } members } ? members : value),
+                    Preview(value)
+                );
+        }
+    }
+
     /// <summary>
     /// Finds the nearest part of the value at a path that is different in a later copy of the machine.
     /// </summary>

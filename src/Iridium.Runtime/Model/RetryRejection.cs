@@ -1,12 +1,12 @@
 namespace Iridium.Actors;
 
-/// <summary>Why a failed call cannot be resumed.</summary>
+/// <summary>Why a call cannot be resumed.</summary>
 public enum RetryRejection
 {
     /// <summary>The call has not failed, or the program has no failure.</summary>
     NoFailure,
 
-    /// <summary>Since the failure, the program has accepted a call, fired a timer or run a background task.</summary>
+    /// <summary>Since the failure, the program has run a call, fired a timer or run a background task.</summary>
     ProgramContinued,
 
     /// <summary>An effect was requested after the step had failed, such as a refund or the release of a lock.</summary>
@@ -16,7 +16,7 @@ public enum RetryRejection
     HistoryGone,
 
     /// <summary>
-    /// The new code would not repeat an effect that has happened, or a result that an overlapping call has delivered.
+    /// The new code would leave out a step that has happened, or change a reply that another call has given.
     /// </summary>
     EffectNotRepeated,
 
@@ -33,4 +33,10 @@ public enum RetryRejection
     /// The program cannot be retried at all, for example because it has ended or is a script.
     /// </summary>
     NotRetryable,
+
+    /// <summary>
+    /// A step would have to be made anew, and something that it has done would happen again. The option
+    /// <c>RepeatStep</c> allows that.
+    /// </summary>
+    StepWouldRepeat,
 }

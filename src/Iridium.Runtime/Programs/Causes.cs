@@ -37,6 +37,9 @@ internal sealed class Causes(string name, ReadOnlyMemory<byte> secret, CauseStat
     private readonly long _salt = restored?.Salt ?? 0;
     private long _latestDeadline = restored?.LatestDeadline ?? 0;
 
+    /// <inheritdoc cref="CauseState.Kept"/>
+    private List<KeptKey>? _kept = restored is { Kept.Count: > 0 } ? [.. restored.Kept] : null;
+
     /// <summary>The cause of the latest call or line that came from outside. Random numbers depend on it.</summary>
     public Guid Input { get; private set; } = FromBytes(restored?.Input);
 
@@ -57,7 +60,35 @@ internal sealed class Causes(string name, ReadOnlyMemory<byte> secret, CauseStat
     /// </summary>
     /// <param name="hostCall">A result of <see cref="OfNextHostCall"/>.</param>
     /// <param name="request">The checksum of the function's name and arguments.</param>
-    public static Guid KeyOf(Guid hostCall, uint request) => Hash("key"u8, hostCall, request, 0);
+    public static Guid KeyOf(Guid hostCall, uint request, KeptKey? kept) =>
+        kept is { Key.IsEmpty: false } ? FromBytes(kept.Key) : Hash("key"u8, hostCall, request, 0);
+
+    /// <summary>Returns the cause that a call to another program carries.</summary>
+    public static Guid ForCallee(Guid hostCall, KeptKey? kept) =>
+        kept is { Key.IsEmpty: false } ? FromBytes(kept.Key) : hostCall;
+
+    /// <summary>
+    /// Returns the cause of a call that is made anew. With the old one, its steps could not be told from those of the
+    /// earlier attempt in the callee's history.
+    /// </summary>
+    public static Guid OfRepetition(Guid hostCall, long message) => Hash("anew"u8, hostCall, message, 0);
+
+    /// <summary>Returns what a request of a running call inherits. Each key is handed out once.</summary>
+    /// <remarks>
+    /// Positions would not do: a fix can move a request, and a sleep or a retry of this program changes its cause.
+    /// </remarks>
+    public KeptKey? TakeKept(Call? running, OutsideRequest? request)
+    {
+        if (running is null || request is null || _kept?.Find(one => one.Key == running.Cause) is not { } left)
+            return null;
+        ulong hash = request.Hash;
+        KeptKey? kept = left.Steps.FirstOrDefault(step => step.Request == hash);
+        if (kept is not null)
+            left.Steps.Remove(kept);
+        return kept;
+    }
+
+    public void EndCall(Call call) => _kept?.RemoveAll(one => one.Key == call.Cause);
 
     /// <summary>Identifies the host call that a machine makes next, or is blocked on.</summary>
     public Guid OfNextHostCall(RuntimeMachine machine) =>
@@ -76,6 +107,8 @@ internal sealed class Causes(string name, ReadOnlyMemory<byte> secret, CauseStat
         Begin(machine, Of(call));
         if (call.Sender != 0)
             Input = _current;
+        if (call.Kept is { } kept)
+            (_kept ??= []).Add(new KeptKey(kept) { Key = call.Cause });
     }
 
     /// <param name="id">A hash of the line's sender and number.</param>
@@ -121,6 +154,7 @@ internal sealed class Causes(string name, ReadOnlyMemory<byte> secret, CauseStat
             HostCallsBefore = _hostCallsBefore,
             Salt = _salt,
             LatestDeadline = _latestDeadline,
+            Kept = { _kept ?? [] },
         };
 
     private static Guid Pack(long first, long second)

@@ -1,29 +1,40 @@
-using Iridium.Palladium.Exchange;
-
 namespace Iridium.Runtime.Programs;
 
 /// <summary>
 /// The part of a <see cref="HistoryRecording"/> from the start of a failed call. It finds the steps that have failed,
 /// and decides whether the program has done anything since that forbids a retry.
 /// </summary>
+/// <remarks>A waiting call has no failed steps. Those of a cancelled call are the interrupted ones.</remarks>
 internal sealed class FailedAttempt
 {
     private readonly List<Happening> _items;
     private readonly int _start;
     private readonly int _end;
 
-    private FailedAttempt(List<Happening> items, int start, int end)
+    /// <summary>The index at which the call was cancelled; otherwise that of its end.</summary>
+    private readonly int _interruption;
+
+    private FailedAttempt(List<Happening> items, int start, int end, Happening.Ended failure)
     {
         _items = items;
         _start = start;
         _end = end;
-        FailedSteps = FindFailedSteps(out int turn);
-        Turn = turn - start - 1;
+        Failure = failure;
+        _interruption = failure.IsCancelled ? FindCancellation() : end;
+        int turn = _interruption;
+        FailedSteps = failure.IsFailure ? FindFailedSteps(out turn) : FindCancelledSteps();
+        Turn = IsWaiting ? int.MaxValue : turn - start - 1;
     }
 
     public Happening.Started Start => (Happening.Started)_items[_start];
 
-    public Happening.Ended Failure => (Happening.Ended)_items[_end];
+    public Happening.Ended Failure { get; }
+
+    public bool IsWaiting => _end == _items.Count;
+
+    /// <summary>Whether the program has had other work since the call began.</summary>
+    public bool IsShared =>
+        Start.Tasks.Count > 0 || Items.Exists(item => item is Happening.Started) || FindContinuation() is not null;
 
     /// <summary>Everything after the start, up to the present.</summary>
     public List<Happening> Items => field ??= _items[(_start + 1)..];
@@ -33,9 +44,14 @@ internal sealed class FailedAttempt
 
     /// <summary>
     /// The index in <see cref="Items"/> of the last input before the first failed step was requested, or else before
-    /// the failure. It is negative if there is none.
+    /// the failure. It is negative if there is none. A cancelled call is repeated up to its cancellation, and one that
+    /// waits up to the present.
     /// </summary>
     public int Turn { get; }
+
+    /// <summary>The index in <see cref="Items"/> at which the last call of a timer has ended; otherwise -1.</summary>
+    public int LastTimer =>
+        Items.FindLastIndex(item => item is Happening.Ended { Call.Sender: 0 } && !ReferenceEquals(item, Failure));
 
     /// <summary>The requests since the start, in order.</summary>
     public IEnumerable<RecordedStep> Steps => Items.OfType<Happening.Requested>().Select(item => item.Step);
@@ -47,13 +63,15 @@ internal sealed class FailedAttempt
     /// <returns>Null if the recording does not go back to the start of the call.</returns>
     public static FailedAttempt? Find(List<Happening> items, Happening.Ended failure)
     {
-        int end = items.FindLastIndex(item => ReferenceEquals(item, failure));
+        int end = failure.Steps < 0 ? items.Count : items.FindLastIndex(item => ReferenceEquals(item, failure));
+        if (end == 0)
+            return null;
         // A background task belongs to the last call before which no such task existed.
-        int start = items.FindLastIndex(end, item =>
+        int start = items.FindLastIndex(end - 1, item =>
             item is Happening.Started started
             && (failure.Call is { } call ? IsSame(started.Call, call) : !started.Tasks.Contains(failure.Function))
         );
-        return start < 0 ? null : new FailedAttempt(items, start, end);
+        return start < 0 ? null : new FailedAttempt(items, start, end, failure);
     }
 
     /// <summary>An async call continues as a copy of its message, so a reference cannot identify it.</summary>
@@ -61,39 +79,101 @@ internal sealed class FailedAttempt
         (one.Sender, one.Number, one.Timer, one.Function) == (other.Sender, other.Number, other.Timer, other.Function)
         && (one.Sender != 0 || one.Due == other.Due);
 
+    /// <summary>Returns whether an item cancels the call or a failed step. The retry takes that back.</summary>
+    public bool IsCancellation(Happening item) =>
+        item switch
+        {
+            Happening.Input { Event: var input } => Failure.IsCancelled
+                && input.CancellationRequested == Failure.Call?.Key.ToString(),
+            Happening.Requested { Step.Request: { IsCancellation: true } request } => FailedSteps.Any(step =>
+                request.Arguments.Span.SequenceEqual(BitConverter.GetBytes(step.Request.Message))
+            ),
+            _ => false,
+        };
+
+    /// <summary>
+    /// Returns what the program has done since the failure; null if nothing. A call that it has only accepted, such as
+    /// a delayed one, is accepted again by the retry.
+    /// </summary>
+    public string? FindContinuation()
+    {
+        HashSet<(long, long)> accepted = [];
+        foreach (Happening item in _items.Skip(_end + 1))
+        {
+            switch (item)
+            {
+                case Happening.Input { Event.CallAccepted: { } call }:
+                    accepted.Add((call.Sender, call.Number));
+                    break;
+                case Happening.Started { Call: var call } when accepted.Contains((call.Sender, call.Number)):
+                    return $"run a call of {call.Function}()";
+                case Happening.TimerFired:
+                    return "fired a timer";
+            }
+        }
+        return null;
+    }
+
     /// <exception cref="RetryRefusal">The program has continued, or has acted on the failure.</exception>
     public void RequireUntouched()
     {
-        foreach (Happening item in _items.Skip(_end + 1))
-        {
-            if (item is Happening.Input { Event.CallAccepted: { Function.Length: > 0 } call })
-                throw Continued($"accepted a call of {call.Function}()");
-            if (item is Happening.TimerFired)
-                throw Continued("fired a timer");
-        }
+        if (IsWaiting)
+            return;
+        if (FindContinuation() is { } what)
+            throw new RetryRefusal(RetryRejection.ProgramContinued, $"since the failure, the program has {what}");
         int failedAt = _items.FindIndex(item => item is Happening.Taken taken && FailedSteps.Contains(taken.Step));
-        int after = failedAt < 0 ? _end : Math.Min(failedAt, _end);
+        int after = failedAt < 0 ? _interruption : Math.Min(failedAt, _interruption);
         RecordedStep? later = RequestsAfter(after).FirstOrDefault();
         if (FailedSteps.Count == 0)
             later = Steps.FirstOrDefault(step => step.Handling is var (type, text) && Mentions(type, text)) ?? later;
         if (later is null)
             return;
-        string failed = failedAt < 0 ? "its code" : ((Happening.Taken)_items[failedAt]).Step.Text;
+        string failed =
+            Failure.IsCancelled ? "it was cancelled"
+            : failedAt < 0 ? "its code had failed"
+            : $"{((Happening.Taken)_items[failedAt]).Step.Text} had failed";
         throw new RetryRefusal(
             RetryRejection.EffectAfterFailure,
-            $"it has requested an effect after {failed} had failed, which a retry cannot take back",
+            $"after {failed}, it has done something that a retry cannot take back",
             later.Text
         );
     }
-
-    private static RetryRefusal Continued(string what) =>
-        new(RetryRejection.ProgramContinued, $"since the failure, the program has {what}");
 
     private static bool IsWakeUp(Happening item) =>
         item is Happening.Input or Happening.Answered or Happening.TimeRead { Reading.Count: 0 };
 
     private IEnumerable<RecordedStep> RequestsAfter(int index) =>
-        _items.Skip(index + 1).OfType<Happening.Requested>().Select(item => item.Step).Where(one => !one.HadNoEffect);
+        _items
+            .Skip(index + 1)
+            .OfType<Happening.Requested>()
+            .Where(item => !item.Step.HadNoEffect && !IsCancellation(item))
+            .Select(item => item.Step);
+
+    private bool IsOwn(RecordedStep step) => step.Owner is { } owner && Failure.Call is { } call && IsSame(owner, call);
+
+    /// <summary>A call also ends as cancelled if someone has cancelled the call that it waited for.</summary>
+    private int FindCancellation()
+    {
+        int requested = _items.FindIndex(_start, _end - _start, item =>
+            item is Happening.Input && IsCancellation(item)
+        );
+        int passedOn = _items.FindLastIndex(_end, _end - _start, item =>
+            item is Happening.Answered { Step: { Result.IsCancelled: true } step } && IsOwn(step)
+        );
+        return requested >= 0 ? requested
+            : passedOn >= 0 ? passedOn
+            : _end;
+    }
+
+    private HashSet<RecordedStep> FindCancelledSteps() =>
+        [
+            .. _items
+                .Skip(_interruption)
+                .OfType<Happening.Taken>()
+                .Select(item => item.Step)
+                .Where(step => step is { Request.IsMessage: false, Result: null or { IsCancelled: true } })
+                .Where(IsOwn),
+        ];
 
     /// <summary>Returns whether the failure is such an exception, or has one in its chain or its group.</summary>
     private bool Mentions(string type, string message)
@@ -128,7 +208,7 @@ internal sealed class FailedAttempt
             hasRequested = false;
         }
         // Code can raise another exception in place of a host function's, without a trace of it.
-        if (failed.Count == 0 && last is { Request.Message: 0 } && IsError(last))
+        if (failed.Count == 0 && last is { Request.Message: 0 } && last.IsError)
             failed.Add(last);
         failed.UnionWith([.. FindParallelFailures(failed)]);
         int first = _items.FindIndex(item => item is Happening.Requested made && failed.Contains(made.Step));
@@ -161,19 +241,11 @@ internal sealed class FailedAttempt
         HashSet<RecordedStep> taken = [.. _items.Take(_end).OfType<Happening.Taken>().Select(item => item.Step)];
         return _items.Skip(_end + 1).Any(item => item is Happening.Ended { Call: not null })
             ? []
-            : Steps.Where(step => IsError(step) && types.Contains(step.Result!.Type) && !taken.Contains(step));
+            : Steps.Where(step => step.IsError && types.Contains(step.Result!.Type) && !taken.Contains(step));
     }
 
-    /// <summary>
-    /// A function that runs at most once, and has started, must not be called again. Its error is replayed like a
-    /// result.
-    /// </summary>
-    private static bool IsError(RecordedStep step) =>
-        step.Result is { Type: not ("" or "HostOutcomeUnknown"), IsUnrepeatable: false } result
-        && result.Type != HostResultData.Cancelled.Type;
-
     private bool IsCause(RecordedStep step) =>
-        step.Result is { } result
-            ? IsError(step) && Mentions(result.Type, result.Message)
+        step.Result is { IsCancelled: false } result
+            ? step.IsError && Mentions(result.Type, result.Message)
             : Mentions("TimeoutError", "");
 }

@@ -28,7 +28,10 @@ internal abstract record Happening
     /// <param name="Segment">The index of the segment in which the call began.</param>
     /// <param name="Ordinal">How many calls had begun in that segment before.</param>
     /// <param name="Tasks">The names of the coroutines that were tasks already.</param>
-    public sealed record Started(Call Call, int Segment, int Ordinal, IReadOnlySet<string> Tasks) : Happening;
+    public sealed record Started(Call Call, int Segment, int Ordinal, IReadOnlySet<string> Tasks) : Happening
+    {
+        public int Version { get; init; }
+    }
 
     /// <param name="Call">Null for a background task.</param>
     /// <param name="Steps">The program's <see cref="Progress.Steps"/> at that point.</param>
@@ -37,6 +40,8 @@ internal abstract record Happening
         /// <summary>A call that was cancelled has done what it was asked to.</summary>
         public bool IsFailure => Result.Failure != 0 && Result.Type != CallResult.Cancelled;
 
+        public bool IsCancelled => Result.Failure != 0 && !IsFailure;
+
         /// <summary>Whether no caller was waiting for it, so that a failure makes the program failed.</summary>
         public bool IsUnobserved =>
             Call is null or { CallMode: not CallMode.Call } or { IsRetained: true, IdempotencyKey: "" };
@@ -44,10 +49,16 @@ internal abstract record Happening
         /// <summary>Whether someone outside the program can have its result.</summary>
         public bool IsDelivered => Call is { Sender: not 0 } and ({ IsRetained: true } or { CallMode: CallMode.Call });
 
+        /// <summary>The <see cref="CallKey"/> under which its result can be had; otherwise empty.</summary>
+        public string Key => IsDelivered ? Call!.Key.ToString() : "";
+
         /// <summary>The idempotency key under which a failed call is sent again.</summary>
         public string AgainKey => $"again-{Steps}";
 
         public string Summary => Result.Message.Split('\n')[0];
+
+        /// <summary>Returns the stand-in for the end of a call or task that still waits. No recording has it.</summary>
+        public static Ended NotYet(Call? call, string function) => new(call, function, new CallResult(), Steps: -1);
     }
 
     /// <summary>An earlier retry has postponed the timers of the event loop by this many microseconds.</summary>
@@ -68,12 +79,22 @@ internal sealed class RecordedStep(OutsideRequest request, string text)
     /// <summary>Whether the program continued only after its result. That is optional for a message.</summary>
     public bool IsAwaited { get; set; } = !request.IsMessage;
 
+    /// <summary>The call whose code has made it; null for a background task.</summary>
+    public Call? Owner { get; init; }
+
+    /// <summary>
+    /// Whether it has failed, and can be made again. A function that runs at most once, and has started, cannot. Its
+    /// error is replayed like a result.
+    /// </summary>
+    public bool IsError =>
+        Result is { Type: not ("" or "HostOutcomeUnknown"), IsCancelled: false, IsUnrepeatable: false };
+
     /// <summary>The exception that the requesting code was handling; otherwise null.</summary>
     public (string Type, string Message)? Handling { get; init; }
 
     /// <summary>
-    /// Whether it failed before it could have an effect: its arguments did not fit, its approval was refused, or its
-    /// recipient lacked the function.
+    /// Whether it failed before it could have an effect: its arguments did not fit, its approval was refused, its
+    /// recipient lacked the function, or it was cancelled before it left.
     /// </summary>
     public bool HadNoEffect =>
         Request.IsLookup
@@ -81,7 +102,7 @@ internal sealed class RecordedStep(OutsideRequest request, string text)
         {
             { Origin.Length: > 0 } => false,
             { Type: "AttributeError" } => Request.Message != 0,
-            { Type: "HostRejected" } => true,
+            { Type: "HostRejected" } or { IsCancelled: true, Message: HostCallBroker.Unsent } => true,
             { Type: "TypeError" } failure => failure.Message.StartsWith(
                 $"{Request.Function.Split('.')[^1]}()",
                 StringComparison.Ordinal

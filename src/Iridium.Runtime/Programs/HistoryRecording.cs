@@ -1,5 +1,6 @@
 using System.Text;
 using Google.Protobuf;
+using Iridium.Runtime.Protocol;
 
 namespace Iridium.Runtime.Programs;
 
@@ -20,6 +21,8 @@ internal sealed class HistoryRecording : IRequestTracker
 
     private readonly IReadOnlyList<HistorySegment> _segments;
     private readonly RetryBudget _budget;
+    private readonly CallFootprint? _footprint;
+    private readonly Dictionary<(string Call, string Function), int> _resumedOn = [];
     private readonly Dictionary<Guid, RecordedStep> _byCause = [];
     private readonly Dictionary<long, RecordedStep> _byNumber = [];
     private readonly StringBuilder _output = new();
@@ -33,10 +36,12 @@ internal sealed class HistoryRecording : IRequestTracker
     private long _outputEnd;
     private long _endedSteps = -1;
 
-    /// <param name="segments">Consecutive ones that end with the present, and that no restore separates.</param>
+    /// <param name="segments">Consecutive ones that no restore separates. A retry needs them up to the present.</param>
+    /// <param name="footprint">Is told what its call does.</param>
     /// <exception cref="ReplayDivergenceException">This engine cannot replay them.</exception>
-    public HistoryRecording(IReadOnlyList<HistorySegment> segments, RetryBudget budget)
+    public HistoryRecording(IReadOnlyList<HistorySegment> segments, RetryBudget budget, CallFootprint? footprint = null)
     {
+        _footprint = footprint;
         _segments = segments;
         _budget = budget;
         for (_segment = 0; _segment < segments.Count; _segment++)
@@ -47,6 +52,10 @@ internal sealed class HistoryRecording : IRequestTracker
 
     /// <summary>The program after its last event, when it has done all that it can without another.</summary>
     public ProgramRuntime Present { get; private set; } = null!;
+
+    /// <summary>Returns the version on which a call has begun, or on which a retry has last resumed it.</summary>
+    public int VersionOf(FailedAttempt attempt) =>
+        Math.Max(attempt.Start.Version, _resumedOn.GetValueOrDefault((attempt.Failure.Key, attempt.Failure.Function)));
 
     /// <summary>Returns how many characters the program has printed beyond a copy that was rewound to a call.</summary>
     /// <param name="offset">The end of the copy's output.</param>
@@ -98,7 +107,12 @@ internal sealed class HistoryRecording : IRequestTracker
         if (step is null)
         {
             RuntimeMachine program = Present.Execution.Current!;
-            step = new RecordedStep(request, request.ToText(program)) { Handling = program.Calls!.HandledException };
+            step = new RecordedStep(request, request.ToText(program))
+            {
+                Handling = program.Calls!.HandledException,
+                Owner = Present.RunningCall,
+            };
+            _footprint?.Requested(step, program);
             Items.Add(new Happening.Requested(step));
             if (request.Cause != Guid.Empty)
                 _byCause.Add(request.Cause, step);
@@ -139,9 +153,14 @@ internal sealed class HistoryRecording : IRequestTracker
             ? loop.ListFunctions()
             : NoTasks;
         _budget.Spend(Present.Execution.Current.Calls.Loop.TaskCount);
-        Items.Add(new Happening.Started(call, _segment, _started, tasks));
+        Items.Add(new Happening.Started(call, _segment, _started, tasks) { Version = Present.Version });
         _started++;
+        _footprint?.BeginTurn(Present, call.Key);
     }
+
+    public void TaskResumed(long call) => _footprint?.BeginTurn(Present, call);
+
+    public void TurnEnded() => _footprint?.EndTurn(Present);
 
     public void CallFinished(Call? call, CallResult result)
     {
@@ -222,24 +241,28 @@ internal sealed class HistoryRecording : IRequestTracker
         Present = Open(segment, out Queue<JournalEntry> entries, out ProgramEvent[] rest);
         _started = 0;
         bool followsRetry = _segment > 0 && _segments[_segment - 1].FinalRestore is not null;
+        // A retry leaves its call in the middle of a turn, with requests that no journal has.
+        if (followsRetry && _segments[_segment - 1].FinalRestore!.Retry is { Call.Length: > 0 } resumed)
+            _footprint?.BeginTurn(Present, CallKey.Parse(resumed.Call));
         Present.Track(this, includesMessages: followsRetry);
         _outputShifts.Add(
             followsRetry
                 ? _outputEnd - ProgramSnapshot.Parser.ParseFrom(segment.Snapshot!.Value.Data.Span).OutputEnd
                 : _outputShifts.LastOrDefault()
         );
-        // A snapshot can have been taken after work that needed no event, but an upgrade comes before any new call.
-        long end =
-            rest.Length > 0 ? -1
-            : _segment + 1 < _segments.Count ? _segments[_segment + 1].Position
+        // A snapshot can have been taken after work that needed no event, such as the start of a call that only waits.
+        // An upgrade or a retry counts one unit of fuel, and the calls that were queued at that point come after it.
+        bool isReplaced = rest.Length > 0;
+        long end = _segments.ElementAtOrDefault(_segment + 1) is { } next
+            ? next.Position - (isReplaced ? 2 : 0)
             : long.MaxValue;
-        while (TryAdvance(Present, entries, end) || (end < 0 && TryRunOn()))
+        while (TryAdvance(Present, entries, end) || (isReplaced && TryRunOn()))
             KeepOutput();
         KeepOutput();
         foreach (ProgramEvent happened in rest)
         {
-            if (happened.Restored?.Retry is { } retry)
-                Undo(retry);
+            if (happened.Restored is { Retry: { } retry } change)
+                Undo(retry, change.To);
             else
                 Replaying(happened);
         }
@@ -254,8 +277,9 @@ internal sealed class HistoryRecording : IRequestTracker
     }
 
     /// <summary>Takes back what an earlier retry has taken back.</summary>
-    private void Undo(RetryRecord retry)
+    private void Undo(RetryRecord retry, int version)
     {
+        _resumedOn[(retry.Call, retry.Function)] = version;
         HashSet<RecordedStep?> replaced =
         [
             .. retry
@@ -268,6 +292,9 @@ internal sealed class HistoryRecording : IRequestTracker
             {
                 Happening.Ended ended => ended.Steps == retry.Steps
                     && ended.Function.StartsWith(retry.Function.TrimEnd('…'), StringComparison.Ordinal),
+                Happening.Input { Event: var input } => retry.WasCancelled
+                    && input.HasCancellationRequested
+                    && input.CancellationRequested == retry.Call,
                 Happening.TimeRead { Reading: var time } => time.Wall + time.Skew > retry.ContinuesAt,
                 Happening.Requested { Step: var step } => retry.Dropped.Contains(Causes.ToBytes(step.Request.Cause)),
                 _ => replaced.Contains(StepOf(item)),

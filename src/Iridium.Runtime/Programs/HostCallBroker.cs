@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library.Modules.Programs;
@@ -24,7 +25,7 @@ internal sealed class HostCallBroker(
     private static readonly TimeSpan DeliveryWait = TimeSpan.FromSeconds(1);
 
     /// <summary>The message of a cancellation that came before the host call left the program.</summary>
-    private const string Unsent = "unsent";
+    public const string Unsent = "unsent";
 
     private readonly ProgramId _id = context.Id;
     private readonly LoopState? _restoredLoop = snapshot.Loop;
@@ -369,11 +370,12 @@ internal sealed class HostCallBroker(
                 Deferred = result.IsDeferred ? result.Number : 0,
                 NumbersUsed = Pending.NumbersUsed,
                 Cause = Pending.Cause,
+                Kept = Pending.Kept,
                 MayHaveStarted = Pending.MayHaveStarted,
             };
             return;
         }
-        bool isCancelled = result.Type == HostResultData.Cancelled.Type;
+        bool isCancelled = result.IsCancelled;
         // If the callee had already finished, the cancellation stays pending for the next request that blocks.
         bool isOwnCancellation = Pending.Message == 0 || Pending.IsCancelling || result.Message == Unsent;
         bool hasDeliveredCancellation = isCancelled || result.HasAbsorbedCancellation;
@@ -399,7 +401,8 @@ internal sealed class HostCallBroker(
                 {
                     Function = call.Function,
                     Arguments = call.Arguments.ToByteString(),
-                    Cause = Causes.ToBytes(CauseOfPending(machine)),
+                    Cause = Causes.ToBytes(Causes.ForCallee(CauseOfPending(machine), Pending.Kept)),
+                    Kept = Pending.Kept,
                     Mode = (int)CallMode.OneWay,
                 }
             );
@@ -586,7 +589,7 @@ internal sealed class HostCallBroker(
                         TraceParentOf(machine),
                         Acknowledged,
                         Chains.OfAwaitedCall(machine, waiter),
-                        CallKeyOf(machine)
+                        inbox.RunningCall(machine)
                     );
             // A cell that was computing when it was cancelled must not start a tool before it next waits.
             case LoopRequest.StartFunction when inbox.DeadlineOf(inbox.RunningCall(machine)) is not null:
@@ -599,7 +602,7 @@ internal sealed class HostCallBroker(
                     TraceParentOf(machine),
                     Acknowledged,
                     chain: [],
-                    CallKeyOf(machine)
+                    inbox.RunningCall(machine)
                 );
             case LoopRequest.Cancel cancel:
                 if (Operations.Cancel(cancel.Number) is { } cancellation)
@@ -774,6 +777,8 @@ internal sealed class HostCallBroker(
     {
         Pending = pending;
         _request = request;
+        if (inbox.RunningCall(machine) is { Kept: not null } running)
+            pending.Kept = Causes.TakeKept(running, OutsideRequestOf(machine));
         TrackPending(machine);
         log.Observer?.HostCallStarted(machine.HostCalls + 1);
         NoteEffect(machine.Calls!.Effects, request);
@@ -789,11 +794,12 @@ internal sealed class HostCallBroker(
 
     private void TrackPending(RuntimeMachine machine)
     {
-        if (log.Tracker is not { } tracker || Pending is null)
-            return;
-        if (OutsideRequest.Of(RequestOf(machine), Pending, machine.HostCalls + 1, CauseOfPending(machine)) is { } made)
+        if (log.Tracker is { } tracker && Pending is not null && OutsideRequestOf(machine) is { } made)
             tracker.Requested(made);
     }
+
+    private OutsideRequest? OutsideRequestOf(RuntimeMachine machine) =>
+        OutsideRequest.Of(RequestOf(machine), Pending!, machine.HostCalls + 1, CauseOfPending(machine));
 
     private static void NoteEffect(OutsideEffects effects, HostCallRequest request)
     {
@@ -856,7 +862,8 @@ internal sealed class HostCallBroker(
                     call.Program,
                     new Invoke(call.Function, call.Arguments, CallMode.Call)
                     {
-                        Cause = CauseOfPending(machine),
+                        Cause = Causes.ForCallee(CauseOfPending(machine), Pending.Kept),
+                        KeptKeys = Pending.Kept?.ToByteArray(),
                         Chain = Chains.OfBlockingCall(machine),
                         TraceParent = TraceParentOf(machine),
                     },
@@ -872,8 +879,8 @@ internal sealed class HostCallBroker(
             gate.Emit(
                 new ProgramEffect.CallHost(machine.HostCalls + 1, ForNode(machine, _request!), machine.Machine.Image)
                 {
-                    Key = Causes.KeyOf(CauseOfPending(machine), machine.Calls!.HashHostCall()),
-                    IsDeferred = Pending!.Deferred > 0,
+                    Key = Causes.KeyOf(CauseOfPending(machine), machine.Calls!.HashHostCall(), Pending!.Kept),
+                    IsDeferred = Pending.Deferred > 0,
                     MayHaveStarted = Pending.MayHaveStarted,
                     Addressee = AddressPending(isRepeated),
                     CallKey = CallKeyOf(machine),
@@ -910,6 +917,7 @@ internal sealed class HostCallBroker(
         var invoke = new Invoke(message.Call.Function, message.Call.Arguments.ToArrayWithoutCopy(), CallMode.OneWay)
         {
             Cause = Causes.FromBytes(message.Call.Cause),
+            KeptKeys = message.Call.Kept?.ToByteArray(),
             Cancels = message.Call.Cancels,
             IsInquiry = message.Call.IsInquiry,
             Probe = message.Call.Probe,

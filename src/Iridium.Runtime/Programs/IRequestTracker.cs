@@ -26,6 +26,10 @@ internal interface IRequestTracker : IRuntimeObserver
     /// <summary>A timer of the event loop is about to fire.</summary>
     void LoopTimerFired() { }
 
+    /// <summary>A task is about to continue.</summary>
+    /// <param name="call">The number of the async call that it belongs to; 0 for none.</param>
+    void TaskResumed(long call) { }
+
     /// <summary>A task that no call waits for has failed.</summary>
     void TaskFailed(string function, CallResult result) { }
 }
@@ -66,6 +70,11 @@ internal sealed record OutsideRequest(string Program, string Function, ByteStrin
 
     /// <summary>Equal for two requests that ask the same of the same recipient.</summary>
     public (string Name, ByteString Target, ByteString Arguments) Content => (Name, Target, Arguments);
+
+    /// <summary>A hash of the <see cref="Content"/>, which is stored.</summary>
+    public ulong Hash => Call.HashOf(Name, [.. Target.Span, .. Arguments.Span]);
+
+    public KeptKey? Kept => Operation?.Kept ?? Pending?.Kept;
 
     public static OutsideRequest Of(Operation operation) =>
         new(operation.Program, operation.Function, operation.Arguments, Causes.FromBytes(operation.Cause))

@@ -101,16 +101,14 @@ internal sealed class Inbox
 
     public IEnumerable<Call> Queued => _queue;
 
+    /// <summary>The async calls that have started and have no result, the oldest first.</summary>
+    public IEnumerable<Call> Tasks => _tasks.OrderBy(task => task.Key).Select(task => task.Value);
+
     /// <summary>
     /// The calls that are queued or have started, and that can be cancelled. The queued ones come first.
     /// </summary>
     public CallKey[] CallsInFlight =>
-        [
-            .. _queue
-                .Concat(_tasks.OrderBy(task => task.Key).Select(task => task.Value))
-                .Where(call => ReferenceEquals(FindPending(call.Key), call))
-                .Select(call => call.Key),
-        ];
+        [.. _queue.Concat(Tasks).Where(call => ReferenceEquals(FindPending(call.Key), call)).Select(call => call.Key)];
 
     public long Bytes { get; private set; }
 

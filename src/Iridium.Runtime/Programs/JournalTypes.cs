@@ -137,6 +137,8 @@ internal sealed partial class RecordedLimits
 
 internal sealed partial class HostResult
 {
+    public bool IsCancelled => Type == HostResultData.Cancelled.Type;
+
     /// <param name="request">The checksum of the function's name and arguments.</param>
     /// <param name="failedAttempts">Before this one.</param>
     public static HostResult Of(

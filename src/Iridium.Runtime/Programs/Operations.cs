@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Linkage;
 using Iridium.Runtime.Protocol;
@@ -98,7 +99,7 @@ internal sealed class Operations
         string? traceParent,
         long acknowledged,
         string[] chain,
-        string callKey
+        Call? running
     )
     {
         if (Count >= limits.MaxHostCalls)
@@ -132,10 +133,12 @@ internal sealed class Operations
                 return unsendable;
             operation.Function = function.Name;
             operation.Arguments = arguments.ToByteString();
-            operation.CallKey = callKey;
+            operation.CallKey = running is { Sender: not 0 } ? running.Key.ToString() : "";
             if (function.Signature is { } signature)
                 operation.Signature = signature;
         }
+        if (running?.Kept is not null)
+            operation.Kept = _causes.TakeKept(running, OutsideRequest.Of(operation));
         _log.Tracker?.Requested(OutsideRequest.Of(operation));
         Add(operation);
         machine.Calls!.Effects.Add(operation.Function, operation.Program);
@@ -208,7 +211,7 @@ internal sealed class Operations
                 new ProgramEffect.CallHost(operation.Number, request, machine.Machine.Image)
                 {
                     TraceParent = operation.TraceParent,
-                    Key = Causes.KeyOf(Causes.FromBytes(operation.Cause), operation.Checksum),
+                    Key = Causes.KeyOf(Causes.FromBytes(operation.Cause), operation.Checksum, operation.Kept),
                     IsDeferred = operation.IsDeferred,
                     MayHaveStarted = operation.MayHaveStarted,
                     CallKey = operation.CallKey,
@@ -219,7 +222,8 @@ internal sealed class Operations
         var invoke = new Invoke(operation.Function, operation.Arguments.ToArrayWithoutCopy(), CallMode.Call)
         {
             TraceParent = operation.TraceParent is "" ? null : operation.TraceParent,
-            Cause = Causes.FromBytes(operation.Cause),
+            Cause = Causes.ForCallee(Causes.FromBytes(operation.Cause), operation.Kept),
+            KeptKeys = operation.Kept?.ToByteArray(),
             Chain = operation.Chain.Count > 0 ? [.. operation.Chain] : null,
             Caller = _context.IsDurable ? _context.Id.Name : null,
         };
@@ -350,7 +354,8 @@ internal sealed class Operations
                 {
                     Function = operation.Function,
                     Arguments = operation.Arguments,
-                    Cause = operation.Cause,
+                    Cause = Causes.ToBytes(Causes.ForCallee(Causes.FromBytes(operation.Cause), operation.Kept)),
+                    Kept = operation.Kept,
                     Mode = (int)CallMode.OneWay,
                 }
             );

@@ -100,6 +100,9 @@ internal sealed record RuntimeCommit(
 
     /// <summary>The watches of awaited calls that the commit writes, in order.</summary>
     public IReadOnlyList<CallWatch> CallWatches { get; init; } = [];
+
+    /// <summary>With a snapshot: the time from which a retry of the calls that wait needs the history.</summary>
+    public DateTimeOffset? WaitingSince { get; init; }
 }
 
 /// <summary>Wakes a program, which may be passivated, when a call that it awaits has ended.</summary>

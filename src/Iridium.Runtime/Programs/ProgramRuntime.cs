@@ -209,6 +209,25 @@ internal sealed class ProgramRuntime
     /// <summary>The call that the running code belongs to; null for top-level code and background tasks.</summary>
     public Call? RunningCall => _executor.Current is { Calls: not null } current ? _inbox.RunningCall(current) : null;
 
+    /// <summary>The calls that have started and have no result, the oldest first.</summary>
+    public IEnumerable<Call> StartedCalls =>
+        _inbox.Tasks.Concat(_inbox.Queued.Take(_executor.Current is { IsInPlainCall: true } ? 1 : 0));
+
+    /// <summary>A time before the start of each of the <see cref="StartedCalls"/>; null if there are none.</summary>
+    public DateTimeOffset? WaitingSince =>
+        StartedCalls.Min(call =>
+            call.Due > 0 ? _log.Clock.ToWall(call.Due)
+            : call.At > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(call.At)
+            : (DateTimeOffset?)null
+        );
+
+    /// <summary>The calls that the latest call or step has scheduled, and that have not started.</summary>
+    public IEnumerable<Call> ScheduledInTurn =>
+        _host
+            .Schedule.Timers.Where(timer => timer.SetBy > _executor.Current!.HostCallsBefore)
+            .Select(timer => timer.Call)
+            .Concat(_inbox.Queued.Where(call => call.Timer > _executor.Current!.HostCallsBefore));
+
     /// <inheritdoc cref="HostCallBroker.Request"/>
     public HostCallRequest? BlockingRequest => _host.Request;
 
@@ -608,6 +627,7 @@ internal sealed class ProgramRuntime
             SettledHostCalls = _host.Settlements.Take(),
             AnsweredHostCalls = _host.Settlements.TakeAnswered(),
             CallWatches = _inbox.TakeWatches(),
+            WaitingSince = withSnapshot ? WaitingSince : null,
         };
     }
 

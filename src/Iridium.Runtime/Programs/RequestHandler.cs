@@ -147,6 +147,8 @@ internal sealed class RequestHandler(
         }
         if (invoke.Caller is { } caller)
             call.Caller = caller;
+        if (invoke.KeptKeys is { } kept)
+            call.Kept = KeptKey.Parser.ParseFrom(kept);
         if (invoke.Chain is { } chain)
             call.Chain.AddRange(chain);
         return new Decision(

@@ -80,7 +80,8 @@ internal static class Restoration
         past.LineIds.Clear();
         Replace(past.Senders, present.Senders);
         Replace(past.Outgoing, present.Outgoing);
-        past.Machine.HostCalls = present.Machine.HostCalls + NumberGap;
+        past.Machine.HostCalls = UnusedNumber(present);
+        past.Causes.Kept.Clear();
         past.Machine.Fuel = present.Machine.Fuel + 1;
         past.Messages = Math.Max(present.Messages, present.Clock.Wall + present.Clock.Skew) + MessageGap;
         past.DelayedCalls = present.DelayedCalls;
@@ -119,6 +120,10 @@ internal static class Restoration
         foreach (Operation call in loop.Operations.Where(operation => operation.Message > 0))
             (call.Message, call.Callee, call.WakesCaller) = (++past.Messages, 0, false);
     }
+
+    /// <summary>Returns a count of host calls from which a rewound state can continue.</summary>
+    public static long UnusedNumber(ProgramSnapshot present) =>
+        present.Machine.HostCalls + (present.Pending?.NumbersUsed ?? 0) + NumberGap;
 
     public static void Replace<T>(RepeatedField<T> field, IEnumerable<T> items)
     {

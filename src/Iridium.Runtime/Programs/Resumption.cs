@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Iridium.Runtime.Protocol;
 
 namespace Iridium.Runtime.Programs;
@@ -9,17 +10,17 @@ namespace Iridium.Runtime.Programs;
 internal static class Resumption
 {
     /// <summary>Prepares the state before the failed call, so that whatever the copy adds has a new identity.</summary>
-    /// <param name="isForCaller">Whether the program that made the call will ask for its result again.</param>
-    public static void Prepare(ProgramSnapshot past, ProgramSnapshot present, Call? failed, bool isForCaller)
+    /// <param name="isAwaited">Whether the call's caller still waits for its result, or will ask again.</param>
+    public static void Prepare(ProgramSnapshot past, ProgramSnapshot present, Call? failed, bool isAwaited)
     {
         past.Identity.Limits = present.Identity.Limits;
-        past.Machine.HostCalls = present.Machine.HostCalls + Restoration.NumberGap;
+        past.Machine.HostCalls = Restoration.UnusedNumber(present);
         past.Messages = Math.Max(present.Messages, present.Clock.Wall + present.Clock.Skew) + Restoration.MessageGap;
         past.Causes.Salt = present.Causes.Salt + Restoration.NumberGap;
         // The present has those that are still undelivered.
         past.Outgoing.Clear();
         // An earlier retry has changed the mode of the call that failed, but not of the one that is in the past state.
-        if (failed is null || past.Queue[0].CallMode != CallMode.Call || isForCaller)
+        if (failed is null || past.Queue[0].CallMode != CallMode.Call || isAwaited)
             return;
         // Nobody waits for the call any more, so its result is kept for whoever asks.
         past.Queue[0].Mode = (int)CallMode.Send;
@@ -76,14 +77,48 @@ internal static class Resumption
         state.Identity.Tenant = present.Identity.Tenant;
         if (state.Pending is { Message: > 0 } call && !waitsForDelivery)
             call.Deadline = present.Clock.Wall + present.Clock.Skew + 1000 * state.Identity.Limits.CallTimeout;
-        if (state.Loop is not { } loop)
+    }
+
+    /// <summary>
+    /// Gives the steps that are in flight in both states what the present knows about them: their attempts, pending
+    /// calls, deadlines and callees. The new code may await a call that the old code blocked on, or the reverse.
+    /// </summary>
+    /// <param name="blockedOn">The present's number of the step that the copy is blocked on; 0 if it has none.</param>
+    public static void AdoptSteps(ProgramSnapshot state, ProgramSnapshot present, long blockedOn)
+    {
+        Dictionary<long, Operation> awaited = present.Loop?.Operations.ToDictionary(one => one.Number) ?? [];
+        if (state.Loop is { } loop)
+            Restoration.Replace(loop.Operations, loop.Operations.Select(Adopt));
+        if (blockedOn == 0)
             return;
-        // A step that is in flight keeps its attempts, and its pending call.
-        Dictionary<long, Operation> inFlight = present.Loop?.Operations.ToDictionary(one => one.Number) ?? [];
-        Restoration.Replace(
-            loop.Operations,
-            loop.Operations.Select(one => inFlight.GetValueOrDefault(one.Number, one))
-        );
+        PendingHostCall own = state.Pending;
+        state.Pending = awaited.GetValueOrDefault(blockedOn) is { } operation
+            ? new PendingHostCall(own) { LatestDeletion = operation.LatestDeletion, Callee = operation.Callee }
+            : new PendingHostCall(present.Pending) { Cause = own.Cause };
+        // An approval belongs to the number of its step, so the count goes back until the step has ended.
+        state.Pending.NumbersUsed = state.Machine.HostCalls + 1 - blockedOn;
+        state.Machine.HostCalls = blockedOn - 1;
+
+        Operation Adopt(Operation step) =>
+            present.Pending is { } blocking && step.Number == present.Machine.HostCalls + 1
+                ? new Operation(step) { LatestDeletion = blocking.LatestDeletion, Callee = blocking.Callee }
+                : awaited.GetValueOrDefault(step.Number, step);
+    }
+
+    /// <summary>Gives a call to another program a new number, so that its callee does not take it for a copy.</summary>
+    /// <param name="keys">Those of the earlier attempt; null if they are unknown, and the call keeps its cause.</param>
+    public static void MakeAnew(ProgramSnapshot state, long message, KeptKey? keys)
+    {
+        long number = ++state.Messages;
+        if (state.Loop?.Operations.FirstOrDefault(one => one.Message == message) is { } awaited)
+            (awaited.Message, awaited.Kept) = (number, KeptFor(awaited.Cause) ?? awaited.Kept);
+        else if (state.Pending is { } blocking && blocking.Message == message)
+            (blocking.Message, blocking.Kept) = (number, KeptFor(blocking.Cause) ?? blocking.Kept);
+
+        KeptKey? KeptFor(ByteString cause) =>
+            keys is null
+                ? null
+                : new KeptKey(keys) { Key = Causes.ToBytes(Causes.OfRepetition(Causes.FromBytes(cause), number)) };
     }
 
     /// <summary>Forgets the failure of a call, and makes sure that a repeated request is recognized.</summary>

@@ -35,24 +35,40 @@ internal sealed class RetryReplay : IRequestTracker
     private readonly List<(OutsideRequest Request, string Text)> _new = [];
     private readonly HashSet<string> _withdrawn;
     private readonly HashSet<string> _failedBefore;
+    private readonly int _turn;
     private RetryRefusal? _refusal;
     private int _position = -1;
+
+    /// <summary>The position of the latest item that has found the copy waiting.</summary>
+    private int _wokenAt = -1;
     private long _readsLeft;
     private bool _isOutOfReads;
 
     /// <param name="copy">The live copy, on the new code, just before the failed call.</param>
     /// <param name="inFlight">The numbers of the host calls that the present program waits for.</param>
-    public RetryReplay(ProgramRuntime copy, FailedAttempt attempt, IReadOnlySet<long> inFlight, RetryBudget budget)
+    /// <param name="turn">From where it stops as soon as it can; see <see cref="FailedAttempt.Turn"/>.</param>
+    public RetryReplay(
+        ProgramRuntime copy,
+        FailedAttempt attempt,
+        IReadOnlySet<long> inFlight,
+        int turn,
+        RetryBudget budget
+    )
     {
+        _turn = turn;
+        RanUntil = copy.Monotonic;
         _copy = copy;
         _attempt = attempt;
         _inFlight = inFlight;
         _budget = budget;
         foreach (RecordedStep step in attempt.EarlierSteps)
             _earlier[step.Request.Cause] = step;
-        // A failed step that had no effect can be requested anew, with any arguments.
-        foreach (RecordedStep step in attempt.Steps.Where(one => !(one.HadNoEffect && IsFailed(one))))
+        foreach (Happening.Requested made in attempt.Items.OfType<Happening.Requested>())
         {
+            RecordedStep step = made.Step;
+            // A failed step that had no effect can be requested anew, with any arguments.
+            if ((step.HadNoEffect && IsFailed(step)) || attempt.IsCancellation(made))
+                continue;
             _candidates.TryAdd(step.Request.Content, []);
             _candidates[step.Request.Content].Enqueue(step);
             if (!step.HadNoEffect)
@@ -74,7 +90,18 @@ internal sealed class RetryReplay : IRequestTracker
     /// <summary>The recorded steps that the copy has repeated, each with the copy's own request.</summary>
     public IReadOnlyDictionary<RecordedStep, OutsideRequest> Repeated => _repeated;
 
-    public bool IsPaused => _refusal is not null || (_position >= _attempt.Turn && OwesNothing);
+    /// <summary>
+    /// The position of the item that woke the copy before it first did something new: a request, or the end of a call.
+    /// </summary>
+    public int? Departure { get; private set; }
+
+    /// <summary>The time of the copy's latest work, on its monotonic clock.</summary>
+    public long RanUntil { get; private set; }
+
+    /// <summary>The requests that the recording does not have.</summary>
+    public IReadOnlyList<(OutsideRequest Request, string Text)> NewSteps => _new;
+
+    public bool IsPaused => _refusal is not null || (_position >= _turn && OwesNothing);
 
     private bool OwesNothing => _owedSteps.Count == 0 && _owedResults.Count == 0;
 
@@ -83,9 +110,7 @@ internal sealed class RetryReplay : IRequestTracker
     private DataDifference Difference => new(_copy.Execution.Current!.Python.Values);
 
     /// <param name="reads">How often the failed attempt read its first time.</param>
-    /// <param name="hostFunctions">Those that the new code can call.</param>
-    /// <exception cref="RetryRefusal">The new code does not repeat what has happened.</exception>
-    public void Run(int reads, DateTimeOffset now, ICollection<string> hostFunctions)
+    public void Run(int reads, DateTimeOffset now)
     {
         _copy.Track(this, includesMessages: false);
         foreach (ProgramEvent withdrawal in Inputs.Where(input => input.CallWithdrawn is not null))
@@ -94,13 +119,19 @@ internal sealed class RetryReplay : IRequestTracker
         for (_position = 0; _position < _attempt.Items.Count && _refusal is null; _position++)
             Apply(_attempt.Items[_position]);
         Continue(long.MaxValue);
-        for (int waits = 0; waits < MaxExtraWaits && !IsPaused && _new.Count == 0; waits++)
+        for (int waits = 0; waits < MaxExtraWaits && !IsPaused && !OwesNothing && _new.Count == 0; waits++)
         {
             if (_copy.NextWakeUp is not { } due || due > now)
                 break;
             _copy.Tick(due > _copy.Now ? due : _copy.Now);
             Continue(long.MaxValue);
         }
+    }
+
+    /// <param name="hostFunctions">Those that the new code can call.</param>
+    /// <exception cref="RetryRefusal">The new code has not repeated what has happened.</exception>
+    public void Verify(ICollection<string> hostFunctions)
+    {
         if ((FindMissingStep(hostFunctions) ?? _refusal ?? FindMissingResult()) is { } refusal)
             throw refusal;
     }
@@ -121,6 +152,7 @@ internal sealed class RetryReplay : IRequestTracker
 
     public void Requested(OutsideRequest request)
     {
+        RanUntil = _copy.Monotonic;
         if (!request.IsMessage && _earlier.Remove(request.Cause, out RecordedStep? earlier))
         {
             _repeated[earlier] = request;
@@ -129,6 +161,8 @@ internal sealed class RetryReplay : IRequestTracker
         if (_candidates.GetValueOrDefault(request.Content) is not { Count: > 0 } same)
         {
             _new.Add((request, request.ToText(_copy.Execution.Current!)));
+            if (!request.IsCancellation)
+                Departure ??= _wokenAt;
             return;
         }
         RecordedStep step = same.Dequeue();
@@ -150,6 +184,8 @@ internal sealed class RetryReplay : IRequestTracker
         if (isRetried)
             Result = result;
         bool mustSucceed = isRetried || ended.IsDelivered || !_failedBefore.Contains(call.Function);
+        if (isRetried || ended.IsDelivered)
+            Departure ??= _wokenAt;
         if (ended.IsFailure && mustSucceed)
             RefuseFailure(ended);
         else if (ended.IsDelivered)
@@ -173,11 +209,13 @@ internal sealed class RetryReplay : IRequestTracker
         {
             pending.Cause = Causes.ToBytes(recorded.Cause);
             pending.Message = recorded.Message;
+            pending.Kept = recorded.Kept;
         }
         if (request.Operation is not { } operation)
             return request.IsMessage ? request : request with { Message = recorded.Message };
         operation.Cause = Causes.ToBytes(recorded.Cause);
         operation.Message = recorded.Message;
+        operation.Kept = recorded.Kept;
         // The store's rows of a host call, such as its approval, belong to its number. A step that is in flight keeps
         // them. A step that has failed needs new ones, because its old ones are closed.
         if (IsInFlight(step))
@@ -188,7 +226,9 @@ internal sealed class RetryReplay : IRequestTracker
     private void Apply(Happening item)
     {
         // From here on the program's time stands still, so that no timeout ends a step that continues live.
-        bool isOver = _position > _attempt.Turn && OwesNothing;
+        bool isOver = _position > _turn && OwesNothing;
+        if (!_copy.CanRun)
+            _wokenAt = _position;
         switch (item)
         {
             case Happening.TimeRead { Reading: var reading } when !isOver:
@@ -198,7 +238,7 @@ internal sealed class RetryReplay : IRequestTracker
             case Happening.Postponed postponed when !isOver:
                 _copy.Execution.Current!.Calls!.Loop.Postpone(postponed.Delay);
                 break;
-            case Happening.Input { Event: { CallWithdrawn: null } input }:
+            case Happening.Input { Event: { CallWithdrawn: null } input } when !_attempt.IsCancellation(item):
                 if (input.CallAccepted is not { } call || !_withdrawn.Contains(call.Key.ToString()))
                     _copy.Repeat(input.Clone());
                 Continue(reads: 0);
@@ -248,6 +288,7 @@ internal sealed class RetryReplay : IRequestTracker
             if (IsPaused || _isOutOfReads || !_copy.CanRun)
                 return;
             _budget.Run(_copy);
+            RanUntil = _copy.Monotonic;
             while (_copy.TryTakeEffect(out _))
                 continue;
         }
@@ -266,7 +307,7 @@ internal sealed class RetryReplay : IRequestTracker
                 : $"{Describe(was)} -> {Describe(result)}";
         _refusal ??= new RetryRefusal(
             RetryRejection.EffectNotRepeated,
-            $"the new code would change the result that {before.Function}() has delivered",
+            $"{before.Function}() has already replied to its caller, and the new code would reply differently",
             difference
         );
 
@@ -279,7 +320,7 @@ internal sealed class RetryReplay : IRequestTracker
     private void RefuseFailure(Happening.Ended ended) =>
         _refusal ??= new RetryRefusal(
             RetryRejection.EffectNotRepeated,
-            "the new code fails before it has repeated what has happened",
+            "the new code fails before it gets as far as the call has come",
             $"{ended.Function}() raises {ended.Summary}"
         );
 
@@ -301,7 +342,7 @@ internal sealed class RetryReplay : IRequestTracker
             if (_new.Find(made => made.Request.Name == step.Request.Name) is ({ } changed, var text))
                 return new RetryRefusal(
                     RetryRejection.ArgumentsChanged,
-                    "the new code would change the arguments of a step that may have taken effect",
+                    "the new code would pass other arguments to a step that may already have happened",
                     text != step.Text
                         ? $"calls {text}, was {step.Text}"
                         : $"calls {changed.Name}() differently: "
@@ -312,7 +353,12 @@ internal sealed class RetryReplay : IRequestTracker
             return _refusal
                 ?? new RetryRefusal(
                     RetryRejection.EffectNotRepeated,
-                    $"the new code would not repeat an effect that {(IsFailed(step) ? "may have" : "has")} happened",
+                    "the new code leaves out or puts off a step that "
+                        + (
+                            IsInFlight(step) ? "is in progress"
+                            : IsFailed(step) ? "may have happened"
+                            : "has happened"
+                        ),
                     _new is [var first, ..] ? $"calls {first.Text}, was {step.Text}" : $"no longer calls {step.Text}"
                 );
         }
@@ -323,8 +369,7 @@ internal sealed class RetryReplay : IRequestTracker
         _owedResults.Values.MinBy(ended => ended.Steps) is { } first
             ? new RetryRefusal(
                 RetryRejection.EffectNotRepeated,
-                "the new code would not repeat a result that an overlapping call has delivered",
-                $"{first.Function}() has not ended where the retry continues"
+                $"{first.Function}() has already replied to its caller, and the retry would have to run it again"
             )
             : null;
 }

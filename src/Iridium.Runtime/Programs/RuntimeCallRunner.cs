@@ -365,6 +365,9 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
                 _host.Ending.NoteTasksCancelled();
                 _inbox.DropParked(_ => true);
                 break;
+            case LoopStep.Run:
+                _log.Tracker?.TaskResumed(current.Calls!.Loop.FirstReady.Call);
+                break;
             case LoopStep.Fire:
                 _log.Tracker?.LoopTimerFired();
                 _host.Causes.BeginLoopTimer(current, current.Calls!.Loop.NextTimer!.Value);
@@ -521,6 +524,7 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
             return;
         }
         Calls++;
+        _host.Causes.EndCall(call);
         _inbox.Complete(call, result, _log.Clock.Now.ToUnixTimeMilliseconds());
     }
 }

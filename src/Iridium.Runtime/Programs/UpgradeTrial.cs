@@ -53,6 +53,9 @@ internal sealed class UpgradeTrial(
     /// <summary>The copy of the present state, once it has been offered the upgrade.</summary>
     public ProgramRuntime? Copy { get; private set; }
 
+    /// <summary>Whether the upgrade leaves a task on its old code, or has to wait for a plain call.</summary>
+    public bool WaitsOnOldCode { get; private set; }
+
     /// <summary>Upgrades a copy of the program as it is now. A plain call that is blocked is undone first.</summary>
     /// <returns>Null if the program is never in a state that can be upgraded, such as a script that computes.</returns>
     public UpgradeOutcome? Upgrade(ReadOnlyMemory<byte>? snapshot, IEnumerable<ReadOnlyMemory<byte>> entries)
@@ -61,6 +64,7 @@ internal sealed class UpgradeTrial(
         for (long limit = Fuel + Limits(copy); Fuel < limit && Run(copy, () => copy.RunCopy(engine, SliceFuel)); )
             continue;
         bool isInCall = copy.Execution.Current is { IsRunning: true, Function: not null };
+        bool isBlocked = isInCall && copy.IsBlocked;
         if (isInCall)
         {
             ProgramSnapshot state = ProgramSnapshot.Parser.ParseFrom(copy.Fork().Snapshot);
@@ -72,6 +76,9 @@ internal sealed class UpgradeTrial(
             copy.Upgrades.ClearInheritedCall();
         UpgradeOutcome? outcome = Upgrade(copy, offer, now);
         Copy = copy;
+        WaitsOnOldCode =
+            outcome is { Rejection: null }
+            && (isBlocked || (outcome.Report.OldCode.Length > 0 && copy.Execution.Current!.Calls!.Loop.TaskCount > 0));
         _upgraded = isInCall ? null : copy.Execution.Current!.Machine as PythonMachine;
         return outcome;
     }

@@ -174,6 +174,9 @@ internal sealed record Invoke(string Function, byte[] Arguments, CallMode Mode) 
     /// </summary>
     public Guid Cause { get; init; }
 
+    /// <summary>For a call that a retry makes anew, the serialized idempotency keys of its earlier attempt.</summary>
+    public byte[]? KeptKeys { get; init; }
+
     /// <summary>The W3C <c>traceparent</c> of the call, if it is sampled.</summary>
     public string? TraceParent { get; init; }
 }

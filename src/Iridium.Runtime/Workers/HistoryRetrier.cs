@@ -4,7 +4,7 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Runtime.Workers;
 
-/// <summary>Finds a failed call in a program's history, and decides what becomes of a request to retry it.</summary>
+/// <summary>Finds a call in a program's history, and decides what becomes of a request to retry it.</summary>
 internal sealed class HistoryRetrier(
     TryRetry request,
     ImageCache images,
@@ -40,8 +40,28 @@ internal sealed class HistoryRetrier(
     private static RetryVerdict.Rejected Reject(RetryRejection reason, string message, string? difference) =>
         new(reason, RetryBuilder.Shorten(message), difference is null ? null : RetryBuilder.Shorten(difference));
 
-    private static bool HasCall(HistorySegment segment) =>
-        segment.Entries.Any(entry => JournalEntry.Parser.ParseFrom(entry.Data.Span).Events.Any(UpgradeTrial.IsCall));
+    private static bool Has(HistorySegment segment, Func<ProgramEvent, bool> isWanted) =>
+        segment.Entries.Any(entry => JournalEntry.Parser.ParseFrom(entry.Data.Span).Events.Any(isWanted));
+
+    private static RetryVerdict.MovedOn Describe(CallFootprint footprint, FailedAttempt attempt)
+    {
+        RecordedStep[] steps = [.. footprint.Steps.Select(one => one.Step).Where(step => !step.HadNoEffect)];
+        // A failed host call is made again with its key, as by any retry. A failed call is examined in its callee.
+        ILookup<bool, RecordedStep> byFailure = steps.ToLookup(step =>
+            step.IsError || attempt.FailedSteps.Contains(step)
+        );
+        // An attempt that has failed early passes on the keys that it has inherited and not used.
+        IEnumerable<(long, Guid)> keys = (attempt.Start.Call.Kept?.Steps ?? [])
+            .Select(kept => ((long)kept.Request, Key: Causes.FromBytes(kept.Key)))
+            .Concat(footprint.Steps.Select(one => ((long)one.Step.Request.Hash, one.Key)))
+            .Where(one => one.Key != Guid.Empty)
+            .Distinct();
+        return new RetryVerdict.MovedOn(
+            RetryBuilder.Lines([.. footprint.Changes, .. byFailure[false].Select(step => $"called {step.Text}")]),
+            [.. keys.TakeLast(RetryVerdict.MovedOn.MaxKeys)],
+            [.. byFailure[true].Where(step => step.Request.Message != 0).Select(ReopenedCall.Of)]
+        );
+    }
 
     /// <summary>Returns whether a replay of one segment leads to the next, and no restore has undone it.</summary>
     private static bool Leads(HistorySegment segment, HistorySegment next)
@@ -65,8 +85,10 @@ internal sealed class HistoryRetrier(
         int oldest = segments.Count - 1;
         while (oldest > 0 && Leads(segments[oldest - 1], segments[oldest]))
             oldest--;
+        if (request.Mode is RetryMode.ResumeForCaller or RetryMode.Examine)
+            return DecideForCaller(context, segments, oldest);
         // Most failures are in the latest call, so the history is replayed in growing parts from there.
-        int first = Math.Max(oldest, segments.FindLastIndex(HasCall));
+        int first = Math.Max(oldest, segments.FindLastIndex(segment => Has(segment, UpgradeTrial.IsCall)));
         while (true)
         {
             var recording = new HistoryRecording(segments[first..], _budget);
@@ -94,7 +116,7 @@ internal sealed class HistoryRetrier(
     private RetryRefusal NotFound(bool isWhole, bool hasFailure) =>
         (isWhole, hasFailure) switch
         {
-            (true, true) => new(RetryRejection.NotRetryable, "the task that has failed was not started by a call"),
+            (true, true) => new(RetryRejection.NotRetryable, "its task was not started by a call"),
             (true, false) => new(
                 RetryRejection.NoFailure,
                 request.Call is null ? "none of its calls has failed" : "it has no such call"
@@ -110,29 +132,106 @@ internal sealed class HistoryRetrier(
     private RetryVerdict? Decide(ProgramContext context, HistoryRecording recording, out bool hasFailure)
     {
         hasFailure = false;
-        if (request.Call is { } key && recording.Present.IsPending(CallKey.Parse(key)))
-            return NotFailed(result: null, "the call is still in progress");
+        bool isPending = request.Call is { } key && recording.Present.IsPending(CallKey.Parse(key));
+        if (request.IsWaiting && (isPending || request.Call is null))
+        {
+            hasFailure = true;
+            return FindWaiting(recording) is { } waiting ? Build(context, recording, waiting) : null;
+        }
+        if (isPending)
+            throw new RetryRefusal(RetryRejection.NoFailure, "the call has not failed, and is still in progress");
         if (FindOutcome(recording) is not { } outcome)
             return null;
-        if (!outcome.IsFailure)
-            return NotFailed(
-                outcome.Result,
-                $"the call has {(outcome.Result.Failure == 0 ? "succeeded" : "been cancelled")}"
-            );
+        if (outcome.Result.Failure == 0)
+            throw new RetryRefusal(RetryRejection.NoFailure, "the call has succeeded");
         hasFailure = true;
-        if (request.Mode != RetryMode.ResumeForCaller && FindCaller(outcome) is { } caller)
+        if (FindCaller(outcome) is { } caller)
             return caller;
-        if (FailedAttempt.Find(recording.Items, outcome) is not { } attempt)
-            return null;
-        UpgradeOffer? target = request.Target is null ? null : images.Load(request.Target);
-        var builder = new RetryBuilder(request, context, recording, attempt, _budget);
-        return request.Mode == RetryMode.Again ? builder.Describe() : builder.Build(target);
+        return FailedAttempt.Find(recording.Items, outcome) is { } attempt ? Build(context, recording, attempt) : null;
     }
 
-    private RetryVerdict NotFailed(CallResult? result, string reason) =>
-        request.Mode == RetryMode.ResumeForCaller
-            ? new RetryVerdict.NotFailed(result)
-            : throw new RetryRefusal(RetryRejection.NoFailure, reason);
+    /// <summary>
+    /// A shared program can have run for long since the call, and its history can have gaps. So it is replayed in
+    /// growing parts from the call, and only until it is seen to have moved on.
+    /// </summary>
+    /// <param name="oldest">The first of the segments that lead to the present.</param>
+    private RetryVerdict DecideForCaller(ProgramContext context, List<HistorySegment> segments, int oldest)
+    {
+        var key = CallKey.Parse(request.Call!);
+        int first = segments.FindLastIndex(segment => Has(segment, happened => happened.CallAccepted?.Key == key));
+        first = first < 0 ? oldest : first;
+        int last = first;
+        while (last + 1 < segments.Count && Leads(segments[last], segments[last + 1]))
+            last++;
+        for (int end = first + 1; ; end = Math.Min(2 * end - first, last + 1))
+        {
+            var footprint = new CallFootprint(key, _budget);
+            var recording = new HistoryRecording(segments[first..end], _budget, footprint);
+            bool isPresent = end == segments.Count;
+            if (isPresent && recording.Present.IsPending(key))
+                return new RetryVerdict.NotFailed(Result: null);
+            if (recording.Items.OfType<Happening.Input>().Any(input => input.Event.CallWithdrawn?.Key == request.Call))
+                return new RetryVerdict.MovedOn([], [], []);
+            Happening.Ended? outcome = FindOutcome(recording);
+            if (outcome is { Result.Failure: 0 })
+                return new RetryVerdict.NotFailed(outcome.Result);
+            FailedAttempt? attempt = outcome is null ? null : FailedAttempt.Find(recording.Items, outcome);
+            if (attempt is null && end > last)
+                throw NotFound(isWhole: oldest == 0 && segments[0].Snapshot is null, hasFailure: outcome is not null);
+            if (attempt is null || (end <= last && attempt.FindContinuation() is null))
+                continue;
+            return (isPresent ? TryResume(context, recording, attempt) : null) ?? Describe(footprint, attempt);
+        }
+    }
+
+    /// <returns>Null if the call is to be made anew.</returns>
+    private RetryVerdict? TryResume(ProgramContext context, HistoryRecording recording, FailedAttempt attempt)
+    {
+        try
+        {
+            return request.Mode == RetryMode.Examine ? null : Build(context, recording, attempt);
+        }
+        catch (RetryRefusal refusal)
+            when (request.RepeatsStep || (attempt.IsShared && refusal.Reason != RetryRejection.ArgumentsChanged))
+        {
+            return null;
+        }
+    }
+
+    private RetryVerdict Build(ProgramContext context, HistoryRecording recording, FailedAttempt attempt)
+    {
+        var builder = new RetryBuilder(request, context, recording, attempt, _budget);
+        if (request.Mode == RetryMode.Again)
+            return builder.Describe();
+        UpgradeOffer? target = request.Target is null ? null : images.Load(request.Target);
+        if (attempt.IsWaiting && request.IsOfBatch && !(recording.VersionOf(attempt) < target?.Version))
+            throw new RetryRefusal(RetryRejection.NoFailure, "it waits on the current version already");
+        return builder.Build(target);
+    }
+
+    /// <summary>
+    /// Returns the oldest call that waits, because the later ones are repeated with it. Without one, it is the call
+    /// that has created the oldest background task.
+    /// </summary>
+    /// <returns>Null if the recording does not go back to its start.</returns>
+    private FailedAttempt? FindWaiting(HistoryRecording recording)
+    {
+        ProgramRuntime present = recording.Present;
+        Call? call = present.StartedCalls.FirstOrDefault(one =>
+            request.Call is null || one.Key.ToString() == request.Call
+        );
+        if (call is not null)
+            return FailedAttempt.Find(recording.Items, Happening.Ended.NotYet(call, call.Function));
+        if (request.Call is not null)
+            throw new RetryRefusal(RetryRejection.NoFailure, "the call has not started yet");
+        HashSet<string> tasks = present.Execution.Current!.Calls!.Loop.ListFunctions();
+        return tasks.Count == 0
+            ? throw new RetryRefusal(RetryRejection.NoFailure, "none of its calls is waiting")
+            : tasks
+                .Select(task => FailedAttempt.Find(recording.Items, Happening.Ended.NotYet(null, task)))
+                .OfType<FailedAttempt>()
+                .MinBy(attempt => (attempt.Start.Segment, attempt.Start.Ordinal));
+    }
 
     private Happening.Ended? FindOutcome(HistoryRecording recording)
     {
@@ -142,9 +241,15 @@ internal sealed class HistoryRetrier(
             var key = CallKey.Parse(text);
             return outcomes.LastOrDefault(ended => ended.Call is { Sender: not 0 } call && call.Key == key);
         }
-        Happening.Ended[] failures = [.. outcomes.Where(ended => ended.IsFailure)];
-        return failures.LastOrDefault(ended => ended.IsUnobserved && request.PrefersUnobserved)
-            ?? failures.LastOrDefault();
+        Happening.Ended[] failures =
+        [
+            .. outcomes.Where(ended =>
+                ended.IsFailure || (ended is { IsCancelled: true, Call: not null } && !request.IsOfBatch)
+            ),
+        ];
+        return failures.LastOrDefault(ended =>
+            ended is { IsFailure: true, IsUnobserved: true } && request.PrefersUnobserved
+        ) ?? failures.LastOrDefault();
     }
 
     /// <summary>

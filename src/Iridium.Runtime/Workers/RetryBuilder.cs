@@ -47,40 +47,51 @@ internal sealed class RetryBuilder(
         ProgramSnapshot present = ProgramSnapshot.Parser.ParseFrom(Present.Fork().Snapshot);
         if (present.Exit is not null || present.Ending is not null)
             throw new RetryRefusal(RetryRejection.NotRetryable, "the program has ended");
-        (ProgramSnapshot past, int reads) = recording.Rewind(attempt.Start);
-        Resumption.Prepare(past, present, Failure.Call, request.Mode == RetryMode.ResumeForCaller);
-        ProgramRuntime copy = Open(past, context);
-        copy.LatestDeletion = request.LatestDeletion;
-        RetrySummary summary = Summarize(copy, attempt.Steps.Except(attempt.FailedSteps));
-
-        // A call that never reads the clock leaves no time in the journal but that of its arrival.
-        var arrival = DateTimeOffset.FromUnixTimeMilliseconds(attempt.Start.Call.At);
-        copy.Activate(arrival > copy.Now && reads == 0 ? arrival : copy.Now);
-        int startVersion = copy.Version;
-        UpgradeOutcome? upgrade = target?.Version > startVersion ? Upgrade(copy, target) : null;
-        copy.SetRandomPosition(past.RandomNumbers);
+        HashSet<long> inFlight = NumbersInFlight(present);
+        Rehearsal rehearsal = Rehearse(present, inFlight, target, attempt.Turn);
+        // What the new code does differently belongs to the real program. On the copy, it would happen in the past.
+        // But timers that have fired since must not be taken back, and a schedule would not catch up on them.
+        bool hasDeparted = !Failure.IsFailure && rehearsal.Replay.Departure is not null;
+        if (hasDeparted)
+        {
+            int turn = Math.Max(rehearsal.Replay.Departure!.Value, attempt.LastTimer);
+            rehearsal = Rehearse(present, inFlight, target, Math.Min(turn, attempt.Turn));
+        }
+        (ProgramRuntime copy, RetryReplay replay, RetrySummary summary, Identity start, UpgradeOutcome? upgrade) =
+            rehearsal;
         ProgramContext upgraded = upgrade?.Code is var (template, image)
             ? context with
             {
                 Template = template,
                 Image = image,
             }
-            : context.For(past.Identity);
-
-        HashSet<long> inFlight = [.. present.Loop?.Operations.Select(operation => operation.Number) ?? []];
-        var replay = new RetryReplay(copy, attempt, inFlight, budget);
-        replay.Run(reads, request.Now, upgraded.Template.HostFunctions);
+            : context.For(start);
+        replay.Verify(upgraded.Template.HostFunctions);
         RetryRecord record = RecordOf(summary, replay, copy);
         ProgramSnapshot state = ProgramSnapshot.Parser.ParseFrom(copy.Fork().Snapshot);
-        KeepDeferredRequests(state, present, startVersion, copy.Version);
+        if (!Failure.IsFailure)
+            RequireTimeForNewSteps(replay, copy, state);
+        KeepDeferredRequests(state, present, context.For(start).Template.Version, copy.Version);
         RecordedStep[] reopened = FindReopened(replay, state);
         record.LaterOutput = recording.CountOutputAfter(attempt.Start, state.OutputEnd);
-        RuntimeCommit commit = Commit(record, replay, state, copy.Version);
+        RuntimeCommit commit = Commit(record, replay, state, copy.Version, endsEarly: Failure.IsFailure || hasDeparted);
+        commit = commit with
+        {
+            WaitingSince = copy.WaitingSince,
+            // A shorter timeout in the new code can have ended a step whose approval is still open.
+            SettledHostCalls = [.. commit.SettledHostCalls, .. inFlight.Except(NumbersInFlight(state))],
+        };
 
         var preview = new RetryPreview(Open(state, upgraded), Failure, request.Now, budget);
         // The next activation drops output below the stored offset, so no line is printed twice.
         state.OutputEnd -= preview.CountRepeatedOutput(recording.LastOutput(record.LaterOutput));
         CallResult? outcome = replay.Result ?? preview.Result;
+        if (attempt.IsWaiting && outcome is { Failure: not 0 })
+            throw new RetryRefusal(
+                RetryRejection.EffectNotRepeated,
+                "the call would fail at once on the new code",
+                preview.Describe(outcome)
+            );
         summary = summary with
         {
             Next = Lines(preview.Requests),
@@ -88,19 +99,19 @@ internal sealed class RetryBuilder(
             FailsAgain = outcome is { Failure: not 0 },
         };
         commit = commit with { Snapshot = state.ToByteArray() };
-        return new RetryVerdict.Prepared(summary, commit, past.Identity.Template, IsUpgraded: upgrade is not null)
+        return new RetryVerdict.Prepared(summary, commit, start.Template, IsUpgraded: upgrade is not null)
         {
             LinkedImage = upgrade?.LinkedImage,
             IsCallingHost = Present.IsCallingHost,
             SourceHash = upgraded.Template.SourceHash,
-            Callees = [.. reopened.Where(step => step.Request.Message != 0).Select(CallOf)],
+            Callees = [.. reopened.Where(step => step.Request.Message != 0).Select(ReopenedCall.Of)],
         };
     }
 
     private static ProgramRuntime Open(ProgramSnapshot state, ProgramContext context) =>
         ProgramRuntime.Recover(context, state.ToByteArray(), 0, [], storedOutputEnd: 0);
 
-    private static ImmutableArray<string> Lines(IEnumerable<string> lines)
+    public static ImmutableArray<string> Lines(IEnumerable<string> lines)
     {
         string[] all = [.. lines];
         return all.Length <= RetrySummary.MaxLines
@@ -112,8 +123,14 @@ internal sealed class RetryBuilder(
             ];
     }
 
-    private static ReopenedCall CallOf(RecordedStep step) =>
-        new(step.Request.Program, step.Request.Message, WasRefused: step.Result is { WasRefused: true });
+    /// <summary>Returns the numbers of the host calls that a state waits for.</summary>
+    private static HashSet<long> NumbersInFlight(ProgramSnapshot state)
+    {
+        HashSet<long> numbers = [.. state.Loop?.Operations.Select(operation => operation.Number) ?? []];
+        if (state.Pending is not null)
+            numbers.Add(state.Machine.HostCalls + 1);
+        return numbers;
+    }
 
     /// <summary>Returns the steps that had ended, and that the copy has in flight again.</summary>
     private static RecordedStep[] FindReopened(RetryReplay replay, ProgramSnapshot state)
@@ -133,6 +150,53 @@ internal sealed class RetryBuilder(
             .Variables.DistinctBy(variable => variable.Name)
             .ToDictionary(variable => variable.Name);
 
+    /// <summary>Rewinds and upgrades a copy, and steers it through the attempt.</summary>
+    private Rehearsal Rehearse(ProgramSnapshot present, HashSet<long> inFlight, UpgradeOffer? target, int turn)
+    {
+        (ProgramSnapshot past, int reads) = recording.Rewind(attempt.Start);
+        Resumption.Prepare(past, present, Failure.Call, attempt.IsWaiting || request.Mode == RetryMode.ResumeForCaller);
+        // A replay applies a cancellation as early as it can, which may be before the start of its call.
+        if (Failure is { IsCancelled: true, Call: { } cancelled })
+            past.Loop?.Cancellations.Remove(cancelled.Key.ToString());
+        ProgramRuntime copy = Open(past, context);
+        copy.LatestDeletion = request.LatestDeletion;
+        RetrySummary summary = Summarize(copy, attempt.Steps.Except(attempt.FailedSteps));
+
+        // A call that never reads the clock leaves no time in the journal but that of its arrival.
+        var arrival = DateTimeOffset.FromUnixTimeMilliseconds(attempt.Start.Call.At);
+        copy.Activate(arrival > copy.Now && reads == 0 ? arrival : copy.Now);
+        UpgradeOutcome? upgrade = target?.Version > copy.Version ? Upgrade(copy, target) : null;
+        copy.SetRandomPosition(past.RandomNumbers);
+        var replay = new RetryReplay(copy, attempt, inFlight, turn, budget);
+        replay.Run(reads, request.Now);
+        return new Rehearsal(copy, replay, summary, past.Identity, upgrade);
+    }
+
+    /// <summary>
+    /// A copy goes on after a new step if it has yet to repeat a later call. The step has not left the copy, so a
+    /// timeout that passes meanwhile would end it without a chance.
+    /// </summary>
+    private void RequireTimeForNewSteps(RetryReplay replay, ProgramRuntime copy, ProgramSnapshot state)
+    {
+        long? due = copy.Execution.Current!.Calls!.Loop.NextTimer;
+        bool isOverdue =
+            due <= copy.Monotonic + DelayOf(copy) && due != Present.Execution.Current!.Calls!.Loop.NextTimer;
+        HashSet<long> open = NumbersInFlight(state);
+        foreach ((OutsideRequest step, string text) in replay.NewSteps.Where(one => !one.Request.IsMessage))
+        {
+            if (isOverdue || !open.Contains(step.Number))
+                throw new RetryRefusal(
+                    RetryRejection.EffectNotRepeated,
+                    "the new code adds a step in the past, whose time would be up before it could run",
+                    text
+                );
+        }
+    }
+
+    /// <summary>Returns the microseconds by which a copy's clock is behind.</summary>
+    private long DelayOf(ProgramRuntime copy) =>
+        Math.Max(0, (request.Now - copy.Now).Ticks / TimeSpan.TicksPerMicrosecond);
+
     private RetrySummary Summarize(ProgramRuntime past, IEnumerable<RecordedStep> steps)
     {
         Dictionary<string, ProgramVariable> before = VariablesOf(past);
@@ -141,10 +205,12 @@ internal sealed class RetryBuilder(
             let was = before.GetValueOrDefault(now.Name)
             where was is not null && (was.Value, was.Count) != (now.Value, now.Count)
             select $"{now.Name}: {was.Value} -> {now.Value}";
-        string call = Failure.IsDelivered ? Failure.Call!.Key.ToString() : "";
-        return new RetrySummary(Shorten(Failure.Function), call, Shorten(Failure.Summary), Failure.IsUnobserved)
+        bool isOpen = Failure is { IsFailure: true, IsUnobserved: true };
+        return new RetrySummary(Shorten(Failure.Function), Failure.Key, Shorten(Failure.Summary), isOpen)
         {
-            Effects = Lines(steps.Where(step => !step.HadNoEffect).Select(step => step.Text)),
+            Effects = Lines(
+                steps.Where(step => !step.HadNoEffect && !step.Request.IsCancellation).Select(step => step.Text)
+            ),
             Changes = Lines(changes),
         };
     }
@@ -188,7 +254,8 @@ internal sealed class RetryBuilder(
             Call = summary.Call,
             Failure = summary.Failure,
             Steps = Failure.Steps,
-            ContinuesAt = copy.Monotonic,
+            ContinuesAt = Failure.IsFailure ? copy.Monotonic : replay.RanUntil,
+            WasCancelled = Failure.IsCancelled,
         };
         foreach (RecordedStep step in attempt.Steps.Where(step => !replay.Repeated.ContainsKey(step)))
             record.Dropped.Add(Causes.ToBytes(step.Request.Cause));
@@ -202,12 +269,14 @@ internal sealed class RetryBuilder(
             replay.Answer(step, answer);
             record.Answered.Add(answer);
         }
-        // The time until the retry does not count against the call's timeouts. The event loop has one clock, so the
-        // timers of other tasks are spared unless a timeout would end the call at once.
+        // The time until the retry does not count against a failed call's timeouts. The event loop has one clock, so
+        // the timers of other tasks are spared unless a timeout would end the call at once. A call that waits keeps its
+        // deadlines, and so does a cancelled one, unless it has a step to make again.
         ProgramLoop loop = copy.Execution.Current!.Calls!.Loop;
-        long delay = Math.Max(0, (request.Now - copy.Now).Ticks / TimeSpan.TicksPerMicrosecond);
-        bool hasOtherTimers = Present.Execution.Current!.Calls!.Loop.NextTimer is not null;
-        if (loop.NextTimer is { } due && (!hasOtherTimers || due <= copy.Monotonic + delay))
+        long delay = DelayOf(copy);
+        bool keepsDeadlines = !Failure.IsFailure && attempt.FailedSteps.Count == 0;
+        bool isAlone = Failure.IsFailure && Present.Execution.Current!.Calls!.Loop.NextTimer is null;
+        if (!keepsDeadlines && loop.NextTimer is { } due && (isAlone || due <= copy.Monotonic + delay))
         {
             record.Postponed = delay;
             loop.Postpone(delay);
@@ -218,7 +287,14 @@ internal sealed class RetryBuilder(
     /// <summary>
     /// Ends the present, and carries it into the copy's state. The commit has the present's snapshot.
     /// </summary>
-    private RuntimeCommit Commit(RetryRecord record, RetryReplay replay, ProgramSnapshot state, int version)
+    /// <param name="endsEarly">Whether the copy has stopped before the end of the attempt.</param>
+    private RuntimeCommit Commit(
+        RetryRecord record,
+        RetryReplay replay,
+        ProgramSnapshot state,
+        int version,
+        bool endsEarly
+    )
     {
         var change = new VersionChange
         {
@@ -234,8 +310,15 @@ internal sealed class RetryBuilder(
         [
             .. replay.Repeated.Where(one => !replay.IsInFlight(one.Key)).Select(one => one.Value.Message),
         ];
-        Resumption.PostponeCancelledTimers(state, present);
+        if (endsEarly)
+            Resumption.PostponeCancelledTimers(state, present);
         Resumption.Combine(state, present, sent);
+        RecordedStep? blocking = replay.Repeated.Keys.FirstOrDefault(step =>
+            replay.IsInFlight(step) && state.Pending?.Cause == Causes.ToBytes(step.Request.Cause)
+        );
+        Resumption.AdoptSteps(state, present, blocking?.Request.Number ?? 0);
+        foreach ((long message, byte[]? keys) in request.RepeatedCalls)
+            Resumption.MakeAnew(state, message, keys is null ? null : KeptKey.Parser.ParseFrom(keys));
         if (Failure.Call is { } failed)
             Resumption.Reopen(state, failed, request.Now);
         foreach ((_, CallResult result) in replay.NewResults)
@@ -259,4 +342,13 @@ internal sealed class RetryBuilder(
                     Text = chunk.Text[(int)(storedEnd - chunk.Offset)..],
                 };
     }
+
+    /// <param name="Start">The program's identity at the start of the call.</param>
+    private sealed record Rehearsal(
+        ProgramRuntime Copy,
+        RetryReplay Replay,
+        RetrySummary Summary,
+        Identity Start,
+        UpgradeOutcome? Upgrade
+    );
 }

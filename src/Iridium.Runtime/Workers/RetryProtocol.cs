@@ -16,6 +16,18 @@ internal sealed record TryRetry(RecordedHistory History, OfferedVersion? Target,
     /// <summary>The latest deletion that the node knows of. The requests that the retry makes come after it.</summary>
     public long? LatestDeletion { get; init; }
 
+    /// <summary>Whether a call that still waits is wanted, and not one that has failed.</summary>
+    public bool IsWaiting { get; init; }
+
+    /// <summary>
+    /// Whether nobody has named the program. A cancelled call then stays cancelled, and a call that waits on the target
+    /// already is left alone.
+    /// </summary>
+    public bool IsOfBatch { get; init; }
+
+    /// <summary>Whether a callee that cannot be resumed may run its call again, although it is not shared.</summary>
+    public bool RepeatsStep { get; init; }
+
     /// <summary>Whether the latest failure is the latest of those that no caller has seen.</summary>
     public bool PrefersUnobserved { get; init; }
 
@@ -27,7 +39,13 @@ internal sealed record TryRetry(RecordedHistory History, OfferedVersion? Target,
 
     /// <summary>The results that the callees of failed steps have had since, by the numbers of those calls.</summary>
     public ImmutableArray<(long Message, CallResult Result)> CalleeResults { get; init; } = [];
+
+    /// <summary>The numbers of the failed steps to make anew, each with its serialized <see cref="KeptKey"/>.</summary>
+    public ImmutableArray<RepeatedCall> RepeatedCalls { get; init; } = [];
 }
+
+/// <param name="Keys">Null if they are unknown.</param>
+internal sealed record RepeatedCall(long Message, byte[]? Keys);
 
 internal enum RetryMode
 {
@@ -35,6 +53,9 @@ internal enum RetryMode
 
     /// <summary>Resumes a call of another program, which is being retried itself.</summary>
     ResumeForCaller,
+
+    /// <summary>Only finds what a call of another program has done, so that its caller can make it anew.</summary>
+    Examine,
 
     /// <summary>Only finds the failed call, so that it can be sent again.</summary>
     Again,
@@ -65,7 +86,27 @@ internal sealed record RetrySummary(string Function, string Call, string Failure
 
 /// <summary>A call to another program with which a retry continues.</summary>
 /// <param name="WasRefused">Whether it is known to have failed without reaching its callee.</param>
-internal sealed record ReopenedCall(string Program, long Message, bool WasRefused);
+/// <param name="HasEnded">Whether the caller has had a reply, and has not just stopped waiting.</param>
+/// <param name="Request">As in <see cref="KeptKey"/>.</param>
+internal sealed record ReopenedCall(
+    string Program,
+    long Message,
+    bool WasRefused,
+    bool HasEnded,
+    long Request,
+    string Text
+)
+{
+    public static ReopenedCall Of(RecordedStep step) =>
+        new(
+            step.Request.Program,
+            step.Request.Message,
+            WasRefused: step.Result is { WasRefused: true },
+            HasEnded: step.Result is not (null or { Type: "TimeoutError", Origin: "" }),
+            (long)step.Request.Hash,
+            RetryBuilder.Shorten(step.Text)
+        );
+}
 
 internal abstract record RetryVerdict
 {
@@ -99,6 +140,19 @@ internal abstract record RetryVerdict
 
     /// <summary>The call's failure has gone to another program, with which its retry must begin.</summary>
     public sealed record HasCaller(string Program, long Message) : RetryVerdict;
+
+    /// <summary>A call that its caller is retrying has failed, and its program has moved on.</summary>
+    /// <param name="Effects">What would happen a second time if it were made anew.</param>
+    /// <param name="Keys">Its host calls, as in <see cref="KeptKey"/>.</param>
+    /// <param name="Callees">Its own calls that have failed, and that may have had effects too.</param>
+    public sealed record MovedOn(
+        ImmutableArray<string> Effects,
+        ImmutableArray<(long Request, Guid Key)> Keys,
+        ImmutableArray<ReopenedCall> Callees
+    ) : RetryVerdict
+    {
+        public const int MaxKeys = 1000;
+    }
 
     /// <summary>A call that its caller is retrying has not failed.</summary>
     /// <param name="Result">Null while it is in progress.</param>

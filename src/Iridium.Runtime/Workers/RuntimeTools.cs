@@ -93,13 +93,29 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
         var trial = new UpgradeTrial(context, images.Load(request.Offer), engine, request.Now, cancellationToken);
         try
         {
-            return Run(trial, history, latest, context.Template.ProgramKind == ProgramKind.Service ? request.Calls : 0);
+            bool isService = context.Template.ProgramKind == ProgramKind.Service;
+            UpgradeTried tried = Run(trial, history, latest, isService ? request.Calls : 0);
+            return isService && trial.WaitsOnOldCode ? TryMove(request, tried, cancellationToken) : tried;
         }
         catch (OperationCanceledException)
         {
             // The node discards the outcome, and bills the fuel.
             return new UpgradeTried(trial.Fuel);
         }
+    }
+
+    private UpgradeTried TryMove(TryUpgrade request, UpgradeTried tried, CancellationToken cancellationToken)
+    {
+        var retry = new TryRetry(request.History, request.Offer, RetryMode.Resume, request.Now) { IsWaiting = true };
+        (long fuel, RetryVerdict verdict) = new HistoryRetrier(retry, images, engine, cancellationToken).Run();
+        return tried with
+        {
+            Fuel = tried.Fuel + fuel,
+            WaitsOnOldCode = true,
+            Obstacle = verdict is RetryVerdict.Rejected rejected
+                ? $"{rejected.Message}{(rejected.Difference is null ? "" : $": {rejected.Difference}")}"
+                : null,
+        };
     }
 
     private static UpgradeTried Run(UpgradeTrial trial, HistorySpans history, HistorySpans.Span latest, int calls)

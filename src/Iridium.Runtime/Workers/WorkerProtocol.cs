@@ -147,6 +147,12 @@ internal sealed record UpgradeTried(long Fuel) : WorkerResponse
     /// <summary>Null if no replay was attempted.</summary>
     public ReplayResult? Replay { get; init; }
 
+    /// <summary>Whether a call or a task of a service would go on waiting on old code.</summary>
+    public bool WaitsOnOldCode { get; init; }
+
+    /// <summary>Why a retry could not move it to the new code; null if it could.</summary>
+    public string? Obstacle { get; init; }
+
     public ImmutableArray<string> Warnings { get; init; } = [];
 }
 

@@ -4,8 +4,9 @@ using Iridium.Palladium;
 namespace Iridium.Actors.Tests.Programs;
 
 /// <summary>
-/// Generated workflows fail at each of their steps, by a bug or by an outage. They are fixed and retried, with crashes
-/// in between. No effect happens twice, and each ends like a run that never failed, unless it has compensated.
+/// Generated workflows fail at each of their steps, by a bug or by an outage, also in a callee that they share. Others
+/// wait there, or are cancelled. They are fixed and retried, with crashes in between. No effect happens twice unless
+/// the retry asks for that, and each ends like a run that never failed, unless it has compensated.
 /// </summary>
 public sealed class RetryPropertyTests
 {
@@ -13,7 +14,7 @@ public sealed class RetryPropertyTests
 
     [Trait("Category", "Long")]
     [Theory, InlineData(1), InlineData(2)]
-    public Task A_retried_workflow_ends_like_one_that_never_failed(int seed) => CheckAsync(seed, statements: 9);
+    public Task A_retried_workflow_ends_like_one_that_never_failed(int seed) => CheckAsync(seed, statements: 11);
 
     [Theory, MemberData(nameof(Seeds)), Trait("Category", "Long")]
     public Task Many_retried_workflows_end_like_ones_that_never_failed(int seed) => CheckAsync(seed, statements: 14);
@@ -27,8 +28,10 @@ public sealed class RetryPropertyTests
     {
         const string Key = "unlucky";
         var random = new Random(seed);
-        var workflow = new GeneratedWorkflow(random, statements: 9);
-        var faults = new Queue<Fault>(workflow.Faults.Where(fault => !fault.Compensates));
+        var workflow = new GeneratedWorkflow(random, statements: 11);
+        var faults = new Queue<Fault>(
+            workflow.Faults.Where(fault => fault is { Compensates: false, Stop: Stop.Fails })
+        );
         await using var shop = new RetryShop();
         shop.Configure = options =>
             options.Node.PassivateAfter = seed % 2 == 0 ? TimeSpan.FromMilliseconds(5) : TimeSpan.FromHours(1);
@@ -99,10 +102,15 @@ public sealed class RetryPropertyTests
             shop.Break($"{fault.Key}:{fault.Key}");
             calls[fault] = await PlaceAsync(shop, fault.Key);
         }
+        var later = new CallOptions { Delay = TimeSpan.FromDays(1) };
         foreach (Fault fault in workflow.Faults)
-            await TestNode.Until(OrderOf(fault.Key), order => order is { OpenFailures: 1 });
+        {
+            await UntilStoppedAsync(fault);
+            await OrderOf(fault.Key).SendAsync("approve", [], later);
+        }
+        await shop.Client.GetProgram("child", "shared").Call("release");
         await shop.CrashAsync();
-        // A crash can repeat a parallel step that was in flight, with the same key. Nothing repeats the others.
+        Dictionary<string, int> before = shop.Effects().CountBy(effect => effect).ToDictionary();
         shop.Repair();
         await DeployAsync(hasBugs: false);
 
@@ -113,7 +121,16 @@ public sealed class RetryPropertyTests
         {
             foreach (Fault fault in part)
             {
-                Exception? failure = await Record.ExceptionAsync(() => OrderOf(fault.Key).RetryAsync());
+                var options = new RetryOptions { Waiting = fault.Stop is Stop.Stuck or Stop.Held };
+                if (fault.Repeats is not null)
+                {
+                    var refused = await Assert.ThrowsAsync<RetryRejectedException>(() =>
+                        OrderOf(fault.Key).RetryAsync()
+                    );
+                    Assert.Contains(fault.Repeats, refused.Difference);
+                    options = options with { RepeatStep = true };
+                }
+                Exception? failure = await Record.ExceptionAsync(() => OrderOf(fault.Key).RetryAsync(options));
                 bool isExpected = fault.Compensates
                     ? failure is RetryRejectedException { Reason: RetryRejection.EffectAfterFailure }
                     : failure is null;
@@ -126,11 +143,24 @@ public sealed class RetryPropertyTests
 
         foreach (Fault fault in faults.Except(rejected))
         {
+            if (fault.Stop == Stop.Held)
+                await shop
+                    .Client.GetProgram(
+                        fault.IsInChild ? "child" : "order",
+                        fault.IsInChild ? $"{fault.Key}-work" : fault.Key
+                    )
+                    .Call("release");
             string result = await shop.ResultAsync<string>(calls[fault]);
-            Assert.Equal(expected, result.Replace($"{fault.Key}:", $"{Reference}:"));
+            Assert.Equal(expected.Replace("old", "new"), result.Replace($"{fault.Key}:", $"{Reference}:"));
             Assert.Equal(EffectsOf(Reference), EffectsOf(fault.Key));
-            string charge = $"{fault.Key}:charge";
-            Assert.Single(shop.Effects(), effect => effect.StartsWith(charge, StringComparison.Ordinal));
+            Assert.Single((await OrderOf(fault.Key).InspectAsync()).Timers);
+            // A crash can repeat a parallel step that was in flight, with the same key. Nothing repeats the others.
+            IEnumerable<string> repeated = shop.Effects()
+                .Where(effect => effect.StartsWith($"{fault.Key}:", StringComparison.Ordinal) && !fault.IsParallel)
+                .CountBy(effect => effect)
+                .Where(now => now.Value > before.GetValueOrDefault(now.Key, int.MaxValue))
+                .Select(now => now.Key.Split(':')[1]);
+            Assert.Equal(fault.Repeats is null ? [] : [fault.Repeats], repeated);
         }
         foreach (Fault fault in rejected)
             await Assert.ThrowsAsync<UncaughtException>(() => shop.ResultAsync<string>(calls[fault]));
@@ -138,6 +168,25 @@ public sealed class RetryPropertyTests
         Assert.Empty((await shop.Node.Cluster.VerifyStoreAsync()).Findings);
 
         IProgramHandle OrderOf(string key) => shop.Client.GetProgram("order", key);
+
+        async Task UntilStoppedAsync(Fault fault)
+        {
+            IProgramHandle order = OrderOf(fault.Key);
+            if (fault.Stop == Stop.Fails)
+            {
+                await TestNode.Until(order, failed => failed.OpenFailures == 1);
+                return;
+            }
+            await TestNode.Until(() => shop.Effects().Contains($"{fault.Key}:before {fault.Key}"));
+            IProgramHandle waiter = fault.IsInChild ? shop.Client.GetProgram("child", $"{fault.Key}-work") : order;
+            await TestNode.Until(waiter, one =>
+                one.Status == ProgramStatus.Waiting && one.Tasks is [{ Source: var line }] && line.Contains("until")
+            );
+            if (fault.Stop != Stop.Cancelled)
+                return;
+            await shop.Client.CancelAsync(calls[fault]);
+            await Assert.ThrowsAnyAsync<Exception>(() => shop.ResultAsync<string>(calls[fault]));
+        }
 
         async Task DeployAsync(bool hasBugs)
         {
@@ -148,7 +197,10 @@ public sealed class RetryPropertyTests
         // What follows a space is a time or a random number.
         string[] EffectsOf(string key) =>
             [
-                .. shop.Effects(program => program.Split('/')[1].Split('-')[0] == key)
+                .. shop.Effects()
+                    .Where(effect =>
+                        effect.StartsWith($"{key}:", StringComparison.Ordinal) && !effect.Contains(":before ")
+                    )
                     .Distinct()
                     .Select(effect => effect[key.Length..].Split(' ')[0])
                     .Order(StringComparer.Ordinal),
@@ -157,16 +209,44 @@ public sealed class RetryPropertyTests
 
     /// <summary>One way to fail. The order of that key meets the bug or the outage of that name.</summary>
     /// <param name="Compensates">Whether the workflow refunds when it fails there.</param>
-    private sealed record Fault(string Key, bool Compensates);
+    private sealed record Fault(string Key, bool Compensates)
+    {
+        public Stop Stop { get; init; }
+
+        public bool IsParallel { get; init; }
+
+        public bool IsInChild { get; init; }
+
+        /// <summary>The effect that a shared callee has had before it fails there.</summary>
+        public string? Repeats { get; init; }
+    }
+
+    private enum Stop
+    {
+        Fails,
+
+        /// <summary>It waits for ever, and the fix removes that wait.</summary>
+        Stuck,
+
+        /// <summary>The same, but it is cancelled before the retry.</summary>
+        Cancelled,
+
+        /// <summary>It waits in both versions, until it is released after its move.</summary>
+        Held,
+    }
 
     private sealed class GeneratedWorkflow
     {
-        private const int Kinds = 9;
+        private const int Kinds = 11;
 
         private const string Header = """
             import asyncio, host, time, uuid
             from iridium import HostError, call, instance, send, until
             log = []
+            is_released = False
+            def release():
+                global is_released
+                is_released = True
 
             """;
 
@@ -182,6 +262,7 @@ public sealed class RetryPropertyTests
             {
                 AddStatement(kind);
                 Line(Bug());
+                Line(Wait((Stop)random.Next(1, 4), isInChild: false));
             }
         }
 
@@ -202,7 +283,7 @@ public sealed class RetryPropertyTests
                     is_waiting = True
                     await until(lambda: is_approved)
                 {{_order}}
-                    return " ".join(log)
+                    return " ".join(log) + " {{(hasBugs ? "old" : "new")}}"
                 """,
                 hasBugs
             );
@@ -210,7 +291,12 @@ public sealed class RetryPropertyTests
         public string Child(bool hasBugs) => Fix($"{Header}def note(text): host.step(text)\n{_child}", hasBugs);
 
         private static string Fix(string source, bool hasBugs) =>
-            string.Join('\n', source.Split('\n').Where(line => hasBugs || !line.Contains("raise KeyError")));
+            string.Join(
+                '\n',
+                source
+                    .Split('\n')
+                    .Where(line => hasBugs || !(line.Contains("raise KeyError") || line.Contains("lambda: False")))
+            );
 
         private void Line(string text) => _order.Append(' ', _isInSaga ? 8 : 4).Append(text).Append('\n');
 
@@ -221,6 +307,15 @@ public sealed class RetryPropertyTests
         }
 
         private string Bug() => $"if key == '{NextFault("bug")}': raise KeyError(key)";
+
+        /// <summary>The order reports that it has got there. The fix keeps that effect.</summary>
+        private string Wait(Stop stop, bool isInChild)
+        {
+            string key = NextFault("wait");
+            Faults[^1] = Faults[^1] with { Stop = stop, IsInChild = isInChild };
+            return $"if key == '{key}': await call(host.step, f'{{key}}:before {{key}}')\n"
+                + $"    if key == '{key}': await until(lambda: {(stop == Stop.Held ? "is_released" : "False")})";
+        }
 
         private string Step() => $"f'{{key}}:{NextFault("outage")}'";
 
@@ -237,6 +332,8 @@ public sealed class RetryPropertyTests
                     break;
                 case 2:
                     Line($"log.extend(await asyncio.gather(call(host.step, {Step()}), call(host.step, {Step()})))");
+                    for (int index = name; index < Faults.Count; index++)
+                        Faults[index] = Faults[index] with { IsParallel = true };
                     break;
                 case 3:
                     Line("await asyncio.sleep(0.01)");
@@ -253,6 +350,20 @@ public sealed class RetryPropertyTests
                     _child.Append("    return ' '.join(log)\n");
                     string work = $"instance('child', key + '-work').work{name}";
                     Line(kind == 5 ? $"log.append({work}(key))" : $"log.append(await call({work}, key))");
+                    if (kind == 5)
+                        break;
+                    _child.Append($"async def hold{name}(key):\n    {Wait(Stop.Held, isInChild: true)}\n");
+                    Line($"await call(instance('child', key + '-work').hold{name}, key)");
+                    break;
+                case 9:
+                    _child.Append($"def quote{name}(key):\n    {Bug()}\n    return host.step({Step()})\n");
+                    Line($"log.append(await call(instance('child', 'shared').quote{name}, key))");
+                    break;
+                case 10:
+                    _child.Append($"async def book{name}(key):\n    await call(host.step, f'{{key}}:label{name}')\n");
+                    _child.Append($"    return await call(host.step, {Step()})\n");
+                    Faults[^1] = Faults[^1] with { Repeats = $"label{name}" };
+                    Line($"log.append(instance('child', 'shared').book{name}(key))");
                     break;
                 case 7:
                     Line("try:");

@@ -57,15 +57,10 @@ internal sealed class RetryShop : IAsyncDisposable
     }
 
     /// <summary>Returns the host calls that have succeeded, in order, with their repetitions.</summary>
-    public string[] Effects(Func<string, bool>? ofProgram = null)
+    public string[] Effects()
     {
         lock (_calls)
-            return
-            [
-                .. _calls
-                    .Where(one => !one.HasFailed && ofProgram?.Invoke(one.Program) != false)
-                    .Select(one => one.Effect),
-            ];
+            return [.. _calls.Where(one => !one.HasFailed).Select(one => one.Effect)];
     }
 
     /// <summary>Checks that each effect has had one idempotency key, and each key one effect.</summary>

@@ -440,7 +440,7 @@ public sealed class RetryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_callee_that_has_continued_or_whose_caller_has_rejects_the_retry()
+    public async Task A_callee_that_has_moved_on_after_an_effect_or_whose_caller_has_rejects_the_retry()
     {
         await _shop.StartAsync();
         await _shop.DeployAsync("parcel", Header + Parcel);
@@ -449,12 +449,133 @@ public sealed class RetryTests : IAsyncLifetime
         IProgramHandle parcel = _shop.Client.GetProgram("parcel");
 
         await parcel.Call("state");
-        Assert.Contains("'parcel' cannot be retried", (await RejectedAsync(RetryRejection.ProgramContinued)).Message);
+        await RejectedAsync(RetryRejection.StepWouldRepeat, "parcel called host.step('pack')");
         await Order.Call("state");
         var rejected = await Assert.ThrowsAsync<RetryRejectedException>(() => parcel.RetryAsync());
 
         Assert.Equal(RetryRejection.CallerContinued, rejected.Reason);
         Assert.Equal(["charge", "pack"], _shop.Effects());
+    }
+
+    [Theory]
+    [InlineData("await call(instance('parcel').post)", "def", "host.step('post')")]
+    [InlineData("instance('parcel').post()", "async def", "await call(host.step, 'post')")]
+    [InlineData("await call(instance('parcel').forward)", "def", "host.step('post')")]
+    public async Task A_call_to_a_program_that_has_moved_on_is_made_anew_with_its_keys(
+        string step,
+        string def,
+        string post
+    )
+    {
+        string parcel = $"{def} post(): return {post}\ndef forward(): return instance('parcel', 'hub').post()\n";
+        await _shop.StartAsync();
+        await _shop.DeployAsync("parcel", Header + parcel);
+        _shop.Break("post");
+        CallId call = await FailAsync($"async def place():\n    await call(host.step, 'charge')\n    return {step}\n");
+        await MoveOnAsync();
+
+        RetryResult retry = await Order.RetryAsync();
+        await TestNode.Until(Order, order => order is { Failures: 2, OpenFailures: 1 });
+        _shop.Repair();
+        // The fix moves the host call to another position.
+        await FixAsync(parcel.Replace("post(): ", "post(): time.sleep(0.001); "), "parcel");
+        await MoveOnAsync();
+        await Order.RetryAsync();
+
+        Assert.Equal((1, 0, 0), (retry.RepeatedSteps.Length, retry.RepeatedEffects.Length, retry.Callees.Length));
+        Assert.Equal("did post", await _shop.ResultAsync<string>(call));
+        Assert.Equal(["charge", "post"], _shop.Effects());
+        _shop.AssertKeysAreStable();
+
+        async Task MoveOnAsync()
+        {
+            await _shop.Client.GetProgram("parcel").Call("state");
+            await _shop.Client.GetProgram("parcel", "hub").Call("state");
+        }
+    }
+
+    [Theory]
+    [InlineData("stock['tea'][-1] += 1", "parcel changed stock")]
+    [InlineData("Count.parcels += 1", "parcel changed Count")]
+    [InlineData("await asyncio.sleep(0.001); log.append('x')", "parcel changed log: [] -> ['x']")]
+    [InlineData("send(state, after=3600)", "parcel scheduled state()")]
+    [InlineData("await call(host.step, 'pack')", "parcel called host.step('pack')")]
+    public async Task A_call_that_had_done_something_is_made_anew_only_if_asked_for(string work, string listed)
+    {
+        string parcel = $$"""
+            stock = {"tea": [0] * 1000}
+            class Count: parcels = 0
+            async def send_parcel():
+                {{work}}
+                return await call(host.step, "post")
+            """;
+        await _shop.StartAsync();
+        await _shop.DeployAsync("parcel", Header + parcel);
+        _shop.Break("post");
+        CallId call = await FailAsync(WithParcel);
+        // This retry resumes the callee, whose attempt then has two parts.
+        await Order.RetryAsync();
+        await TestNode.Until(Order, order => order is { Failures: 2, OpenFailures: 1 });
+        await _shop.Client.GetProgram("parcel").Call("state");
+        _shop.Repair();
+
+        RetryRejectedException rejected = await RejectedAsync(RetryRejection.StepWouldRepeat, listed);
+        RetryResult retry = await Order.RetryAsync(new RetryOptions { RepeatStep = true });
+
+        Assert.Contains("choose to repeat the step", rejected.Message);
+        Assert.StartsWith(listed, Assert.Single(retry.RepeatedEffects));
+        Assert.Equal("did post", await _shop.ResultAsync<string>(call));
+        Assert.Equal(["charge", "post"], _shop.Effects().Where(effect => effect != "pack"));
+        _shop.AssertKeysAreStable();
+    }
+
+    [Fact]
+    public async Task What_other_calls_did_while_the_failed_one_waited_does_not_count()
+    {
+        const string Shared = """
+            async def post(what):
+                await until(lambda: log)
+                return await call(host.step, what)
+            def open():
+                log.append("open")
+                host.step("open")
+            """;
+        await _shop.StartAsync();
+        await _shop.DeployAsync("parcel", Header + Shared);
+        IProgramHandle parcel = _shop.Client.GetProgram("parcel");
+        await parcel.Call("state");
+        _shop.Break("a");
+        _shop.Break("b");
+        CallId call = await SendAsync(
+            "async def place(): return ' '.join(await asyncio.gather(*[call(instance('parcel').post, x) for x in 'ab']))"
+        );
+        await TestNode.Until(parcel, one => one.Pending == 2);
+        await parcel.Call("open");
+        await UntilFailedAsync();
+        await TestNode.Until(Order, order => order.Tasks.IsEmpty);
+        _shop.Repair();
+
+        await Order.RetryAsync();
+
+        Assert.Equal("did a did b", await _shop.ResultAsync<string>(call));
+        Assert.Equal(["a", "b", "open"], _shop.Effects().Order());
+        _shop.AssertKeysAreStable();
+    }
+
+    [Fact]
+    public async Task Calls_that_have_not_started_do_not_prevent_a_retry_and_are_kept()
+    {
+        CallId call = await FailAsync(Charging);
+        var later = new CallOptions { Delay = TimeSpan.FromHours(1) };
+        CallId delayed = await Order.SendAsync("state", [], later);
+        await _shop.Client.CancelAsync(await Order.SendAsync("state", [], later));
+        await FixAsync(Charging);
+
+        await Order.RetryAsync();
+
+        Assert.Equal("did charge", await _shop.ResultAsync<string>(call));
+        Assert.Single((await Order.InspectAsync()).Timers);
+        Assert.True(await _shop.Client.CancelAsync(delayed));
     }
 
     [Trait("Category", "Long")]
@@ -595,7 +716,7 @@ public sealed class RetryTests : IAsyncLifetime
         Assert.Equal("placed", await Order.QueryAsync<string>("state()"));
         await Order.RetryAsync(new RetryOptions { DryRun = true });
         await Order.Call("state");
-        Assert.Contains("accepted a call of state()", (await RejectedAsync(RetryRejection.ProgramContinued)).Message);
+        Assert.Contains("run a call of state()", (await RejectedAsync(RetryRejection.ProgramContinued)).Message);
 
         RetryResult again = await Order.RetryAsync(new RetryOptions { Again = true });
 
@@ -959,7 +1080,7 @@ public sealed class RetryTests : IAsyncLifetime
         List<JobOutcome> outcomes = await _shop.Client.Jobs.ListOutcomesAsync(job.Id).ToListAsync();
         Assert.Equal(expected, preview.Trials.Select(trial => $"{trial.Program} {trial.Status}"));
         Assert.Equal(expected, outcomes.Select(outcome => $"{outcome.Program} {outcome.Status}"));
-        Assert.Contains("accepted a call", outcomes[2].Detail);
+        Assert.Contains("run a call", outcomes[2].Detail);
         Assert.Contains("still wrong", outcomes[3].Detail);
         foreach (string key in (string[])["0", "1"])
             await TestNode.Until(_shop.Client.GetProgram("order", key), _ => _shop.Effects().Contains($"ship {key}"));

@@ -49,7 +49,7 @@ public sealed class FleetCommandTests(Daemon node) : IClassFixture<Daemon>
         Assert.Contains("has succeeded", (await node.RunAsync("retry", call)).Failed());
 
         await RunAsync("call", "retry/1", "place", "3");
-        Assert.Matches("(?s)accepted a call of place.*--again", (await node.RunAsync("retry", "retry/1")).Failed());
+        Assert.Matches("(?s)run a call of place.*--again", (await node.RunAsync("retry", "retry/1")).Failed());
         Assert.Contains("--yes", (await node.RunAsync("retry", "retry/1", "--again")).Errors);
         Assert.Matches(
             "(?s)Had changed:  cents: 0 -> 3.*Sent place",
@@ -63,6 +63,19 @@ public sealed class FleetCommandTests(Daemon node) : IClassFixture<Daemon>
 
         Task PlaceFixAsync() =>
             RunAsync("deploy", node.Folder.File("retry.py", Order.Replace("if amount < 0: raise", "return amount  #")));
+    }
+
+    [Fact]
+    public async Task Waiting_calls_are_moved_one_by_one_or_all_at_once()
+    {
+        await PlaceAsync("move", 1, 2, 3);
+        string fix = Order.Replace("await asyncio.Event().wait()", "return amount");
+
+        Assert.Contains("`iridium retry move --waiting`", await RunAsync("deploy", node.Folder.File("move.py", fix)));
+        Assert.Contains("--waiting", (await node.RunAsync("retry", "move/0")).Failed());
+        Assert.Contains("leave out", (await node.RunAsync("retry", "move/0", "--waiting", "--again")).Errors);
+        Assert.Contains("Returns:      1", await RunAsync("retry", "move/0", "--waiting", "--repeat-step"));
+        Assert.Contains("Retried 2 programs", await RunAsync("retry", "move", "--waiting", "--yes"));
     }
 
     [Fact]

@@ -82,11 +82,51 @@ public sealed class DashboardAccessTests(DashboardHost host)
         string list = await client.GetStringAsync("ops/ui/programs?deployment=fragile");
 
         Assert.Equal(["try-retry", "dismiss"], Find(program, "action=\"(try-retry|dismiss|terminate|delete)\\?"));
-        Assert.Equal(["Retry", "Dismiss", "Cancel", "Resume"], Find(list, "name=\"do\" value=\"(\\w+)"));
+        Assert.Equal(["Move", "Retry", "Dismiss", "Cancel", "Resume"], Find(list, "name=\"do\" value=\"(\\w+)"));
         Assert.Contains("start-batch", await client.GetStringAsync("ops/ui/batch?do=Dismiss&deployment=fragile"));
 
         static IEnumerable<string> Find(string page, string pattern) =>
             Regex.Matches(page, pattern).Select(match => match.Groups[1].Value);
+    }
+
+    [Fact]
+    public async Task An_operator_moves_a_waiting_call_and_is_asked_before_a_step_is_repeated()
+    {
+        const string Source = """
+            import asyncio
+            from iridium import call, instance
+            tries = 0
+            def book():
+                global tries
+                tries += 1
+                return 1 / (tries - 1)
+            async def place():
+                await asyncio.Event().wait()
+                return await call(instance("stuck", "carrier").book)
+            def idle(): pass
+            """;
+        using HttpClient client = await LogInAsync("read,operate");
+        await host.Acme.DeployAsync("stuck", new ProgramSource(Source, "stuck.py"));
+        CallId call = await host.Acme.GetProgram("stuck").SendAsync("place", []);
+        string fix = Source.Replace("await asyncio.Event().wait()", "pass");
+        await host.Acme.DeployAsync("stuck", new ProgramSource(fix, "stuck.py"), new() { SkipPlan = true });
+
+        Assert.Contains("Move 1 program", await client.GetStringAsync("ops/ui/batch?do=Move&deployment=stuck"));
+        await ConfirmAsync("&move=1", "Continue on version 2");
+        await Assert.ThrowsAsync<Palladium.UncaughtException>(() => host.Acme.GetResultAsync<double>(call));
+        await host.Acme.GetProgram("stuck", "carrier").CallAsync<object>("idle", []);
+        await ConfirmAsync("", "changed tries");
+
+        Assert.Equal(1, await host.Acme.GetResultAsync<double>(call));
+
+        async Task ConfirmAsync(string query, string shown)
+        {
+            HttpResponseMessage trial = await client.PostAsync($"ops/ui/try-retry?name=stuck{query}", Form("x", ""));
+            string page = await trial.Content.ReadAsStringAsync();
+            Assert.Contains(shown, page);
+            string action = WebUtility.HtmlDecode(Regex.Match(page, "action=\"(retry[^\"]*)").Groups[1].Value);
+            (await client.PostAsync($"ops/ui/{action}", Form("x", ""))).EnsureSuccessStatusCode();
+        }
     }
 
     [Fact]

@@ -37,7 +37,7 @@ public sealed class WalkthroughTests : IAsyncLifetime
                         .Matches(step.Groups[1].Value, @"'([^']*)'|(\S+)")
                         .Select(word => word.Groups[1].Value + word.Groups[2].Value),
                 ];
-                Assert.Equal(step.Groups[2].Value.TrimEnd(), (await RunAsync(words)).TrimEnd());
+                Assert.Equal(WithoutIds(step.Groups[2].Value), WithoutIds(await RunAsync(words)));
                 commands++;
             }
         }
@@ -60,6 +60,10 @@ public sealed class WalkthroughTests : IAsyncLifetime
         await _application!.DisposeAsync();
         await _tool.DisposeAsync();
     }
+
+    /// <summary>The ids of calls and jobs differ in each run.</summary>
+    private static string WithoutIds(string output) =>
+        Regex.Replace(output.TrimEnd(), @"\bcall_[\w-]{20,}|(?<=\(job )[0-9a-f]+", "ID");
 
     private async Task<string> RunAsync(string[] words)
     {

@@ -1,0 +1,78 @@
+using Iridium.Palladium.Debugging;
+using Iridium.Palladium.Exchange;
+using Iridium.Runtime.Protocol;
+
+namespace Iridium.Runtime.Programs;
+
+/// <summary>
+/// Collects what one call has changed and requested, while a <see cref="HistoryRecording"/> replays it among others.
+/// </summary>
+/// <remarks>
+/// The variables are compared around each turn of the call and of its tasks. Comparing them at its start and its end
+/// would blame it for the calls that have run while it waited.
+/// </remarks>
+internal sealed class CallFootprint(CallKey call, RetryBudget budget)
+{
+    private readonly OrderedDictionary<string, string> _changes = [];
+
+    /// <summary>The variables at the start of the running turn; null unless that is the call's.</summary>
+    private Dictionary<string, (long Digest, string Preview)>? _before;
+
+    /// <summary>The call's number among the async calls; 0 until it is one.</summary>
+    private long _task;
+
+    public IEnumerable<string> Changes => _changes.Values;
+
+    /// <summary>The call's requests, each with its idempotency key, which is empty unless it is a host call.</summary>
+    public List<(RecordedStep Step, Guid Key)> Steps { get; } = [];
+
+    public void BeginTurn(ProgramRuntime program, CallKey of) => _before = of == call ? Read(program) : null;
+
+    public void BeginTurn(ProgramRuntime program, long task) =>
+        _before = task != 0 && task == _task ? Read(program) : null;
+
+    public void Requested(RecordedStep step, RuntimeMachine program)
+    {
+        OutsideRequest request = step.Request;
+        if (_before is null || request.IsCancellation)
+            return;
+        Guid key =
+            request.Program.Length > 0
+                ? Guid.Empty
+                : Causes.KeyOf(
+                    request.Cause,
+                    request.Operation?.Checksum ?? program.Calls!.HashHostCall(),
+                    request.Kept
+                );
+        Steps.Add((step, key));
+    }
+
+    public void EndTurn(ProgramRuntime program)
+    {
+        if (_before is null)
+            return;
+        RuntimeMachine machine = program.Execution.Current!;
+        if (machine.Step == LoopStep.Adopt)
+            _task = machine.Calls!.StepArgument;
+        Dictionary<string, (long Digest, string Preview)> after = Read(program);
+        foreach (string name in _before.Keys.Union(after.Keys))
+        {
+            (long was, string? old) = _before.GetValueOrDefault(name);
+            (long now, string? current) = after.GetValueOrDefault(name);
+            if (was != now)
+                _changes[name] =
+                    old == current ? $"changed {name}" : $"changed {name}: {old ?? "unset"} -> {current ?? "unset"}";
+        }
+        foreach (Call scheduled in program.ScheduledInTurn)
+            _changes[$"{scheduled.Function}()"] = $"scheduled {scheduled.Function}()";
+        _before = null;
+    }
+
+    private Dictionary<string, (long Digest, string Preview)> Read(ProgramRuntime program)
+    {
+        var variables = new VariableTree(program.Execution.Current!.Python.Values, depth: 0);
+        Dictionary<string, (long, string)> all = variables.FingerprintAll(out long cost);
+        budget.Spend(cost);
+        return all;
+    }
+}
