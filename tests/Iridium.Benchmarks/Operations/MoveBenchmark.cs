@@ -47,6 +47,7 @@ internal sealed class MoveBenchmark : IBenchmark
 
         long began = Stopwatch.GetTimestamp();
         client.DeployAsync("order", new ProgramSource(Order.Replace("\"old\"", "\"new\""), "order.py")).Wait();
+        double deploying = Stopwatch.GetElapsedTime(began).TotalSeconds;
         JobDescription job = client.Jobs.StartAsync(new Batch(JobAction.Retry, orders) { Waiting = true }).Result;
         job = client.Jobs.WaitAsync(job.Id).Result;
         double seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
@@ -57,6 +58,7 @@ internal sealed class MoveBenchmark : IBenchmark
             if (await client.GetResultAsync<string>(calls[key]) != "new")
                 throw new InvalidOperationException($"Order {key} has ended on its old code: {job}");
         });
+        yield return Duel.Once("deploying, with its plan", "s", () => deploying);
         yield return Duel.Once(
             $"deploying, and moving {count} waiting workflows",
             "s",
