@@ -128,7 +128,7 @@ internal sealed class CallAdmission(string name, ClientContext context)
         }
     }
 
-    /// <param name="patience">Ends only the wait for permits.</param>
+    /// <param name="patience">Ends only the waits for the store and for permits.</param>
     private async Task<NodeServices> SubmitInTurnAsync(
         PendingRequest request,
         int permits,
@@ -139,15 +139,30 @@ internal sealed class CallAdmission(string name, ClientContext context)
     {
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         // An unnamed script must not depend on the store.
-        if (request.Program.Node is null && node.Session is { Store: null, Problem: null })
-            await node.Session.RefreshAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
-        Tenant tenant = request.Program.Node is null
-            ? await node.Tenants.GetAsync(name).ConfigureAwait(false)
-            : node.Tenants[name];
+        if (request.Program.Node is null)
+        {
+            // A call that stayed here beyond its timeout would count as made after the deletions in between. It goes
+            // on with the last known limits, as in any outage.
+            try
+            {
+                await LoadTenantAsync(node).WaitAsync(patience).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException) when (patience.IsCancellationRequested)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+            }
+        }
         request.Permit = _shared.TryAcquire(permits)
             ?? await WaitForReserveAsync(backlog, permits, patience).ConfigureAwait(false);
-        Submit(request, node, tenant);
+        Submit(request, node, node.Tenants[name]);
         return node;
+    }
+
+    private async Task LoadTenantAsync(NodeServices node)
+    {
+        if (node.Session is { Store: null, Problem: null })
+            await node.Session.RefreshAsync().ConfigureAwait(false);
+        await node.Tenants.GetAsync(name).ConfigureAwait(false);
     }
 
     private void Submit(PendingRequest request, NodeServices node, Tenant tenant)
