@@ -14,7 +14,7 @@ internal sealed class InstancesBenchmark : IBenchmark
     /// <summary>
     /// Under load on two cores, .NET optimizes the hot code for this long. Both systems get the same time.
     /// </summary>
-    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(45);
 
     public string Verb => "instances";
 
