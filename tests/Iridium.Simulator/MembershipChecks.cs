@@ -61,7 +61,11 @@ internal sealed class MembershipChecks(Simulation world)
         world.Log.Write("cluster", $"removes {node}");
         // Seed nodes have a removed node rejoin at once. It gets no lease behind its broken link, and is removed again.
         bool isUnwelcome = !hadLease && !world.Settings.JoinsThroughStore && _links.Count > 0;
-        if (!AreFaultsSurvivable || node.Process.HasEnded || node.IsStopping || isUnwelcome || world.HasNodeCutOff)
+        // All other members were lost before it had a lease, and a new node has founded a cluster. Akka.Cluster lets
+        // a process join only once, so it must start again.
+        bool isStranded = !hadLease && node.Gossip.OtherMembers.All(other => other.Process.HasEnded);
+        bool isExcused = node.Process.HasEnded || node.IsStopping || isUnwelcome || isStranded;
+        if (!AreFaultsSurvivable || isExcused || world.HasNodeCutOff)
             return;
         // When the end that stayed is lost too, both return, and the link can cost another.
         Cut? link = _links.Keys.FirstOrDefault(one =>

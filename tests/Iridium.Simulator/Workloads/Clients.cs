@@ -6,11 +6,13 @@ namespace Iridium.Simulator.Workloads;
 internal sealed class Clients(Simulation world)
 {
     /// <summary>Returns a node that takes requests, as soon as there is one.</summary>
-    public async Task<SimulatedNode> PickNodeAsync()
+    /// <param name="failed">A node to avoid if there is another.</param>
+    public async Task<SimulatedNode> PickNodeAsync(SimulatedNode? failed = null)
     {
         while (!world.Nodes.Exists(node => node.TakesRequests))
             await world.DelayAsync(0.1, 1);
-        return world.Random.Pick(world.Nodes.FindAll(node => node.TakesRequests));
+        List<SimulatedNode> others = world.Nodes.FindAll(node => node.TakesRequests && node != failed);
+        return others.Count > 0 ? world.Random.Pick(others) : failed!;
     }
 
     /// <summary>Waits for an operation of a node.</summary>
@@ -46,8 +48,13 @@ internal sealed class Clients(Simulation world)
         var result = new TaskCompletionSource<T>();
         _ = world.Start($"for {what}{(program is null ? "" : $" of '{program}'")}", async () =>
         {
+            // Each attempt on a node without the store takes seconds, so bad luck alone could outlast the recovery.
+            SimulatedNode? node = null;
             while (!result.Task.IsCompleted)
-                await AttemptAsync(await PickNodeAsync());
+            {
+                node = await PickNodeAsync(failed: node);
+                await AttemptAsync(node);
+            }
         });
         return await result.Task;
 

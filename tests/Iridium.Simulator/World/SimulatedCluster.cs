@@ -28,6 +28,8 @@ internal sealed class SimulatedCluster(Simulation world, SimulatedNode self) : I
     /// <summary>Whether it has joined, and does not know that it has been downed.</summary>
     public bool IsMember => _members.ContainsKey(self) && !_downed.Contains(self);
 
+    public IEnumerable<SimulatedNode> OtherMembers => _members.Keys.Where(node => node != self);
+
     private TimeSpan Now => world.Timeline.Now;
 
     /// <summary>
