@@ -166,6 +166,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
             .ConfigureAwait(false);
         if (page.Count == 0)
             return 0;
+        DeletionLog.Hold(transaction);
         List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, page).ConfigureAwait(false);
         Deletions.Delete(transaction, programs);
         JobTable.Count(transaction, job, new JobCounts(Succeeded: programs.Count));

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
+using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Persistence.Sql;
 
 namespace Iridium.Actors.Persistence;
@@ -41,7 +42,7 @@ internal static class DeletionLog
     /// <summary>With a shorter retention, a request that has only waited for a failover could be rejected.</summary>
     public static readonly TimeSpan MinRetention = TimeSpan.FromMinutes(10);
 
-    /// <summary>The deletions in one archive. No tenant pays for their rows.</summary>
+    /// <summary>The deletions in one archive, and the rows up to which imports add them, unbilled.</summary>
     public const int MaxExported = 50_000;
 
     private const int PageSize = 1024;
@@ -94,12 +95,13 @@ internal static class DeletionLog
         );
 
     /// <summary>
-    /// Lets a transaction take numbers. Call it before locking rows: a transaction that first waits for it in
-    /// <c>Add</c> can deadlock with the deletion that it waits for, and one of them is then rolled back.
+    /// Lets a transaction take numbers. Call it before locking rows, which the deletion that it waits for may need. The
+    /// deletions of all tenants would wait behind that deadlock.
     /// </summary>
     /// <param name="isAlone">Whether it deletes a deployment or a tenant.</param>
     public static void Hold(SqlTransaction transaction, bool isAlone = false)
     {
+        transaction.MayNumberDeletions = true;
         if (isAlone)
             transaction.Lock(AdvisoryLock.Deletions);
         else
@@ -110,7 +112,7 @@ internal static class DeletionLog
     /// <param name="isReplacement">Whether they have ended, and a request needs their names.</param>
     public static void Add(SqlTransaction transaction, IEnumerable<LockedProgram> programs, bool isReplacement = false)
     {
-        Hold(transaction);
+        Invariant.Require(transaction.MayNumberDeletions, "A deletion begins with Hold, before it locks any row.");
         foreach (LockedProgram program in programs.Where(one => MayHaveRunRequests(one.Record)))
         {
             // The program of a deleted deployment was deleted with that. A new number would reject the requests that
@@ -165,15 +167,25 @@ internal static class DeletionLog
         return rest == 0 ? named : [new Deletion(WholeTenant, rest, IsReplacement: false), .. named];
     }
 
-    /// <summary>Records a deletion that an archive names.</summary>
-    public static void Import(SqlTransaction transaction, string tenant, Deletion deletion) =>
-        transaction.Add(
-            $"{Insert} VALUES ($1, $2, $3, {Imported("$4")}) {KeepLater}",
-            tenant,
-            deletion.Subject,
-            deletion.IsReplacement,
-            deletion.Number
-        );
+    /// <summary>Records an archive's deletions. Those for which the tenant has no room count for every name.</summary>
+    public static async ValueTask ImportAsync(SqlTransaction transaction, string tenant, List<Deletion> deletions)
+    {
+        const string Count = "SELECT COUNT(*) FROM (SELECT 1 FROM iridium_deletion WHERE tenant = $1 LIMIT $2) kept";
+        List<long> rows = await transaction
+            .QueryAsync(Count, row => row.Long(), tenant, MaxExported)
+            .ConfigureAwait(false);
+        foreach ((int index, Deletion deletion) in deletions.Index())
+        {
+            bool hasRoom = rows[0] + index < MaxExported;
+            transaction.Add(
+                $"{Insert} VALUES ($1, $2, $3, {Imported("$4")}) {KeepLater}",
+                tenant,
+                hasRoom ? deletion.Subject : WholeTenant,
+                hasRoom && deletion.IsReplacement,
+                deletion.Number
+            );
+        }
+    }
 
     /// <summary>
     /// Returns an expression for a number from an archive. Nodes pass it on to the requests of all tenants, so it must

@@ -87,6 +87,7 @@ internal static class Deletions
             && await database
                 .WriteAsync("delete", async transaction =>
                 {
+                    DeletionLog.Hold(transaction);
                     List<LockedProgram> locked = await CatalogTable
                         .LockAsync(transaction, holders)
                         .ConfigureAwait(false);

@@ -136,8 +136,8 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         foreach ((WatchRecord watch, bool isDue) in batch.Watches)
             WatchTable.InsertSuspended(transaction, _tenantId, watch, isDue, Id);
         // These stay if the import fails. Until they expire, they can only fail a request that is older.
-        foreach (Deletion deletion in batch.Deletions)
-            DeletionLog.Import(transaction, tenant, deletion);
+        if (batch.Deletions.Count > 0)
+            await DeletionLog.ImportAsync(transaction, tenant, batch.Deletions).ConfigureAwait(false);
         foreach ((BlobHash hash, ReadOnlyMemory<byte> data) in batch.Blobs)
             BlobTable.Put(transaction, hash, data, ImportTable.OwnerOf(tenant, Id));
         await AddUsageAsync(transaction, batch).ConfigureAwait(false);

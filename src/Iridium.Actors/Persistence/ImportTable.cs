@@ -166,7 +166,8 @@ internal static class ImportTable
     private static Task<bool> RemovePageAsync(SqlDatabase database, long id, TimeSpan silence) =>
         database.DeleteAsync(async transaction =>
         {
-            // Like a transaction of the import itself, this one locks the tenant first.
+            // The locks are in the same order as in a transaction of the import itself.
+            DeletionLog.Hold(transaction);
             transaction.Add(
                 "SELECT id FROM iridium_tenant WHERE id = (SELECT tenant FROM iridium_import WHERE id = $1) {lock}",
                 _ => true,

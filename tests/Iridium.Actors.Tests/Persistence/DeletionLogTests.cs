@@ -133,14 +133,37 @@ public sealed class DeletionLogTests : StoreTest
     [Fact]
     public async Task A_number_from_an_archive_is_never_ahead_of_the_next_deletion()
     {
-        var forged = new Deletion(DeletionLog.SubjectOf("cart"), long.MaxValue, IsReplacement: false);
-        await Store.Database.WriteAsync("import", transaction =>
-        {
-            DeletionLog.Import(transaction, Tenant, forged);
-            return ValueTask.FromResult(true);
-        });
+        await ImportAsync(new Deletion(DeletionLog.SubjectOf("cart"), long.MaxValue, IsReplacement: false));
 
         Assert.Equal(1, Database.Count($"iridium_deletion WHERE number < {TimeSpan.TicksPerDay * 100_000}"));
+    }
+
+    [Fact]
+    public async Task Archives_add_a_bounded_number_of_rows_and_the_rest_counts_for_every_name()
+    {
+        await Store.OpenAsync();
+        Database.Execute(
+            $"""
+            WITH RECURSIVE n (i) AS (SELECT 2 UNION ALL SELECT i + 1 FROM n WHERE i < {DeletionLog.MaxExported})
+            INSERT INTO iridium_deletion (tenant, subject, is_replacement, number) SELECT '{Tenant}', i, 0, 1 FROM n
+            """
+        );
+
+        await ImportAsync([
+            .. Enumerable.Range(1, 9).Select(n => new Deletion(DeletionLog.SubjectOf($"p{n}"), 100 - n, false)),
+        ]);
+
+        Assert.Equal(DeletionLog.MaxExported + 1, Database.Count("iridium_deletion"));
+        Assert.Equal((99L, 98L), (await LatestOfAsync("p1"), await LatestOfAsync("p9")));
+    }
+
+    private async Task ImportAsync(params Deletion[] deletions)
+    {
+        var batch = new ImportBatch();
+        Array.ForEach(deletions, batch.AddDeletion);
+        await using var import = new ImportSession(Store.Database, Tenant, new TenantLimits());
+        await import.BeginAsync(CancellationToken.None);
+        await import.StageAsync(batch, CancellationToken.None);
     }
 
     private async Task<long> LatestOfAsync(string name) =>

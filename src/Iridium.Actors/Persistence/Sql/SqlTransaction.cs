@@ -15,6 +15,9 @@ internal abstract class SqlTransaction
     /// <summary>A query whose result raises <see cref="SqlDatabase.LatestDeletion"/> if the write commits.</summary>
     public SqlQuery<long>? LatestDeletion { get; set; }
 
+    /// <summary>Whether it has asked for <see cref="AdvisoryLock.Deletions"/>.</summary>
+    public bool MayNumberDeletions { get; set; }
+
     /// <summary>Adds a statement that returns no rows.</summary>
     /// <param name="sql">SQL with the placeholders of <see cref="SqlDialect"/>.</param>
     public SqlStatement Add(string sql, params SqlValue[] arguments) => Submit(new SqlStatement(sql, arguments));

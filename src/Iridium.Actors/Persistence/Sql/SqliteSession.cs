@@ -85,6 +85,7 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
         finally
         {
             Subject = null;
+            MayNumberDeletions = false;
             if (raw.sqlite3_get_autocommit(_handle) == 0)
                 Add("ROLLBACK");
         }
