@@ -62,6 +62,7 @@ internal sealed class CodeModeAgent(AIAgent inner, IIridiumClient iridium, CodeM
             foreach (CodeCall call in later)
                 call.Result = "Nothing has run, because the user has stopped an earlier cell.";
             state.Offered.Clear();
+            state.Deferred.Clear();
             Save(session, state);
             Task cancellation = cells.Notebook.CancelAsync(current.Key, CancellationToken.None);
             await CellRunner.StopAsync(cancellation).ConfigureAwait(false);
@@ -183,7 +184,6 @@ internal sealed class CodeModeAgent(AIAgent inner, IIridiumClient iridium, CodeM
             yield break;
         }
 
-        bool callerMustApprove = false;
         for (int round = 0; round <= settings.MaxRounds; round++)
         {
             Task<CellResult?> running = RunCellsAsync(session, state, cells, cancellationToken);
@@ -201,8 +201,14 @@ internal sealed class CodeModeAgent(AIAgent inner, IIridiumClient iridium, CodeM
                 yield break;
             }
             // The inner agent would reject the calls of its own tools that the caller has had no chance to approve.
-            if (callerMustApprove)
+            if (state.Deferred.Count > 0)
+            {
+                List<AIContent> requests = [.. state.Deferred];
+                state.Deferred.Clear();
+                Save(session, state);
+                yield return UpdateOf(ChatRole.Assistant, requests);
                 yield break;
+            }
 
             CodeCall[] ended = [.. state.Calls];
             if (ended.Length > 0)
@@ -213,30 +219,28 @@ internal sealed class CodeModeAgent(AIAgent inner, IIridiumClient iridium, CodeM
                 ];
             string description = await cells.Notebook.DescribeAsync(cancellationToken).ConfigureAwait(false);
             AgentRunOptions withTool = WithTool(options, ResultsOf(ended, description), round == settings.MaxRounds);
-            List<CodeCall> calls = [];
+            List<ToolApprovalRequestContent> asked = [];
             await foreach (
                 AgentResponseUpdate update in RunInnerAsync(input, session, withTool, isStreaming, cancellationToken)
                     .ConfigureAwait(false)
             )
             {
-                if (update.Contents.Any(IsCodeCall))
-                {
-                    calls.AddRange(
-                        update.Contents.Where(IsCodeCall).Select(one => new CodeCall((ToolApprovalRequestContent)one))
-                    );
-                    // The inner agent still needs its own update, for its history.
-                    List<AIContent> others = [.. update.Contents.Where(content => !IsCodeCall(content))];
-                    callerMustApprove |= others.Exists(content => content is ToolApprovalRequestContent);
-                    if (others.Count > 0)
-                        yield return With(update, others);
-                    continue;
-                }
-                callerMustApprove |= update.Contents.Any(content => content is ToolApprovalRequestContent);
-                yield return update;
+                asked.AddRange(update.Contents.OfType<ToolApprovalRequestContent>());
+                // The inner agent still needs its own update, for its history.
+                List<AIContent> others = [.. update.Contents.Where(one => one is not ToolApprovalRequestContent)];
+                if (others.Count == update.Contents.Count)
+                    yield return update;
+                else if (others.Count > 0)
+                    yield return With(update, others);
             }
-            state = new CodeModeState { Notebook = state.Notebook, Calls = calls };
+            state = new CodeModeState
+            {
+                Notebook = state.Notebook,
+                Calls = [.. asked.Where(IsCodeCall).Select(request => new CodeCall(request))],
+                Deferred = [.. asked.Where(request => !IsCodeCall(request))],
+            };
             Save(session, state);
-            if (calls.Count == 0)
+            if (asked.Count == 0)
                 yield break;
         }
 

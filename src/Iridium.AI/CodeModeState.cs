@@ -22,6 +22,12 @@ internal sealed class CodeModeState
     /// </summary>
     public List<OfferedCall> Offered { get; init; } = [];
 
+    /// <summary>
+    /// The inner agent's requests for its own tools, which the caller gets once the cells have ended. The inner agent
+    /// needs all responses at once, and a workflow passes on each by itself.
+    /// </summary>
+    public List<ToolApprovalRequestContent> Deferred { get; init; } = [];
+
     /// <summary>The messages that have arrived during a wait. A model accepts them only after the results.</summary>
     public List<ChatMessage> Held { get; init; } = [];
 

@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Text.Json;
 using Iridium.Actors;
 using Microsoft.Agents.AI;
@@ -11,6 +12,8 @@ namespace Iridium.AI.Tests;
 public abstract class AgentTests(bool isStreaming) : IAsyncLifetime
 {
     private const string Refund = "refund('A-1001', 5, 'late').refund_id";
+
+    private static readonly AIFunction Weather = AIFunctionFactory.Create(() => "sunny", "weather");
 
     private readonly Shop _shop = new();
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory();
@@ -175,16 +178,17 @@ public abstract class AgentTests(bool isStreaming) : IAsyncLifetime
     [Theory, InlineData(false), InlineData(true)]
     public async Task A_reply_can_mix_code_with_the_agents_own_tools(bool ownNeedsApproval)
     {
-        AIFunction own = AIFunctionFactory.Create(() => "sunny", "weather");
         var model = new ScriptedModel([Python(Refund), new FunctionCallContent("w1", "weather")]);
         _agent = model
-            .AsAIAgent(tools: [ownNeedsApproval ? new ApprovalRequiredAIFunction(own) : own])
+            .AsAIAgent(tools: [ownNeedsApproval ? new ApprovalRequiredAIFunction(Weather) : Weather])
             .WithCodeMode(_host.Client);
         _session = await _agent.CreateSessionAsync();
-        ToolApprovalRequestContent[] requests = RequestsOf(await RunAsync("Both, please."));
-        Assert.Equal(ownNeedsApproval ? 2 : 1, requests.Length);
+        AgentResponse answer = await RunAsync("Both, please.");
 
-        AgentResponse answer = await RunAsync([.. requests.Select(request => request.CreateResponse(true))]);
+        // The response for the cell must not count as a rejection of the other call.
+        answer = await RunAsync(RequestsOf(answer)[^1].CreateResponse(true));
+        if (ownNeedsApproval)
+            answer = await RunAsync(Copy(Assert.Single(RequestsOf(answer))).CreateResponse(true));
 
         Assert.Equal(["'R-A-1001'", "sunny"], answer.Text.Split(" | ").Order(StringComparer.Ordinal));
     }
@@ -296,12 +300,31 @@ public abstract class AgentTests(bool isStreaming) : IAsyncLifetime
         Assert.Contains("CancelledError", $"{await python.InvokeAsync(new() { ["code"] = "" })}");
     }
 
-    [Theory, InlineData(1), InlineData(2)]
-    public async Task Approvals_continue_a_sequential_workflow(int refunds)
+    [Fact]
+    public async Task A_cell_that_stays_blocked_is_withdrawn_and_names_the_other()
     {
-        await StartAsync([
-            Python($"await asyncio.gather(*[refund('A-1001', n, 'late') for n in range({refunds})])\n7"),
-        ]);
+        INotebook notebook = _host.Client.Notebooks.Get("chat");
+        CellResult other = await notebook.RunAsync("import time\ntime.sleep(9999)", Impatient.NoWait);
+        AIFunction python = await Impatient.Around(_host.Client).CreateCodeFunctionAsync("chat");
+
+        object? reply = await python
+            .InvokeAsync(new() { ["code"] = "send_mail('ada', 'Hi', '')" })
+            .AsTask()
+            .WaitAsync(Shop.Patience);
+
+        Assert.Contains($"busy with the cell {other.CallId}", $"{reply}");
+        Assert.True(await _host.Client.Notebooks.CancelAsync(other.CallId));
+        Assert.Equal("2", (await notebook.RunAsync("1 + 1")).Value);
+        Assert.Empty(_shop.Effects);
+    }
+
+    [Theory, InlineData(1, false), InlineData(2, false), InlineData(1, true)]
+    public async Task Approvals_continue_a_sequential_workflow(int refunds, bool callsOwnTool)
+    {
+        AIContent cell = Python($"await asyncio.gather(*[refund('A-1001', n, 'late') for n in range({refunds})])\n7");
+        _agent = new ScriptedModel(callsOwnTool ? [cell, new FunctionCallContent("w1", "weather")] : [cell])
+            .AsAIAgent(tools: [new ApprovalRequiredAIFunction(Weather)])
+            .WithCodeMode(_host.Client);
         var reviewer = new ScriptedModel([new TextContent("reviewed")]);
         Workflow flow = AgentWorkflowBuilder.BuildSequential(_agent, reviewer.AsAIAgent(name: "reviewer"));
         List<ChatMessage> question = [new(ChatRole.User, "Refund it.")];
@@ -320,7 +343,10 @@ public abstract class AgentTests(bool isStreaming) : IAsyncLifetime
         }
 
         Assert.Equal(refunds, _shop.Effects.Count);
-        Assert.Equal("7", Assert.Single(reviewer.Requests)[^1].Text);
+        Assert.Equal(
+            callsOwnTool ? ["7", "sunny"] : ["7"],
+            Assert.Single(reviewer.Requests)[^1].Text.Split(" | ").Order(StringComparer.Ordinal)
+        );
     }
 
     private static ToolApprovalRequestContent[] RequestsOf(AgentResponse response) =>
@@ -372,6 +398,29 @@ public abstract class AgentTests(bool isStreaming) : IAsyncLifetime
             ? _agent.RunStreamingAsync(message, _session, null, stop).ToAgentResponseAsync(stop)
             : _agent.RunAsync(message, _session, null, stop);
         return run.WaitAsync(Shop.Patience, CancellationToken.None);
+    }
+
+    /// <summary>A client whose waits for cells have timed out as soon as they begin.</summary>
+    public class Impatient : DispatchProxy
+    {
+        public static readonly CellOptions NoWait = new() { Timeout = TimeSpan.Zero };
+
+        private object? _inner;
+
+        public static T Around<T>(T inner)
+        {
+            T proxy = Create<T, Impatient>();
+            (proxy as Impatient)!._inner = inner;
+            return proxy;
+        }
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
+        {
+            if (targetMethod!.Name == nameof(IIridiumNotebooks.WaitAsync))
+                args![1] = NoWait;
+            object? result = targetMethod.Invoke(_inner, args);
+            return result is IIridiumNotebooks notebooks ? Around(notebooks) : result;
+        }
     }
 
     public sealed class Whole() : AgentTests(isStreaming: false);

@@ -341,6 +341,33 @@ public sealed class NotebookTests : IAsyncLifetime
         Assert.Equal("(['own'], False)", next.Value);
     }
 
+    [Theory]
+    [InlineData("time.sleep(9999)")]
+    [InlineData("try: time.sleep(9999)\n        except: pass")]
+    [InlineData("refund('A-1001', 5, 'late').refund_id")]
+    public async Task Cancelling_a_cell_aborts_the_task_that_keeps_it_from_starting(string blocking)
+    {
+        _host = await Shop.StartAsync(iridium => iridium.AddNotebookTools(_shop.Tools(refundNeedsApproval: true)));
+        INotebook notebook = Client.Notebooks.Get("n");
+        await notebook.RunAsync(
+            $"import time\nkept = 41\nasync def poll():\n    while True:\n        {blocking}\nasyncio.create_task(poll())"
+        );
+        var noWait = new CellOptions { Timeout = TimeSpan.Zero };
+        CellResult queued = await notebook.RunAsync("send_mail('a', 'b', 'c')", noWait);
+
+        Assert.True(await Client.Notebooks.CancelAsync(queued.CallId));
+
+        var patient = new CellOptions { Timeout = TimeSpan.FromSeconds(15) };
+        Assert.Equal("(42, 0)", (await notebook.RunAsync("kept + 1, len(asyncio.all_tasks())", patient)).Value);
+        Assert.Empty(await Client.PendingCalls.ListAsync().ToListAsync());
+        Assert.Empty(_shop.Effects);
+        // The timeline replays the journal, and must reach the same abort.
+        Assert.Equal(
+            2,
+            (await Client.GetProgram(notebook.Id).OpenHistoryAsync()).GetTimeline().Count(one => one.Name == "run")
+        );
+    }
+
     [Fact]
     public async Task A_cancellation_that_overtakes_its_cell_keeps_it_from_running()
     {

@@ -395,7 +395,7 @@ internal sealed class ProgramRuntime
             Invoke invoke => _requests.OnInvoke(requester, invoke, stored, ended),
             WriteLine line => _requests.OnLine(request, line, _input, ended),
             GetResult get => _requests.OnGetResult(requester, get, stored),
-            CancelCall cancel => _requests.OnCancel(cancel, stored, _executor),
+            CancelCall cancel => Cancel(cancel, stored),
             Terminate { Graceful: { } end } when _context.Template.ProgramKind == ProgramKind.Service => new(
                 null,
                 _executor.End(end)
@@ -953,11 +953,22 @@ internal sealed class ProgramRuntime
             return new BatchReceipt(BatchVerdict.NothingToDo, "It had no call in flight.");
         foreach (CallKey call in calls)
         {
-            if (_requests.OnCancel(new CancelCall(call.ToString()), stored: null, _executor).Event is { } withdrawn)
+            if (Cancel(new CancelCall(call.ToString()), stored: null).Event is { } withdrawn)
                 Record(withdrawn);
         }
         Tick(now);
         return new BatchReceipt(BatchVerdict.Done, calls.Length == 1 ? "1 call" : $"{calls.Length} calls");
+    }
+
+    private RequestHandler.Decision Cancel(CancelCall cancel, CallResult? stored)
+    {
+        if (_executor.Service.IsBehindBlockedTask(CallKey.Parse(cancel.Key)))
+        {
+            // A replay applies a result only where the task is blocked, and so reaches the abort at the same place.
+            CompleteHostCall(HostResultData.Cancelled);
+            Record(new ProgramEvent { StepAborted = true });
+        }
+        return _requests.OnCancel(cancel, stored, _executor);
     }
 
     private void CompleteHostCall(HostResultData result) =>
@@ -1039,6 +1050,9 @@ internal sealed class ProgramRuntime
                 break;
             case { CancellationEnforced: { } deadline }:
                 _inbox.EnforceCancellation(deadline);
+                break;
+            case { StepAborted: true }:
+                _executor.Service.AbortStep();
                 break;
             case { HasOccurrenceSkipped: true }:
                 _host.TakeDue(happened.OccurrenceSkipped);

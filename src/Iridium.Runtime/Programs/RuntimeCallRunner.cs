@@ -184,6 +184,25 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
         return new Accepted();
     }
 
+    /// <summary>
+    /// Returns whether a cell is queued behind a task that blocks its notebook, as with <c>time.sleep</c>. An earlier
+    /// cell has left that task behind, so it has no call that anyone could cancel.
+    /// </summary>
+    public bool IsBehindBlockedTask(CallKey cell) =>
+        _enforcesCancellation
+        && _host.Pending is not null
+        && _current().Step != LoopStep.None
+        && _inbox.Queued.Any(call => call.Key == cell);
+
+    /// <summary>Aborts the running step of the event loop, with all tasks.</summary>
+    public void AbortStep()
+    {
+        RuntimeMachine current = _current();
+        CallResult aborted = TryFinish(current, fuelLeft: 0, isCancelled: true)!;
+        _host.Confirm();
+        Finish(current, aborted);
+    }
+
     /// <summary>Returns the fuel after which the running call or step is aborted.</summary>
     public long FuelLeft(RuntimeMachine current) =>
         DeadlineOfRunningCall(current) is { } deadline
@@ -202,7 +221,7 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
                 or LoopRequest.Wait { Timeout: not { Ticks: 0 } };
         bool hasBeenCancelled =
             DeadlineOfRunningCall(current) is not null && !_inbox.IsCancellationRequested(_inbox.First);
-        return continues && hasBeenCancelled ? TryFinish(current, fuelLeft: 0) : null;
+        return continues && hasBeenCancelled ? TryFinish(current, fuelLeft: 0, isCancelled: true) : null;
     }
 
     public bool TakeSnapshotRequest()
@@ -286,11 +305,11 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
 
     /// <summary>Checks the running top-level code, call or step after a slice or a reply.</summary>
     /// <returns>Its result; null if it is still running.</returns>
-    public CallResult? TryFinish(RuntimeMachine current) => TryFinish(current, FuelLeft(current));
+    public CallResult? TryFinish(RuntimeMachine current) =>
+        TryFinish(current, FuelLeft(current), isCancelled: DeadlineOfRunningCall(current) is not null);
 
-    private CallResult? TryFinish(RuntimeMachine current, long fuelLeft)
+    private CallResult? TryFinish(RuntimeMachine current, long fuelLeft, bool isCancelled)
     {
-        bool isCancelled = DeadlineOfRunningCall(current) is not null;
         switch (_driver.Continue(fuelLeft, current.Function is null, out PythonException? failure))
         {
             case TurnState.ReturnedCoroutine:
