@@ -41,6 +41,9 @@ internal sealed class MembershipChecks(Simulation world)
 
     public void NoteBrokenLink(Cut link) => _links.Add(link, null);
 
+    /// <summary>The others have seen its port open since the last rule, so each of them can accuse it again.</summary>
+    public void NoteFirewall(SimulatedNode node) => _revocations.RemoveAll(earlier => earlier.Node == node);
+
     /// <param name="ended">Completes when the fault ends.</param>
     public void NoteFault(Fault kind, Task ended)
     {

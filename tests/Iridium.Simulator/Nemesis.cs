@@ -163,6 +163,8 @@ internal sealed class Nemesis(Simulation world)
     private void SetFirewall(SimulatedNode node, bool isOn)
     {
         node.RefusesNewConnections = isOn;
+        if (isOn)
+            world.Membership.NoteFirewall(node);
         if (isOn && Random.Chance(0.5))
             node.Gossip.Disconnect();
     }
