@@ -311,9 +311,13 @@ public sealed class ChaosStories : NodeStories
             if (stop.IsCancellationRequested && passed % relays == 0)
                 return passed;
             string relay = $"relay{passed % relays}";
-            await Observer.Type($"!send {relay} line {passed}");
-            // The line can wait behind deploys, which is not the relay's delay.
-            await Observer.Says($"^>>> !send {relay} line {passed}$");
+            string command = $"!send {relay} line {passed}";
+            await Observer.Type(command);
+            // The shell runs one command at a time, and each has its own bound. On a busy machine, the four deploys
+            // ahead of a line can take more than a minute together.
+            string? running = null;
+            while (running != command)
+                running = (await Observer.Says("^>>> (.*)$")).Groups[1].Value;
             try
             {
                 await Observer.Says($@"^{relay} \| {passed / relays + 1} line {passed}$");
