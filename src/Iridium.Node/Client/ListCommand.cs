@@ -21,7 +21,7 @@ internal sealed class ListCommand
 
     private readonly Argument<string?> _deployment = new("deployment")
     {
-        Description = "Only the instances of this deployment",
+        Description = "Only the instances of this deployment, and the programs that they have started",
         Arity = ArgumentArity.ZeroOrOne,
     };
 

@@ -246,6 +246,14 @@ internal sealed class FailedAttempt
 
     private bool IsCause(RecordedStep step) =>
         step.Result is { IsCancelled: false } result
-            ? step.IsError && Mentions(result.Type, result.Message)
+            ? step.IsError && (Mentions(result.Type, result.Message) || ContinuesIn(result))
             : Mentions("TimeoutError", "");
+
+    /// <summary>
+    /// Returns whether the failure's traceback continues in the callee that has raised an exception. Its class does not
+    /// identify it, because a caller that lacks the class gets a base class instead.
+    /// </summary>
+    private bool ContinuesIn(HostResult raised) =>
+        Failure.Result.Traceback.Contains($"raised in the program '{raised.Origin}':", StringComparison.Ordinal)
+        && Failure.Result.Traceback.Contains(raised.Message.Split('\n')[0], StringComparison.Ordinal);
 }

@@ -648,11 +648,13 @@ internal sealed class HostCallBroker(
     private static bool IsRefusal(FailureKind kind) =>
         kind is FailureKind.NotFound or FailureKind.Rejected or FailureKind.Quota or FailureKind.Suspended;
 
-    private static string WithoutClass(Failed raised) =>
-        raised.Message.StartsWith($"{raised.Type}: ", StringComparison.Ordinal)
-            ? raised.Message[(raised.Type.Length + 2)..]
-        : raised.Message == raised.Type ? ""
-        : raised.Message;
+    private static string WithoutClass(Failed raised)
+    {
+        // A class that a program defines is qualified by its module.
+        string[] parts = raised.Message.Split(": ", 2);
+        bool isClass = parts[0] == raised.Type || parts[0].EndsWith($".{raised.Type}", StringComparison.Ordinal);
+        return isClass ? parts.ElementAtOrDefault(1) ?? "" : raised.Message;
+    }
 
     private static HostResultData NotCallable(string function) =>
         HostResultData.Error(

@@ -461,13 +461,23 @@ public sealed class RetryTests : IAsyncLifetime
     [InlineData("await call(instance('parcel').post)", "def", "host.step('post')")]
     [InlineData("instance('parcel').post()", "async def", "await call(host.step, 'post')")]
     [InlineData("await call(instance('parcel').forward)", "def", "host.step('post')")]
+    [InlineData("await call(instance('parcel').post)", "def", "with_own_class()")]
+    [InlineData("instance('parcel').forward()", "def", "with_own_class()")]
     public async Task A_call_to_a_program_that_has_moved_on_is_made_anew_with_its_keys(
         string step,
         string def,
         string post
     )
     {
-        string parcel = $"{def} post(): return {post}\ndef forward(): return instance('parcel', 'hub').post()\n";
+        string parcel = $"""
+            {def} post(): return {post}
+            def forward(): return instance('parcel', 'hub').post()
+            class CarrierDown(Exception): pass
+            def with_own_class():
+                try: return host.step('post')
+                except Exception: raise CarrierDown('try later') from None
+
+            """;
         await _shop.StartAsync();
         await _shop.DeployAsync("parcel", Header + parcel);
         _shop.Break("post");
