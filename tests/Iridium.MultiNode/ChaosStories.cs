@@ -191,6 +191,9 @@ public sealed class ChaosStories : NodeStories
             await _cluster.Form();
             File("kv.pyi", "def add(key, number=None): ...\ndef get(key, default=None): ...\n");
             await StartServices("account", Account, Accounts);
+            // A node's first call of a deployment over HTTP reads its signatures, and gets 503 during an outage.
+            for (int account = 0; account < Accounts; account++)
+                await _cluster.Call($"account{account}", "upgrades");
             await story();
         }
         finally
