@@ -69,7 +69,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
             if (result is null || options.DryRun)
                 return result;
             // Taking the row would interrupt a parallel step, which would then be called a second time.
-            bool interrupts = plan.Changes.Exists(change => change.InterruptsHostCall);
+            bool interrupts = await InterruptsHostCallAsync(plan).ConfigureAwait(false);
             if (interrupts && node.Clock.Now < patience)
                 await Task.Delay(HostCallWait, node.Environment.Time, cancellationToken).ConfigureAwait(false);
             else if (interrupts && options is { Waiting: true, RepeatStep: false })
@@ -414,7 +414,19 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
                 Rejection = isHeld ? program.State.Rejection : null,
             },
         };
-        return new Change(program, commit, prepared.Summary, prepared.IsCallingHost && program.State.Owner is not null);
+        return new Change(program, commit, prepared.Summary, prepared.IsCallingHost);
+    }
+
+    /// <remarks>No event records that an approved function has started, so only its approval shows that.</remarks>
+    private async Task<bool> InterruptsHostCallAsync(Plan plan)
+    {
+        foreach (Change change in plan.Changes.Where(one => one.Before.State.Owner is not null))
+        {
+            long instance = change.Before.Instance;
+            if (change.IsCallingHost || await store.PendingCalls.HasApprovedCallAsync(instance).ConfigureAwait(false))
+                return true;
+        }
+        return false;
     }
 
     /// <returns>False if a program has changed since it was examined.</returns>
@@ -471,12 +483,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
 
     private sealed record Trial(ProgramRecord Program, TryRetry Request, RetryVerdict Verdict);
 
-    private sealed record Change(
-        ProgramRecord Before,
-        ProgramCommit Commit,
-        RetrySummary Summary,
-        bool InterruptsHostCall
-    );
+    private sealed record Change(ProgramRecord Before, ProgramCommit Commit, RetrySummary Summary, bool IsCallingHost);
 
     /// <summary>The commits of one retry, and what it has examined.</summary>
     /// <param name="Key">The idempotency key, which each of its programs records.</param>

@@ -29,6 +29,9 @@ internal sealed class HostCallRunner(
     /// <summary>About what a call in flight takes apart from its arguments.</summary>
     private const int CallBytes = 1000;
 
+    /// <summary>What an empty string takes in an array.</summary>
+    private const int StringBytes = 32;
+
     private readonly Dictionary<long, int> _callBytes = [];
     private readonly CancellationTokenSource _stopped = new();
     private readonly Dictionary<long, PendingRequest> _messages = [];
@@ -116,7 +119,7 @@ internal sealed class HostCallRunner(
         };
         if (_messages.ContainsKey(send.Number))
             throw new InvalidOperationException("Its worker sends a message twice.");
-        Hold(CallBytes + invoke.Arguments.Length);
+        Hold(SizeOf(invoke));
         var request = new PendingRequest(new ProgramId(Id.Tenant, send.Program), invoke)
         {
             Owner = this,
@@ -189,7 +192,7 @@ internal sealed class HostCallRunner(
         if (!_messages.Remove(completed.Number, out PendingRequest? request))
             _denied.Remove(completed.Number, out request);
         if (request?.Body is Invoke sent)
-            Hold(-CallBytes - sent.Arguments.Length);
+            Hold(-SizeOf(sent));
         if (
             request?.Body is not Invoke { Mode: CallMode.OneWay, Cancels: 0 } send
             || completed.Response is not Failed { Kind: not FailureKind.Ended } failure
@@ -240,6 +243,13 @@ internal sealed class HostCallRunner(
         if (!fits && bytes > 0)
             throw new InvalidOperationException("Its tenant's calls in flight hold too much memory (MaxMemoryBytes).");
     }
+
+    /// <summary>A worker chooses the size of each of these parts.</summary>
+    private static long SizeOf(Invoke call) =>
+        CallBytes
+        + call.Arguments.Length
+        + (call.KeptKeys?.Length ?? 0)
+        + (call.Chain?.Sum(name => StringBytes + sizeof(char) * (long)name.Length) ?? 0);
 
     private static int SizeOf(StepEffect.CallHost call) =>
         CallBytes

@@ -133,6 +133,25 @@ internal sealed class PendingCallTable(SqlDatabase database)
             instance
         );
 
+    /// <summary>Returns whether a program has an approved call that has neither ended nor a callback.</summary>
+    public async Task<bool> HasApprovedCallAsync(long instance)
+    {
+        IReadOnlyList<bool> calls = await database
+            .QueryAsync(
+                $"""
+                SELECT 1 FROM iridium_pending a WHERE a.instance = $1 AND a.is_settled = 0
+                    AND a.kind = {(int)PendingCallKind.Approval} AND a.status = {(int)PendingCallStatus.Completed}
+                    AND NOT EXISTS (SELECT 1 FROM iridium_pending c
+                        WHERE c.instance = $1 AND c.number = a.number AND c.kind = {(int)PendingCallKind.Callback})
+                LIMIT 1
+                """,
+                _ => true,
+                instance
+            )
+            .ConfigureAwait(false);
+        return calls.Count > 0;
+    }
+
     /// <summary>Adds a pending call unless its row exists.</summary>
     /// <returns>The row, which may have been decided already.</returns>
     /// <exception cref="QuotaExceededException">The tenant would store more than it may.</exception>

@@ -103,8 +103,8 @@ internal sealed class ProgramLoop
         return found;
     }
 
-    /// <summary>Returns the names of the coroutines of those tasks.</summary>
-    public HashSet<string> ListFunctions() => [.. ListCoroutines().Keys.Select(coroutine => coroutine.Body.Code.Name)];
+    /// <summary>Returns the name of the coroutine of each of those tasks.</summary>
+    public string[] ListFunctions() => [.. ListCoroutines().Keys.Select(coroutine => coroutine.Body.Code.Name)];
 
     /// <summary>Sets the loop's clock back, so that all its timers are due this many microseconds later.</summary>
     public void Postpone(long microseconds)

@@ -15,21 +15,26 @@ internal sealed class CallFootprint(CallKey call, RetryBudget budget)
 {
     private readonly OrderedDictionary<string, string> _changes = [];
 
+    /// <summary>For each coroutine, how many tasks the call's turns have started and not finished.</summary>
+    private readonly Dictionary<string, int> _tasks = [];
+
     /// <summary>The variables at the start of the running turn; null unless that is the call's.</summary>
     private Dictionary<string, (long Digest, string Preview)>? _before;
+    private string[] _tasksBefore = [];
 
     /// <summary>The call's number among the async calls; 0 until it is one.</summary>
     private long _task;
 
-    public IEnumerable<string> Changes => _changes.Values;
+    /// <summary>A task that outlives the call has its effects later, so the task itself counts as a change.</summary>
+    public IEnumerable<string> Changes =>
+        _changes.Values.Concat(_tasks.Where(one => one.Value > 0).Select(one => $"started the task {one.Key}()"));
 
     /// <summary>The call's requests, each with its idempotency key, which is empty unless it is a host call.</summary>
     public List<(RecordedStep Step, Guid Key)> Steps { get; } = [];
 
-    public void BeginTurn(ProgramRuntime program, CallKey of) => _before = of == call ? Read(program) : null;
+    public void BeginTurn(ProgramRuntime program, CallKey of) => BeginTurn(program, isOwn: of == call);
 
-    public void BeginTurn(ProgramRuntime program, long task) =>
-        _before = task != 0 && task == _task ? Read(program) : null;
+    public void BeginTurn(ProgramRuntime program, long task) => BeginTurn(program, isOwn: task != 0 && task == _task);
 
     public void Requested(RecordedStep step, RuntimeMachine program)
     {
@@ -65,7 +70,24 @@ internal sealed class CallFootprint(CallKey call, RetryBudget budget)
         }
         foreach (Call scheduled in program.ScheduledInTurn)
             _changes[$"{scheduled.Function}()"] = $"scheduled {scheduled.Function}()";
+        foreach (string name in ListTasks(program))
+            _tasks[name] = _tasks.GetValueOrDefault(name) + 1;
+        foreach (string name in _tasksBefore)
+            _tasks[name] = _tasks.GetValueOrDefault(name) - 1;
         _before = null;
+    }
+
+    private void BeginTurn(ProgramRuntime program, bool isOwn)
+    {
+        _before = isOwn ? Read(program) : null;
+        _tasksBefore = isOwn ? ListTasks(program) : [];
+    }
+
+    private string[] ListTasks(ProgramRuntime program)
+    {
+        ProgramLoop loop = program.Execution.Current!.Calls!.Loop;
+        budget.Spend(loop.TaskCount);
+        return loop.ListFunctions();
     }
 
     private Dictionary<string, (long Digest, string Preview)> Read(ProgramRuntime program)

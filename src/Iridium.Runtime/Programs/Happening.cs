@@ -79,6 +79,12 @@ internal sealed class RecordedStep(OutsideRequest request, string text)
     /// <summary>Whether the program continued only after its result. That is optional for a message.</summary>
     public bool IsAwaited { get; set; } = !request.IsMessage;
 
+    /// <summary>Whether the program has stopped waiting for it, or has cancelled it.</summary>
+    public bool IsGivenUp { get; set; }
+
+    /// <summary>Whether it has taken effect, and the program has waited for that.</summary>
+    public bool HasCompleted => Result is { IsCancelled: false } && !IsError && !HadNoEffect && !IsGivenUp;
+
     /// <summary>The call whose code has made it; null for a background task.</summary>
     public Call? Owner { get; init; }
 

@@ -121,6 +121,7 @@ internal sealed class HistoryRecording : IRequestTracker
             return;
         bool wasInFlight = _byNumber.Remove(step.Request.Number) && step.Result is null;
         step.Request = request;
+        step.IsGivenUp = request.Operation is { Cancellation: not 0 };
         _byNumber[request.Number] = step;
         if (!isKnown || wasInFlight)
             return;
@@ -145,12 +146,14 @@ internal sealed class HistoryRecording : IRequestTracker
             Items.Add(new Happening.Woke());
     }
 
+    public void GaveUp(long number) => _byNumber.GetValueOrDefault(number)?.IsGivenUp = true;
+
     public void LoopTimerFired() => Items.Add(new Happening.TimerFired());
 
     public void CallStarted(Call call)
     {
         HashSet<string> tasks = Present.Execution.Current!.Calls!.Loop is { TaskCount: > 0 } loop
-            ? loop.ListFunctions()
+            ? [.. loop.ListFunctions()]
             : NoTasks;
         _budget.Spend(Present.Execution.Current.Calls.Loop.TaskCount);
         Items.Add(new Happening.Started(call, _segment, _started, tasks) { Version = Present.Version });
@@ -305,6 +308,8 @@ internal sealed class HistoryRecording : IRequestTracker
             if (_byCause.TryGetValue(Causes.FromBytes(result.Cause), out RecordedStep? step))
                 Answer(step, result);
         }
+        foreach (EndedCall ended in retry.Ended)
+            Items.Add(new Happening.Ended(ended.Call, ended.Call.Function, ended.Result, Present.Steps));
         Items.Add(new Happening.Postponed(retry.Postponed));
         bool isKept = retry.LaterOutput >= 0 && retry.LaterOutput <= _output.Length;
         _output.Length = isKept ? _output.Length - (int)retry.LaterOutput : 0;

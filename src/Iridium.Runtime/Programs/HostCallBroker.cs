@@ -388,6 +388,8 @@ internal sealed class HostCallBroker(
             gate.Emit(new ProgramEffect.CancelHostCall(result.Number));
         // The callee may not have accepted a call that timed out, so it is kept until it has, as a send would be.
         bool hasTimedOut = result is { Type: "TimeoutError", Value.IsEmpty: true };
+        if (hasTimedOut)
+            log.Tracker?.GaveUp(result.Number);
         if (
             hasTimedOut
             && Pending is { Message: not 0, IsCancelling: false }

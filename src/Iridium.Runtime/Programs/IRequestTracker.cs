@@ -23,6 +23,9 @@ internal interface IRequestTracker : IRuntimeObserver
     /// <summary>The program makes a request, or had it in flight when it was restored.</summary>
     void Requested(OutsideRequest request);
 
+    /// <summary>The program stops waiting for the host call of this number, or cancels it.</summary>
+    void GaveUp(long number) { }
+
     /// <summary>A timer of the event loop is about to fire.</summary>
     void LoopTimerFired() { }
 

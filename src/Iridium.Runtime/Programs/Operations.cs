@@ -303,6 +303,7 @@ internal sealed class Operations
     /// <returns>The message to emit; null if the call has ended, or the previous message is still on its way.</returns>
     public ScheduledCall? Cancel(long number)
     {
+        _log.Tracker?.GaveUp(number);
         if (Find(number) is not { Message: > 0 } call || _schedule.IsUndelivered(call.Cancellation))
             return null;
         ScheduledCall message = _schedule.PostCancellation(call.Program, call.Function, call.Message);
@@ -337,6 +338,7 @@ internal sealed class Operations
     /// <param name="undoneTo">The latest host call that an undo of the running step would keep.</param>
     public void Abandon(long number, long undoneTo)
     {
+        _log.Tracker?.GaveUp(number);
         HostResult? result = RemoveResult(number);
         _log.Observer?.HostCallCompleted(result ?? HostResult.Of(number, 0, HostResultData.Cancelled, 0, _log.Clock));
         if (number <= undoneTo)

@@ -111,14 +111,18 @@ internal static class Resumption
     {
         long number = ++state.Messages;
         if (state.Loop?.Operations.FirstOrDefault(one => one.Message == message) is { } awaited)
-            (awaited.Message, awaited.Kept) = (number, KeptFor(awaited.Cause) ?? awaited.Kept);
+            (awaited.Message, awaited.Kept) = (number, KeptFor(awaited.Cause, awaited.Kept));
         else if (state.Pending is { } blocking && blocking.Message == message)
-            (blocking.Message, blocking.Kept) = (number, KeptFor(blocking.Cause) ?? blocking.Kept);
+            (blocking.Message, blocking.Kept) = (number, KeptFor(blocking.Cause, blocking.Kept));
 
-        KeptKey? KeptFor(ByteString cause) =>
-            keys is null
-                ? null
-                : new KeptKey(keys) { Key = Causes.ToBytes(Causes.OfRepetition(Causes.FromBytes(cause), number)) };
+        KeptKey? KeptFor(ByteString cause, KeptKey? earlier)
+        {
+            if (keys is null)
+                return earlier;
+            Inherit(keys, earlier);
+            keys.Key = Causes.ToBytes(Causes.OfRepetition(Causes.FromBytes(cause), number));
+            return keys;
+        }
     }
 
     /// <summary>Forgets the failure of a call, and makes sure that a repeated request is recognized.</summary>
@@ -135,5 +139,26 @@ internal static class Resumption
         sender.Acknowledged = Math.Min(sender.Acknowledged, call.Number);
         sender.At = now.ToUnixTimeMilliseconds();
         Restoration.Replace(sender.Results, sender.Results.Where(result => result.Number != call.Number));
+    }
+
+    /// <summary>
+    /// Adds the keys of the requests that the latest attempt has not got to, because it failed early or was withdrawn.
+    /// An attempt before it may have made them.
+    /// </summary>
+    private static void Inherit(KeptKey keys, KeptKey? earlier)
+    {
+        List<KeptKey> unmatched = [.. keys.Steps];
+        foreach (KeptKey step in earlier?.Steps ?? [])
+        {
+            if (unmatched.Find(one => one.Request == step.Request) is { } same)
+            {
+                unmatched.Remove(same);
+                Inherit(same, step);
+            }
+            else
+            {
+                keys.Steps.Add(step);
+            }
+        }
     }
 }

@@ -24,6 +24,7 @@ internal sealed class RetryReplay : IRequestTracker
     private readonly Dictionary<object, Queue<RecordedStep>> _candidates = [];
     private readonly Dictionary<Guid, RecordedStep> _earlier = [];
     private readonly Dictionary<RecordedStep, OutsideRequest> _repeated = [];
+    private readonly Dictionary<long, RecordedStep> _byNumber = [];
     private readonly HashSet<RecordedStep> _answered = [];
     private readonly Queue<RecordedStep> _ready = [];
 
@@ -155,7 +156,7 @@ internal sealed class RetryReplay : IRequestTracker
         RanUntil = _copy.Monotonic;
         if (!request.IsMessage && _earlier.Remove(request.Cause, out RecordedStep? earlier))
         {
-            _repeated[earlier] = request;
+            Match(earlier, request);
             return;
         }
         if (_candidates.GetValueOrDefault(request.Content) is not { Count: > 0 } same)
@@ -167,9 +168,26 @@ internal sealed class RetryReplay : IRequestTracker
         }
         RecordedStep step = same.Dequeue();
         _owedSteps.Remove(step);
-        _repeated[step] = TakeOverIdentity(request, step);
+        Match(step, TakeOverIdentity(request, step));
         if (!step.IsAwaited || _answered.Contains(step))
             _ready.Enqueue(step);
+    }
+
+    /// <summary>
+    /// A new timeout can expire before a recorded result arrives. The code would then take a charge that has been made
+    /// for one that has failed, and make it again.
+    /// </summary>
+    public void GaveUp(long number)
+    {
+        if (_byNumber.GetValueOrDefault(number) is not { HasCompleted: true } step)
+            return;
+        _refusal ??= new RetryRefusal(
+            RetryRejection.EffectNotRepeated,
+            "the new code gives up on a step that has completed, as after a shorter timeout",
+            step.Text
+        );
+        // A copy that stopped at an earlier point would give up on it in the real program.
+        Departure = null;
     }
 
     public void CallFinished(Call? call, CallResult result)
@@ -201,6 +219,12 @@ internal sealed class RetryReplay : IRequestTracker
     private static CallKey KeyOf(Call call) => CallKey.Of(call.Sender, call.Number, idempotencyKey: null);
 
     private bool IsFailed(RecordedStep step) => _attempt.FailedSteps.Contains(step);
+
+    private void Match(RecordedStep step, OutsideRequest request)
+    {
+        _repeated[step] = request;
+        _byNumber[request.Number] = step;
+    }
 
     private OutsideRequest TakeOverIdentity(OutsideRequest request, RecordedStep step)
     {

@@ -224,7 +224,7 @@ internal sealed class HistoryRetrier(
             return FailedAttempt.Find(recording.Items, Happening.Ended.NotYet(call, call.Function));
         if (request.Call is not null)
             throw new RetryRefusal(RetryRejection.NoFailure, "the call has not started yet");
-        HashSet<string> tasks = present.Execution.Current!.Calls!.Loop.ListFunctions();
+        HashSet<string> tasks = [.. present.Execution.Current!.Calls!.Loop.ListFunctions()];
         return tasks.Count == 0
             ? throw new RetryRefusal(RetryRejection.NoFailure, "none of its calls is waiting")
             : tasks
@@ -241,10 +241,12 @@ internal sealed class HistoryRetrier(
             var key = CallKey.Parse(text);
             return outcomes.LastOrDefault(ended => ended.Call is { Sender: not 0 } call && call.Key == key);
         }
+        // An open failure can be older than this recording, and a call that someone has cancelled must not stand in.
+        bool mayBeCancelled = !request.IsOfBatch && !request.PrefersUnobserved;
         Happening.Ended[] failures =
         [
             .. outcomes.Where(ended =>
-                ended.IsFailure || (ended is { IsCancelled: true, Call: not null } && !request.IsOfBatch)
+                ended.IsFailure || (ended is { IsCancelled: true, Call: not null } && mayBeCancelled)
             ),
         ];
         return failures.LastOrDefault(ended =>

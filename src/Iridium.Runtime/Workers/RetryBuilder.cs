@@ -259,6 +259,14 @@ internal sealed class RetryBuilder(
         };
         foreach (RecordedStep step in attempt.Steps.Where(step => !replay.Repeated.ContainsKey(step)))
             record.Dropped.Add(Causes.ToBytes(step.Request.Cause));
+        foreach ((Call call, CallResult result) in replay.NewResults)
+            record.Ended.Add(
+                new EndedCall
+                {
+                    Call = new Call(call) { Arguments = ByteString.Empty },
+                    Result = result,
+                }
+            );
         foreach ((long message, CallResult result) in request.CalleeResults)
         {
             if (replay.Repeated.Keys.FirstOrDefault(one => one.Request.Message == message) is not { } step)

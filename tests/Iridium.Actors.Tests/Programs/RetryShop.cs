@@ -97,12 +97,7 @@ internal sealed class RetryShop : IAsyncDisposable
         functions.Add("other", (HostCallContext context, IdempotencyKey key, string what) =>
             Perform(context, key, what)
         );
-        functions.Add("slow", async (HostCallContext context, IdempotencyKey key, string what) =>
-        {
-            string receipt = Perform(context, key, what);
-            await Slow.Task;
-            return receipt;
-        });
+        functions.Add("slow", PerformSlowlyAsync);
         functions.Add(
             "once",
             async (HostCallContext context, IdempotencyKey key, string what) =>
@@ -141,6 +136,14 @@ internal sealed class RetryShop : IAsyncDisposable
             (HostCallContext context, IdempotencyKey key, string what) => Perform(context, key, what),
             new HostFunctionOptions { RequiresApproval = true }
         );
+        functions.Add("slow_approved", PerformSlowlyAsync, new HostFunctionOptions { RequiresApproval = true });
+    }
+
+    private async Task<string> PerformSlowlyAsync(HostCallContext context, IdempotencyKey key, string what)
+    {
+        string receipt = Perform(context, key, what);
+        await Slow.Task;
+        return receipt;
     }
 
     private string Perform(HostCallContext context, IdempotencyKey key, string effect)

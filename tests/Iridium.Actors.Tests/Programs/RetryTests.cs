@@ -504,17 +504,74 @@ public sealed class RetryTests : IAsyncLifetime
         }
     }
 
+    [Fact]
+    public async Task An_attempt_that_fails_early_passes_on_the_keys_of_the_calls_that_it_has_not_made()
+    {
+        const string Source = """
+            def post(): return host.step("post")
+            def send_parcel():
+                raise KeyError("label")  # bug
+                return instance("parcel", "hub").post()
+            """;
+        IProgramHandle parcel = await StartParcelAsync(Source);
+        _shop.Break("post");
+        CallId call = await FailAsync(WithParcel);
+        await _shop.DeployAsync("parcel", Header + Source);
+        await _shop.Client.GetProgram("parcel", "hub").Call("state");
+        await TestNode.Until(parcel, one => one.Version == 2);
+        await parcel.Call("state");
+        await Order.RetryAsync();
+        await TestNode.Until(Order, order => order is { Failures: 2, OpenFailures: 1 });
+        await FixAsync(Source, "parcel");
+        await TestNode.Until(parcel, one => one.Version == 3);
+        await parcel.Call("state");
+        _shop.Repair();
+
+        await Order.RetryAsync();
+
+        Assert.Equal("did post", await _shop.ResultAsync<string>(call));
+        _shop.AssertKeysAreStable();
+    }
+
+    [Fact]
+    public async Task A_call_to_a_deleted_callee_is_made_anew_only_if_asked_for()
+    {
+        IProgramHandle parcel = await StartParcelAsync("def send_parcel(): return host.step('post')");
+        IProgramHandle other = _shop.Client.GetProgram("parcel", "other");
+        await other.Call("state");
+        _shop.Break("post");
+        CallId call = await SendAsync(
+            "async def place():\n    await until(lambda: log)\n    return await call(instance('parcel').send_parcel)\n"
+                + "def go(): log.append('go')"
+        );
+        // The attempt then has a reading of the clock with an earlier deletion than that of its callee.
+        await other.DeleteAsync();
+        await Order.Call("go");
+        await UntilFailedAsync();
+        await parcel.DeleteAsync();
+        _shop.Repair();
+
+        await RejectedAsync(RetryRejection.HistoryGone);
+        await Order.RetryAsync(new RetryOptions { RepeatStep = true });
+
+        Assert.Equal("did post", await _shop.ResultAsync<string>(call));
+    }
+
     [Theory]
     [InlineData("stock['tea'][-1] += 1", "parcel changed stock")]
     [InlineData("Count.parcels += 1", "parcel changed Count")]
     [InlineData("await asyncio.sleep(0.001); log.append('x')", "parcel changed log: [] -> ['x']")]
     [InlineData("send(state, after=3600)", "parcel scheduled state()")]
+    [InlineData("asyncio.create_task(remind())", "parcel started the task remind()")]
     [InlineData("await call(host.step, 'pack')", "parcel called host.step('pack')")]
     public async Task A_call_that_had_done_something_is_made_anew_only_if_asked_for(string work, string listed)
     {
         string parcel = $$"""
             stock = {"tea": [0] * 1000}
             class Count: parcels = 0
+            async def remind():
+                await asyncio.sleep(3600)
+                host.step("remind")
             async def send_parcel():
                 {{work}}
                 return await call(host.step, "post")
@@ -1127,6 +1184,13 @@ public sealed class RetryTests : IAsyncLifetime
             await TestNode.Until(order, failed => failed.OpenFailures == 1);
         }
         return _shop.Client;
+    }
+
+    private async Task<IProgramHandle> StartParcelAsync(string source)
+    {
+        await _shop.StartAsync();
+        await FixAsync(source, "parcel");
+        return _shop.Client.GetProgram("parcel");
     }
 
     private async Task<CallId> FailAsync(string source)

@@ -201,18 +201,30 @@ public sealed class RetryWaitingTests : IAsyncLifetime
     }
 
     [Trait("Category", "Long")]
-    [Fact]
-    public async Task A_move_waits_for_a_host_function_and_interrupts_it_only_if_asked_to()
+    [Theory]
+    [InlineData("slow")]
+    [InlineData("slow_approved")]
+    public async Task A_move_waits_for_a_host_function_and_interrupts_it_only_if_asked_to(string function)
     {
-        const string Source = "async def place(): return 'old ' + await call(host.slow, 'ship')";
+        string source = $"async def place(): return 'old ' + await call(host.{function}, 'ship')";
         _shop.Configure = options => options.Limits.CallTimeout = TimeSpan.FromSeconds(3);
-        await DeployAsync(Source);
+        await DeployAsync(source);
         CallId call = await Order.SendAsync("place", []);
+        if (function == "slow_approved")
+        {
+            // An upgrade would write a snapshot, which shows that the function runs. The journal does not.
+            await UntilWaitingAsync();
+            await FixAsync(source);
+            await TestNode.Until(Order, order => order.Version == 2);
+            PendingCall approval = await _shop.Client.PendingCalls.ListAsync().SingleAsync();
+            await _shop.Client.PendingCalls.CompleteAsync(approval.Id);
+        }
         await TestNode.Until(() => _shop.Effects().Length == 1);
-        await FixAsync(Source);
+        await FixAsync(source);
 
         var rejected = await Assert.ThrowsAsync<RetryRejectedException>(() => Order.RetryAsync(Move));
-        Assert.Equal((RetryRejection.StepWouldRepeat, "host.slow('ship')"), (rejected.Reason, rejected.Difference));
+        Assert.Equal(RetryRejection.StepWouldRepeat, rejected.Reason);
+        Assert.Equal($"host.{function}('ship')", rejected.Difference);
         Assert.Single(_shop.Effects());
         await Order.RetryAsync(Move with { RepeatStep = true });
         _shop.Slow.SetResult();
@@ -240,6 +252,73 @@ public sealed class RetryWaitingTests : IAsyncLifetime
         Assert.Contains("Deploy a version", rejected.Message);
         Assert.Equal("old first go", await _shop.ResultAsync<string>(call));
         Assert.Equal(["charge"], _shop.Effects());
+    }
+
+    [Theory]
+    [InlineData("host.slow", "pass")]
+    [InlineData("instance('child').work", "asyncio.create_task(call(host.other, 'new'))")]
+    public async Task A_new_timeout_cannot_give_up_on_a_step_that_has_completed(string step, string added)
+    {
+        string source = $"""
+            async def place():
+                ...
+                try: await asyncio.wait_for(call({step}, "charge"), 3600)
+                except TimeoutError: await call({step}, "charge")
+                await until(lambda: log)
+            """;
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        _shop.Time = time;
+        await DeployAsync("def work(what): return host.slow(what)", "child");
+        await DeployAsync(source);
+        await Order.SendAsync("place", []);
+        await TestNode.Until(() => _shop.Effects().Length == 1);
+        time.Advance(TimeSpan.FromSeconds(2));
+        _shop.Slow.SetResult();
+        await TestNode.Until(Order, order => order.Tasks is [{ Source: "await until(lambda: log)" }]);
+        await DeployAsync(source.Replace("3600", "1").Replace("...", added));
+
+        var rejected = await Assert.ThrowsAsync<RetryRejectedException>(() => Order.RetryAsync(Move));
+
+        Assert.Contains("gives up on a step that has completed", rejected.Message);
+        Assert.EndsWith("('charge')", rejected.Difference);
+    }
+
+    [Theory]
+    [InlineData("False")]
+    [InlineData("'other'")]
+    public async Task A_reply_that_one_move_has_given_is_not_taken_back_by_the_next(string third)
+    {
+        const string Source = $"{Waiting}\nasync def peek():\n    await until(lambda: READY)\n    return READY";
+        await PlaceAsync(Source.Replace("READY", "False"));
+        CallId peek = await Order.SendAsync("peek", []);
+        await Order.Call("note", "first");
+        await DeployAsync(Source.Replace("READY", "'seen'"));
+        await Order.RetryAsync(Move);
+        Assert.Equal("seen", await _shop.ResultAsync<string>(peek));
+        await Order.RetryAsync(Move);
+        await DeployAsync(Source.Replace("READY", third));
+
+        var rejected = await Assert.ThrowsAsync<RetryRejectedException>(() => Order.RetryAsync(Move));
+
+        Assert.Contains("peek() has already replied", rejected.Message);
+    }
+
+    [Fact]
+    public async Task A_cancelled_call_is_not_resumed_in_place_of_an_open_failure()
+    {
+        const string Source = $"{Waiting}\ndef fail(): raise KeyError('old')";
+        await DeployAsync(Source);
+        await Order.SendAsync("fail", []);
+        await TestNode.Until(Order, order => order.OpenFailures == 1);
+        await FixAsync(Source);
+        await TestNode.Until(Order, order => order.Version == 2);
+        CallId call = await Order.SendAsync("place", []);
+        await TestNode.Until(Order, order => order.Tasks is [{ Source: "await until(lambda: \"go\" in log)" }]);
+        await CancelAsync(call);
+
+        var rejected = await Assert.ThrowsAsync<RetryRejectedException>(() => Order.RetryAsync());
+
+        Assert.Equal(RetryRejection.ProgramContinued, rejected.Reason);
     }
 
     [Fact]

@@ -213,13 +213,20 @@ public sealed class SharedResourceTests
         Assert.InRange(entries, 1, 999);
     }
 
-    [Fact]
-    public async Task A_worker_cannot_make_the_node_hold_more_messages_than_its_tenant_has_memory_for()
+    [Theory]
+    [InlineData("arguments")]
+    [InlineData("keys")]
+    [InlineData("chain")]
+    public async Task A_worker_cannot_make_the_node_hold_more_messages_than_its_tenant_has_memory_for(string large)
     {
         await using TestNode node = await WorkerNode.StartAsync();
         IProgramHandle counter = await node.DeployIsolatedAsync("counter", Sources.Counter);
         await node.Tenants.SetLimitsAsync(WorkerNode.Tenant, Small);
-        var invoke = new Invoke("add", new byte[Megabyte], CallMode.OneWay);
+        var invoke = new Invoke("add", new byte[large == "arguments" ? Megabyte : 0], CallMode.OneWay)
+        {
+            KeptKeys = large == "keys" ? new byte[Megabyte] : null,
+            Chain = large == "chain" ? [new string('a', (int)Megabyte / 2)] : null,
+        };
         StepEffect[] flood = [.. Enumerable.Range(1, 80).Select(number => new StepEffect.Send(number, "a", invoke, 0))];
         int answers = 0;
         node.Tamper(
