@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Iridium.Actors.Diagnostics;
 
 namespace Iridium.Actors.Node;
@@ -26,6 +27,10 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
     private readonly Account _node = new() { Limit = budgetBytes };
     private readonly HashSet<Reservation> _admitted = [];
     private readonly List<Reservation> _waiting = [];
+
+    /// <summary>The images with which a program has been admitted since they were read from the store.</summary>
+    private readonly ConditionalWeakTable<Blob, object?> _admittedImages = [];
+
     private long _smallBytes;
     private int _inMemoryPrograms;
 
@@ -138,11 +143,21 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         // A tenant's share of the places is its share of the memory, and at least a quarter.
         || tenant.InMemoryPrograms >= maxPrograms * Math.Max(0.25, (double)tenant.Limit / budgetBytes);
 
-    /// <summary>Returns whether a program of a tenant waits for admission, and holds an image meanwhile.</summary>
+    /// <summary>Returns whether a program of a tenant waits with an image that has not had its turn yet.</summary>
+    /// <remarks>
+    /// If every image counted, programs that take turns would keep that of their callee from being read. They would
+    /// then wait for that callee, and take turns, for ever.
+    /// </remarks>
     public bool HasWaitingImage(Account tenant)
     {
         lock (_lock)
-            return _waiting.Exists(one => one.Tenant == tenant && one is { Wanted: > 0, ImageBytes: > 0 });
+        {
+            return _waiting.Exists(one =>
+                one.Tenant == tenant
+                && one is { Wanted: > 0, ImageBytes: > 0 }
+                && one.Images.Any(image => !_admittedImages.TryGetValue(image, out _))
+            );
+        }
     }
 
     /// <summary>Records the images that a program holds, before its admission or after it.</summary>
@@ -329,6 +344,8 @@ internal sealed class MemoryBudget(long budgetBytes, int maxPrograms, Func<long>
         reservation.IsExtraCallee = reservation.IsCallee && _admitted.Count >= maxPrograms;
         reservation.Tenant.ExtraCallees += reservation.IsExtraCallee ? 1 : 0;
         _admitted.Add(reservation);
+        foreach (Blob image in reservation.Images)
+            _admittedImages.TryAdd(image, null);
         reservation.Tenant.Programs++;
         if (!reservation.IsCopy)
         {

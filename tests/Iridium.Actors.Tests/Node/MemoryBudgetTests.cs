@@ -212,6 +212,24 @@ public sealed class MemoryBudgetTests
         Assert.False(_budget.HasWaitingImage(_tenant));
     }
 
+    [Fact]
+    public void An_image_that_has_had_its_turn_does_not_keep_others_from_being_read()
+    {
+        Blob[] image = [new("image", new byte[1000])];
+        _tenant.Limit = Megabyte;
+        var first = new Program(_tenant, isDurable: true);
+        _budget.Hold(first.Reservation, image);
+        Assert.True(_budget.TryAdmit(first.Reservation, BaseBytes));
+        _budget.Release(first.Reservation);
+        Start(2 * Megabyte, Activity.Pinned);
+        var next = new Program(_tenant, isDurable: true);
+        _budget.Hold(next.Reservation, image);
+
+        Assert.False(_budget.TryAdmit(next.Reservation, BaseBytes));
+
+        Assert.False(_budget.HasWaitingImage(_tenant));
+    }
+
     private Program Admit(long bytes, Account tenant, bool isDurable)
     {
         var program = new Program(tenant, isDurable);
