@@ -8,7 +8,8 @@ internal readonly record struct NameLookup(ProgramRecord? Program, NameDeletions
 
 /// <summary>
 /// Looks up the names of programs that are about to be activated. Lookups that arrive while every lane is busy share
-/// the next transaction, which costs several times as much as one of them (benchmark `instances`). It is thread-safe.
+/// the next transaction, so that a burst of creations does not cost one each (benchmark `instances`). It is
+/// thread-safe.
 /// </summary>
 /// <remarks>A lookup never joins a transaction that has begun, so it sees every commit that preceded it.</remarks>
 internal sealed class NameLookups(SqlDatabase database)

@@ -17,7 +17,7 @@ namespace Iridium.Actors.Persistence;
 internal sealed record Revisions(long Latest, long Since, ImmutableDictionary<string, long> Changes)
 {
     /// <summary>
-    /// Several seconds of changes at the highest rate of deploys, while a lease is renewed each second.
+    /// Bounds the log. A node that misses more changes than this between two renewals reads all its tenants again.
     /// </summary>
     public const int MaxLogged = 1000;
 
