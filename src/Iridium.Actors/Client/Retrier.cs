@@ -390,6 +390,15 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
             Origin = Activation.OriginOf(template, template.Hash, program.Origin.CreatedAt),
         };
         bool isHeld = template.Version < program.State.HeldVersion;
+        CatalogState state = ActivationFailure.Interrupted(program.State, now);
+        // An activation would only write this, and then take the memory of a program that has work.
+        if (prepared.Resting is { } resting && resting.Labels == state.Labels && state.Crashes is null)
+            state = state with
+            {
+                Tasks = resting.Tasks.IsEmpty ? null : resting.Tasks,
+                WaitsAt = resting.WaitsAt,
+                WakeAt = resting.WakeAt,
+            };
         ProgramCommit commit = CatalogRow.CommitOf(
             next,
             CommitKind.Activate,
@@ -405,7 +414,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
             WakesCallers = true,
             ReopenedCall = prepared.Summary.Call.Length > 0 ? prepared.Summary.Call : null,
             ClosesFailure = prepared.Summary.IsUnobserved,
-            State = ActivationFailure.Interrupted(program.State, now) with
+            State = state with
             {
                 Status = StoredStatus.Passivated,
                 Owner = null,
@@ -440,7 +449,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
             return false;
         await Task.WhenAll(plan.Changes.Select(change => ReleaseAsync(change.Before))).ConfigureAwait(false);
         // The scheduler does this too, if this node fails first.
-        foreach (Change change in plan.Changes)
+        foreach (Change change in plan.Changes.Where(one => one.Commit.State!.WakeAt <= node.Clock.Now))
             await node.Outbox.WakeAsync(change.Before.Id).ConfigureAwait(false);
         return true;
     }

@@ -67,6 +67,7 @@ internal static class RetryRules
             RetryVerdict.MovedOn { Callees: var calls } when !calls.All(call => AreShort([call.Text])) => TooLong,
             RetryVerdict.MovedOn moved when !AreShort(moved.Effects) => TooLong,
             RetryVerdict.Prepared prepared => Check(prepared.Summary)
+                ?? StepCheck.Check(prepared.Resting)
                 ?? new StepCheck(isDurable: true, stored.LastSequence, stored.OutputEnd, fuel: 0).Check(
                     prepared.Commit
                 ),

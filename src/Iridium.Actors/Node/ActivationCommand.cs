@@ -12,7 +12,8 @@ internal abstract record ActivationCommand
     public sealed record Drop : ActivationCommand;
 
     /// <summary>The requests that follow this message wait until the program has tried the version.</summary>
-    public sealed record Offer(OfferedVersion Version) : ActivationCommand;
+    /// <param name="IsEager">Whether an idle program tries it at once, and not only when it next has work.</param>
+    public sealed record Offer(OfferedVersion Version, bool IsEager) : ActivationCommand;
 
     /// <summary>The program's memory or limits may have changed.</summary>
     public sealed record Continue : ActivationCommand;

@@ -1123,7 +1123,9 @@ internal sealed class ActivationMachine
 
     private bool MayLeave()
     {
-        if (!IsNamed || HasWork || _program is not { IsLive: true } program)
+        // A commit holds back the calls before it, and passivation would drop them. If every commit took longer than
+        // a program may stay idle, no activation would ever make its call.
+        if (!IsNamed || HasWork || IsCommitting || _program is not { IsLive: true } program)
             return false;
         // The scheduler would activate a program again at once for a timer that is nearly due.
         bool isTimerNear = program.NextWakeUp <= _host.Now + 2 * SchedulerMachine.ReadAhead;

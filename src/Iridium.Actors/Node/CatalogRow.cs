@@ -97,6 +97,7 @@ internal sealed class CatalogRow(
             CallWatches = taken.CallWatches,
             SettledAt = now,
             WaitingSince = taken.WaitingSince,
+            FailedSince = taken.FailedSince,
             Results = taken.Results.Count == 0 ? [] : ResultsOf(taken, options.ResultRetention),
         };
 

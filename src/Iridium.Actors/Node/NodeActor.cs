@@ -261,7 +261,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
     private void OfferUpgrades(ActiveProgram[] programs, Request? announcement, IActorRef? sender) =>
         _parts
             .Reconciler.OfferUpgradesAsync(programs, static (program, offer) =>
-                ((IActorRef)program.Address).Tell(new ActivationCommand.Offer(offer), ActorRefs.NoSender)
+                ((IActorRef)program.Address).Tell(offer, ActorRefs.NoSender)
             )
             .PipeTo(Self, sender, outcome => new Offered(outcome, announcement));
 

@@ -127,6 +127,9 @@ internal sealed class ProgramPlacer(
         ProgramId id = request.Program;
         if (request.Creation is not { } creation)
             return Fail(FailureKind.NotFound, $"There is no program '{id}'.");
+        // Even without a deployment, because a caller takes NotFound as proof that its call has not run.
+        if (CheckDeletions(request, deletions) is { } outdated)
+            return outdated;
         string? hash = creation.Template
             ?? (await catalog.FindRolloutAsync(id.Tenant, id.Deployment).ConfigureAwait(false))?.For(id).Template.Hex;
         if (hash is null)
@@ -139,8 +142,6 @@ internal sealed class ProgramPlacer(
         Template template = await catalog.GetTemplateAsync(tenant.Name, hash).ConfigureAwait(false);
         if (template.ProgramKind == ProgramKind.Script && id.Key.Length > 0)
             return Fail(FailureKind.NotFound, $"There is no program '{id}'.");
-        if (CheckDeletions(request, deletions) is { } outdated)
-            return outdated;
         Rollout? rollout = await FindRolloutAsync(tenant, template).ConfigureAwait(false);
         if (rollout is { Latest.IsSuspended: true })
             return Suspended($"the deployment '{template.Deployment}'", $"--deployment {template.Deployment}");

@@ -91,6 +91,14 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
         return areResultsValid ? null : "a result has an invalid key or time";
     }
 
+    public static string? Check(RestingProgram? resting) =>
+        resting is null ? null : Check(resting.WaitsAt) ?? Check(new StepNotice.TasksChanged(resting.Tasks));
+
+    private static string? Check(SourceLocation? waitsAt) =>
+        waitsAt is { Line: < 0 } or { File.Length: > SourceLocation.MaxFileLength }
+            ? "it waits at an impossible line"
+            : null;
+
     private static bool IsText(string name)
     {
         try
@@ -193,8 +201,8 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
             && state.Fuel - _fuel <= MaxIncrease;
         if (!areCountsPossible || state.Detail?.Length > MaxText)
             return "it reports impossible counts";
-        if (state.WaitsAt is { Line: < 0 } or { File.Length: > SourceLocation.MaxFileLength })
-            return "it waits at an impossible line";
+        if (Check(state.WaitsAt) is { } impossible)
+            return impossible;
         if (state.Labels != _labels && ProgramLabels.Parse(state.Labels) is null)
             return "it has invalid labels";
         _labels = state.Labels;

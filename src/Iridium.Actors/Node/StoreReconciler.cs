@@ -22,6 +22,12 @@ internal sealed class StoreReconciler(
 
     private const int MaxWaking = 256;
 
+    /// <summary>
+    /// How many idle programs a deploy upgrades at once. The others upgrade when they next have work, as passivated
+    /// ones do. Otherwise 10,000 upgrades would keep the tenant's calls waiting for a minute (benchmark <c>move</c>).
+    /// </summary>
+    private const int MaxEagerUpgrades = 256;
+
     /// <summary>Reads a tenant's settings and deployments again.</summary>
     public Task ReloadAsync(string tenant)
     {
@@ -43,10 +49,11 @@ internal sealed class StoreReconciler(
     /// </returns>
     public async Task<IResponse> OfferUpgradesAsync(
         ActiveProgram[] programs,
-        Action<ActiveProgram, OfferedVersion> offer
+        Action<ActiveProgram, ActivationCommand.Offer> offer
     )
     {
         catalog.InvalidateDeployments();
+        int offers = 0;
         try
         {
             foreach (var deployment in ByDeployment(programs).Where(group => group.Key.Name.Length > 0))
@@ -54,7 +61,7 @@ internal sealed class StoreReconciler(
                 (string tenant, string name) = deployment.Key;
                 // One read fills the cache for all.
                 if (await catalog.FindRolloutAsync(tenant, name).ConfigureAwait(false) is not null)
-                    await Parallel.ForEachAsync(deployment, (program, _) => OfferAsync(program)).ConfigureAwait(false);
+                    await OfferInTurnAsync(tenants[tenant], deployment).ConfigureAwait(false);
             }
             return new Done();
         }
@@ -68,14 +75,34 @@ internal sealed class StoreReconciler(
             return new Failed(FailureKind.Faulted, damage.Message);
         }
 
+        // An announcement is repeated while it has no reply. Its copies wait here, and then find nothing left to do.
+        async Task OfferInTurnAsync(Tenant tenant, IEnumerable<ActiveProgram> instances)
+        {
+            await tenant.OfferTurn.WaitAsync().ConfigureAwait(false);
+            try
+            {
+                await Parallel.ForEachAsync(instances, (program, _) => OfferAsync(program)).ConfigureAwait(false);
+            }
+            finally
+            {
+                tenant.OfferTurn.Release();
+            }
+        }
+
         async ValueTask OfferAsync(ActiveProgram program)
         {
-            Template current = program.Activation.Template;
+            Activation activation = program.Activation;
+            Template current = activation.Template;
+            // A rejected offer is renewed, because the watches and the host functions that it names may have changed.
+            int offered = activation.Published.Rejection is null ? activation.Upgrade?.Version ?? 0 : 0;
             OfferedVersion? next = await upgrades
-                .FindAsync(program.Id, current.Deployment, current.Version)
+                .FindAsync(program.Id, current.Deployment, Math.Max(current.Version, offered))
                 .ConfigureAwait(false);
             if (next is not null)
-                offer(program, next);
+                offer(
+                    program,
+                    new ActivationCommand.Offer(next, Interlocked.Increment(ref offers) <= MaxEagerUpgrades)
+                );
         }
     }
 

@@ -112,6 +112,9 @@ internal sealed class Tenant
     /// <summary>The compiles, trials and restores that it may have in its worker for tools at once.</summary>
     public SemaphoreSlim ToolRequests { get; } = new(2);
 
+    /// <summary>Is held while its active programs are offered a version.</summary>
+    public SemaphoreSlim OfferTurn { get; } = new(1);
+
     /// <summary>Held while one of its images is read from the store, because an image can be very large.</summary>
     public SemaphoreSlim ImageRead { get; } = new(1);
 

@@ -158,7 +158,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
             // What its node wants of it.
             case ActivationCommand.Offer offer:
                 _activation.Offer(offer.Version);
-                OnContinue();
+                if (offer.IsEager)
+                    OnContinue();
                 break;
             case ActivationCommand.Continue:
                 OnContinue();

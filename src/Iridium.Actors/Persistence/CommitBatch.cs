@@ -162,21 +162,18 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
 
     private async ValueTask WriteRestAsync(List<PendingCommit> accepted)
     {
-        List<(PendingCommit Commit, SqlQuery<HistoryBounds> Bounds, SqlQuery<HistoryBounds>? Waiting)> snapshots = [];
+        List<Action> prunings = [];
         foreach (PendingCommit commit in accepted)
         {
             transaction.Subject = commit.Alone;
             WriteData(commit);
             if (commit.Snapshot is { } snapshot)
-                snapshots.Add((commit, WriteSnapshot(commit, snapshot), FindWaitingHistory(commit)));
+                prunings.Add(WriteSnapshot(commit, snapshot));
         }
-        if (snapshots.Count > 0)
+        if (prunings.Count > 0)
             await transaction.FlushAsync().ConfigureAwait(false);
-        foreach ((PendingCommit commit, SqlQuery<HistoryBounds> bounds, SqlQuery<HistoryBounds>? waiting) in snapshots)
-        {
-            transaction.Subject = commit.Alone;
-            HistoryRetention.Prune(transaction, commit.Instance, bounds.Rows, waiting?.Rows.SingleOrDefault());
-        }
+        foreach (Action prune in prunings)
+            prune();
         foreach (PendingCommit[] commits in ByTenant(accepted.Where(commit => commit.ChangesTenant)))
             WriteCatalog(commits);
     }
@@ -213,19 +210,35 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             WatchTable.Put(transaction, WatchRecord.OfCall(commit.Program.Id, watch), watch.IsDue);
     }
 
-    private SqlQuery<HistoryBounds> WriteSnapshot(PendingCommit commit, PackedEntry snapshot)
+    /// <returns>Pins and prunes the history, once the transaction has been flushed.</returns>
+    private Action WriteSnapshot(PendingCommit commit, PackedEntry snapshot)
     {
-        HistoryTables.PutSnapshot(transaction, commit.Instance, snapshot);
-        if (commit.Commit.PinsHistory)
-            HistoryRetention.Pin(transaction, commit.Instance, snapshot.SequenceNr, options.MaxPinnedHistoryBytes);
+        long instance = commit.Instance;
+        long maxPinned = options.MaxPinnedHistoryBytes;
+        HistoryTables.PutSnapshot(transaction, instance, snapshot);
         DateTimeOffset cutoff = HistoryRetention.Cutoff(snapshot.Timestamp, options.HistoryRetention);
-        return HistoryRetention.FindBounds(transaction, commit.Instance, options.MaxHistoryBytes, cutoff);
-    }
+        SqlQuery<HistoryBounds> bounds = HistoryRetention.FindBounds(
+            transaction,
+            instance,
+            options.MaxHistoryBytes,
+            cutoff
+        );
+        SqlQuery<HistoryBounds>? waiting = FindSince(commit.Commit.WaitingSince);
+        SqlQuery<HistoryBounds>? failed = FindSince(commit.Commit.FailedSince);
+        return () =>
+        {
+            transaction.Subject = commit.Alone;
+            if (commit.Commit.PinsHistory || failed is not null)
+            {
+                long after = failed?.Rows[0].WholeStart ?? bounds.Rows[0].Previous;
+                HistoryRetention.Pin(transaction, instance, after, snapshot.SequenceNr, maxPinned, cutoff);
+            }
+            HistoryRetention.Prune(transaction, instance, bounds.Rows, waiting?.Rows[0]);
+        };
 
-    private SqlQuery<HistoryBounds>? FindWaitingHistory(PendingCommit commit) =>
-        commit.Commit.WaitingSince is { } since
-            ? HistoryRetention.FindBounds(transaction, commit.Instance, options.MaxPinnedHistoryBytes, since)
-            : null;
+        SqlQuery<HistoryBounds>? FindSince(DateTimeOffset? start) =>
+            start is { } since ? HistoryRetention.FindBounds(transaction, instance, maxPinned, since) : null;
+    }
 
     /// <summary>Writes the usage and the catalog rows of one tenant's commits.</summary>
     private void WriteCatalog(PendingCommit[] commits)

@@ -73,6 +73,12 @@ internal sealed class DeletionJobs(SqlDatabase database)
     /// <returns>The number of programs that it deleted.</returns>
     public async Task<int> StepAsync(JobRecord job, int maxPrograms, DateTimeOffset now)
     {
+        // Those who wait for the programs must not wait for the job, which has a rate and can take hours.
+        if (
+            job.Description is { Action: JobAction.DeleteDeployment, Succeeded: 0 }
+            && await WatchTable.MakeDueForDeletionAsync(database, job).ConfigureAwait(false)
+        )
+            return 0;
         int deleted = await database
             .DeleteAsync(transaction => DeleteProgramsAsync(transaction, job, maxPrograms))
             .ConfigureAwait(false);

@@ -9,9 +9,19 @@ namespace Iridium.Actors.Persistence;
 /// <param name="BySize">The earliest from which the history fits the size limit; null if none does.</param>
 /// <param name="ByAge">The latest that is older than the age limit.</param>
 /// <param name="NextAt">The time of the earliest that is within the age limit, unless that is the latest.</param>
-internal sealed record HistoryBounds(long Previous, long? BySize, long ByAge, DateTimeOffset? NextAt)
+/// <param name="Cutoff">The age limit.</param>
+internal sealed record HistoryBounds(
+    long Previous,
+    long? BySize,
+    long ByAge,
+    DateTimeOffset? NextAt,
+    DateTimeOffset Cutoff
+)
 {
     public long Start => Math.Min(Previous, Math.Max(BySize ?? Previous, ByAge));
+
+    /// <summary>The start of all history since the cutoff; null if that exceeds the size limit.</summary>
+    public long? WholeStart => BySize <= ByAge ? ByAge : null;
 }
 
 /// <summary>
@@ -19,27 +29,36 @@ internal sealed record HistoryBounds(long Previous, long? BySize, long ByAge, Da
 /// </summary>
 internal static class HistoryRetention
 {
+    /// <summary>The pins of the instance $1 that have not passed the age limit $3.</summary>
+    private const string Pins =
+        "FROM iridium_snapshot pin WHERE pin.instance = $1 AND pin.written_at >= $3 AND pin.pinned_after IS NOT NULL";
+
     public static DateTimeOffset Cutoff(DateTimeOffset now, TimeSpan retention) =>
         now - DateTimeOffset.MinValue > retention ? now.ToUniversalTime() - retention : DateTimeOffset.MinValue;
 
     /// <summary>
-    /// Exempts the history between a snapshot and the one before it from the size limit, unless too much is pinned
-    /// already.
+    /// Keeps the history up to a new snapshot until that passes the age limit, unless too much is pinned already.
     /// </summary>
+    /// <param name="after">The snapshot at which the pinned history begins.</param>
     /// <remarks>Earlier pins win, because the first of a series of failures is the one that shows its cause.</remarks>
-    public static void Pin(SqlTransaction transaction, long instance, long snapshot, long maxBytes) =>
+    public static void Pin(
+        SqlTransaction transaction,
+        long instance,
+        long after,
+        long snapshot,
+        long maxBytes,
+        DateTimeOffset cutoff
+    ) =>
         transaction.Add(
-            """
-            UPDATE iridium_snapshot SET pinned_after = COALESCE((SELECT MAX(s.sequence) FROM iridium_snapshot s
-                WHERE s.instance = $1 AND s.sequence < $2), 0)
-            WHERE instance = $1 AND sequence = $2 AND $3 > (
-                SELECT COALESCE(SUM(pin.bytes_before + length(pin.data) - COALESCE(s.bytes_before, 0)), 0)
-                    FROM iridium_snapshot pin
-                LEFT JOIN iridium_snapshot s ON s.instance = $1 AND s.sequence = pin.pinned_after
-                WHERE pin.instance = $1 AND pin.pinned_after IS NOT NULL)
+            $"""
+            UPDATE iridium_snapshot SET pinned_after = $4 WHERE instance = $1 AND sequence = $2 AND $5 > (
+                SELECT COALESCE(SUM(pin.bytes_before + length(pin.data) - COALESCE((SELECT s.bytes_before
+                    FROM iridium_snapshot s WHERE s.instance = $1 AND s.sequence = pin.pinned_after), 0)), 0) {Pins})
             """,
             instance,
             snapshot,
+            cutoff,
+            after,
             maxBytes
         );
 
@@ -66,7 +85,7 @@ internal static class HistoryRetention
             FROM (SELECT sequence, bytes_before + length(data) AS total FROM iridium_snapshot WHERE instance = $1
                 ORDER BY sequence DESC LIMIT 1) latest
             """,
-            row => new HistoryBounds(row.Long(), row.LongOrNull(), row.Long(), row.TimeOrNull()),
+            row => new HistoryBounds(row.Long(), row.LongOrNull(), row.Long(), row.TimeOrNull(), cutoff),
             instance,
             maxBytes,
             cutoff
@@ -87,23 +106,21 @@ internal static class HistoryRetention
     {
         if (found is not [{ Previous: > 0 } bounds])
             return;
-        long start = waiting?.BySize <= waiting?.ByAge ? Math.Min(bounds.Start, waiting!.ByAge) : bounds.Start;
-        // A pin expires when its snapshot passes the age limit.
-        const string Pins =
-            "SELECT 1 FROM iridium_snapshot pin WHERE pin.instance = $1 AND pin.sequence > $3 AND "
-            + "pin.pinned_after IS NOT NULL";
-        const string OldSnapshots =
-            $"FROM iridium_snapshot WHERE instance = $1 AND sequence < $2 AND NOT EXISTS ({Pins} AND "
-            + $"iridium_snapshot.sequence IN (pin.pinned_after, pin.sequence))";
+        long start = Math.Min(bounds.Start, waiting?.WholeStart ?? long.MaxValue);
+        const string OldSnapshots = $"""
+            FROM iridium_snapshot WHERE instance = $1 AND sequence < $2
+                AND NOT EXISTS (SELECT 1 {Pins} AND iridium_snapshot.sequence BETWEEN pin.pinned_after AND pin.sequence)
+            """;
         const string OldEntries = $"""
             FROM iridium_journal WHERE instance = $1 AND sequence <= $2
-                AND NOT EXISTS ({Pins} AND pin.sequence >= iridium_journal.sequence
+                AND NOT EXISTS (SELECT 1 {Pins} AND pin.sequence >= iridium_journal.sequence
                 AND pin.pinned_after < iridium_journal.sequence)
             """;
         transaction.Add(
             $"""
-            UPDATE iridium_program SET oldest_at = CASE WHEN oldest_at IS NULL OR $4 < oldest_at THEN $4
-                ELSE oldest_at END,
+            UPDATE iridium_program SET oldest_at = COALESCE(
+                    CASE WHEN oldest_at IS NULL OR $4 < oldest_at THEN $4 ELSE oldest_at END,
+                    (SELECT MIN(pin.written_at) {Pins})),
                 unbilled_bytes = unbilled_bytes
                     - (SELECT COALESCE(SUM({StoredBytes.OfRow}), 0) {OldSnapshots})
                     - (SELECT COALESCE(SUM({StoredBytes.OfRow}), 0) {OldEntries} AND +sequence <= billed_sequence)
@@ -111,12 +128,12 @@ internal static class HistoryRetention
             """,
             instance,
             start,
-            bounds.ByAge,
+            bounds.Cutoff,
             start < bounds.Start ? waiting!.NextAt : bounds.NextAt
         );
         if (start == 0)
             return;
-        transaction.Add($"DELETE {OldEntries}", instance, start, bounds.ByAge);
-        transaction.Add($"DELETE {OldSnapshots}", instance, start, bounds.ByAge);
+        transaction.Add($"DELETE {OldEntries}", instance, start, bounds.Cutoff);
+        transaction.Add($"DELETE {OldSnapshots}", instance, start, bounds.Cutoff);
     }
 }

@@ -226,6 +226,9 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     /// <inheritdoc cref="RuntimeCommit.WaitingSince"/>
     public DateTimeOffset? WaitingSince { get; init; }
 
+    /// <inheritdoc cref="RuntimeCommit.FailedSince"/>
+    public DateTimeOffset? FailedSince { get; init; }
+
     public IReadOnlyList<OutputChunk> Output { get; init; } = [];
 
     /// <summary>Results to retain. One whose key exists replaces it.</summary>

@@ -13,6 +13,12 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
     /// <summary>A step that is behind repeats this often, and then lets the others have their turn.</summary>
     private const int MaxPagesPerTurn = 16;
 
+    /// <summary>
+    /// How long history that calls may need is left alone at least. If a pass over the waiting programs took longer,
+    /// the first would be due again, and the sweep would never pause.
+    /// </summary>
+    private static readonly TimeSpan MinPostponement = TimeSpan.FromMinutes(1);
+
     private readonly UsageSamples _usage = new(database);
 
     /// <returns>Whether more work is waiting.</returns>
@@ -31,7 +37,7 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
             () => DeletionLog.SweepAsync(database, HistoryRetention.Cutoff(now, nameRetention)),
             () => ResultTable.SweepAsync(database, now),
             () => PendingCallTable.SweepAsync(database, now, PageSize),
-            () => PruneByAgeAsync(HistoryRetention.Cutoff(now, options.HistoryRetention)),
+            () => PruneByAgeAsync(now),
             () => VersionPruning.SweepAsync(database, now, options.HistoryRetention),
             () => JobTable.SweepAsync(database, HistoryRetention.Cutoff(now, options.EndedRetention), PageSize),
             () => FailureInbox.SweepAsync(database),
@@ -101,14 +107,24 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
                 .ConfigureAwait(false);
     }
 
-    /// <summary>The row of a program that is active, or is about to be, does not show whether a call waits.</summary>
-    private static bool MayWait(ProgramRecord program, DateTimeOffset now) =>
+    /// <summary>
+    /// Returns whether a retry may need history that no snapshot has pinned yet. The row of a program that is active,
+    /// or is about to be, does not show whether a call waits.
+    /// </summary>
+    private static bool MayBeRetried(ProgramRecord program, DateTimeOffset now, DateTimeOffset cutoff) =>
         program is { Origin.Kind: ProgramKind.Service, State: { Status: < ProgramStatus.Completed } state }
-        && (state.WaitsAt is not null || state.Owner is not null || state.WakeAt <= now);
+        && (
+            state.WaitsAt is not null
+            || state.Owner is not null
+            || state.WakeAt <= now
+            || state.LastFailure?.Time > cutoff
+        );
 
-    private async Task<bool> PruneByAgeAsync(DateTimeOffset cutoff)
+    private async Task<bool> PruneByAgeAsync(DateTimeOffset now)
     {
         const int Programs = PageSize / 8;
+        DateTimeOffset cutoff = HistoryRetention.Cutoff(now, options.HistoryRetention);
+        DateTimeOffset postponed = options.HistoryRetention < MinPostponement ? cutoff + MinPostponement : now;
         IReadOnlyList<long> page = await database
             .QueryAsync(
                 "SELECT instance FROM iridium_program WHERE oldest_at < $1 ORDER BY oldest_at LIMIT $2",
@@ -140,7 +156,7 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
                     HashSet<long> waiting =
                     [
                         .. programs
-                            .Where(program => MayWait(program.Record, cutoff + options.HistoryRetention))
+                            .Where(program => MayBeRetried(program.Record, now, cutoff))
                             .Select(program => program.Instance),
                     ];
                     foreach ((long instance, var history, var output) in found)
@@ -153,7 +169,7 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
                         transaction.Add(
                             "UPDATE iridium_program SET oldest_at = $2 WHERE instance = $1",
                             instance,
-                            kept?.Timestamp ?? (mayWait ? cutoff + options.HistoryRetention : null)
+                            kept?.Timestamp ?? (mayWait ? postponed : null)
                         );
                         if (!mayWait)
                             HistoryRetention.Prune(transaction, instance, history.Rows);

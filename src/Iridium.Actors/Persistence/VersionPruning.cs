@@ -7,7 +7,8 @@ namespace Iridium.Actors.Persistence;
 /// The latest <see cref="StoreOptions.KeptVersions"/> always stay, for a rollback. An older one stays while it is a
 /// canary's stable version or a program is on it, and for <see cref="StoreOptions.HistoryRetention"/> after that,
 /// because the debugger and a restore need it for the history of the programs that have left it. It also stays
-/// while a program waits that may have run on it, because moving that program's call replays its history.
+/// while a program waits that may have run on it, and as long after that, because a retry of that program's call
+/// replays its history.
 /// </remarks>
 internal static class VersionPruning
 {
@@ -90,7 +91,7 @@ internal static class VersionPruning
         var found = await transaction
             .QueryAsync(
                 $"""
-                SELECT unused_since,
+                SELECT unused_since, awaited_at,
                     CASE WHEN EXISTS (SELECT 1 {Origins}) THEN 1 ELSE 0 END,
                     CASE WHEN suspension IS NOT NULL OR EXISTS (SELECT 1 {Origins}
                             AND EXISTS (SELECT 1 FROM iridium_program p WHERE p.origin = o.id))
@@ -100,23 +101,34 @@ internal static class VersionPruning
                         THEN 1 ELSE 0 END
                 FROM iridium_deployment d WHERE {IsVersion} AND check_at IS NOT NULL
                 """,
-                row => (UnusedSince: row.TimeOrNull(), WasUsed: row.Bool(), IsInUse: row.Bool()),
+                row =>
+                    (
+                        UnusedSince: row.TimeOrNull(),
+                        AwaitedAt: row.TimeOrNull(),
+                        WasUsed: row.Bool(),
+                        IsInUse: row.Bool()
+                    ),
                 key
             )
             .ConfigureAwait(false);
         if (found is not [var state])
             return false;
-        bool mayBeInHistory = state.WasUsed && !(state.UnusedSince <= HistoryRetention.Cutoff(now, retention));
-        if (state is { IsInUse: false, WasUsed: true } && !mayBeInHistory)
-            mayBeInHistory = await HasWaitingProgramAsync(transaction, version, state.UnusedSince!.Value)
-                .ConfigureAwait(false);
+        bool isAwaited =
+            state is { IsInUse: false, WasUsed: true }
+            && await HasWaitingProgramAsync(transaction, version, state.UnusedSince ?? now).ConfigureAwait(false);
+        DateTimeOffset? awaitedAt =
+            state.IsInUse ? null
+            : isAwaited ? now
+            : state.AwaitedAt;
+        bool hasExpired = !isAwaited && (awaitedAt ?? state.UnusedSince) <= HistoryRetention.Cutoff(now, retention);
+        bool mayBeInHistory = state.WasUsed && !hasExpired;
         if (state.IsInUse || mayBeInHistory)
         {
             DateTimeOffset? unusedSince = state.IsInUse ? null : state.UnusedSince ?? now;
             long interval = Math.Clamp(retention.Ticks, MinCheckInterval.Ticks, MaxCheckInterval.Ticks);
             transaction.Add(
-                $"UPDATE iridium_deployment SET check_at = $4, unused_since = $5 WHERE {IsVersion}",
-                [.. key, now.AddTicks(interval), unusedSince]
+                $"UPDATE iridium_deployment SET check_at = $4, unused_since = $5, awaited_at = $6 WHERE {IsVersion}",
+                [.. key, now.AddTicks(interval), unusedSince, awaitedAt]
             );
             return false;
         }

@@ -68,6 +68,29 @@ internal static class WatchTable
             callee.Name
         );
 
+    /// <summary>Makes a page of the watches of the programs that a job will delete due.</summary>
+    /// <returns>Whether there may be more.</returns>
+    public static Task<bool> MakeDueForDeletionAsync(SqlDatabase database, JobRecord job) =>
+        database.DeleteAsync(async transaction =>
+        {
+            const int PageSize = 10_000;
+            SqlStatement update = transaction.Add(
+                """
+                UPDATE iridium_watch SET is_due = 1 WHERE key IN (
+                    SELECT w.key FROM iridium_watch w WHERE w.tenant = $1 AND w.is_due = 0 AND EXISTS (
+                        SELECT 1 FROM iridium_program p {index iridium_program_name}
+                            JOIN iridium_origin o ON o.id = p.origin
+                        WHERE p.tenant = $1 AND p.name = w.watched AND o.deleted_by = $2)
+                    LIMIT $3)
+                """,
+                job.TenantId,
+                job.Id,
+                PageSize
+            );
+            await transaction.FlushAsync().ConfigureAwait(false);
+            return update.Changes == PageSize;
+        });
+
     /// <summary>Adds a watch, or changes whether it is due.</summary>
     public static void Put(SqlTransaction transaction, WatchRecord watch, bool isDue) =>
         transaction.Add(

@@ -537,7 +537,8 @@ internal sealed class HostCallBroker(
                 failure.Message
             ) with
             {
-                WasRefused = IsRefusal(failure.Kind),
+                // A call that may have run in a deleted program gets neither; see Failed.Deleted.
+                WasRefused = failure.Kind is FailureKind.NotFound or FailureKind.Quota,
             },
             _ => HostResultData.None,
         };
@@ -646,9 +647,6 @@ internal sealed class HostCallBroker(
         }
         return HostResultData.None;
     }
-
-    private static bool IsRefusal(FailureKind kind) =>
-        kind is FailureKind.NotFound or FailureKind.Rejected or FailureKind.Quota or FailureKind.Suspended;
 
     private static string WithoutClass(Failed raised)
     {

@@ -103,6 +103,9 @@ internal sealed record RuntimeCommit(
 
     /// <summary>With a snapshot: the time from which a retry of the calls that wait needs the history.</summary>
     public DateTimeOffset? WaitingSince { get; init; }
+
+    /// <summary>The same for the calls that have failed or been cancelled since the previous snapshot.</summary>
+    public DateTimeOffset? FailedSince { get; init; }
 }
 
 /// <summary>Wakes a program, which may be passivated, when a call that it awaits has ended.</summary>

@@ -117,6 +117,19 @@ internal sealed class ProgramRuntime
     public bool IsCallingHost => _host.IsCallingHost || _host.Operations.IsCallingHost;
 
     /// <summary>
+    /// Whether a <see cref="Palladium.RetryPolicy"/> begins a further attempt by this time. No event records that.
+    /// </summary>
+    public bool HasAttemptDueBy(DateTimeOffset time)
+    {
+        IEnumerable<long> due = _host
+            .Operations.InFlight.Where(one => one is { FailedAttempts: > 0, IsDeferred: false })
+            .Select(one => one.RetryDue);
+        if (_host.Pending is { FailedAttempts: > 0, Deferred: 0 } blocking)
+            due = due.Append(blocking.Deadline);
+        return due.Any(at => _log.Clock.ToWall(at) <= time);
+    }
+
+    /// <summary>
     /// When the latest of the calls to other programs that tasks await was started; null if there is none.
     /// </summary>
     public DateTimeOffset? AwaitsProgramSince =>
@@ -214,12 +227,10 @@ internal sealed class ProgramRuntime
         _inbox.Tasks.Concat(_inbox.Queued.Take(_executor.Current is { IsInPlainCall: true } ? 1 : 0));
 
     /// <summary>A time before the start of each of the <see cref="StartedCalls"/>; null if there are none.</summary>
-    public DateTimeOffset? WaitingSince =>
-        StartedCalls.Min(call =>
-            call.Due > 0 ? _log.Clock.ToWall(call.Due)
-            : call.At > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(call.At)
-            : (DateTimeOffset?)null
-        );
+    public DateTimeOffset? WaitingSince => StartedCalls.Min(_executor.Service.ArrivalOf);
+
+    /// <inheritdoc cref="RuntimeCallRunner.FailedSince"/>
+    public DateTimeOffset? FailedSince => _executor.Service.FailedSince;
 
     /// <summary>The calls that the latest call or step has scheduled, and that have not started.</summary>
     public IEnumerable<Call> ScheduledInTurn =>
@@ -259,6 +270,9 @@ internal sealed class ProgramRuntime
     /// Whether schedules wait, because a limit keeps the program from running. They would write events all the while.
     /// </summary>
     public bool HoldsSchedules { get; set; }
+
+    /// <summary>Whether snapshots lack the heap, for a present that a retry replaces (benchmark <c>move</c>).</summary>
+    public bool OmitsHeap { get; set; }
 
     private ScheduledCall? DueTimer =>
         _host.NextTimer is { } timer && timer.Due <= _log.Clock.Monotonic && !IsHeld(timer) ? timer : null;
@@ -628,6 +642,7 @@ internal sealed class ProgramRuntime
             AnsweredHostCalls = _host.Settlements.TakeAnswered(),
             CallWatches = _inbox.TakeWatches(),
             WaitingSince = withSnapshot ? WaitingSince : null,
+            FailedSince = withSnapshot ? _executor.Service.TakeFailedSince() : null,
         };
     }
 
@@ -796,6 +811,7 @@ internal sealed class ProgramRuntime
             Clock = _log.Clock.Save(),
             OutputEnd = _output.End,
         };
+        snapshot.Machine = _executor.Current!.Save(OmitsHeap);
         _executor.Save(snapshot);
         _inbox.Save(snapshot);
         _input.Save(snapshot);

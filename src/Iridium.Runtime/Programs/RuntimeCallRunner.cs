@@ -62,6 +62,9 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
 
     public CallResult? InitializationFailure { get; private set; }
 
+    /// <summary>A time before the start of each call that has failed or been cancelled since the snapshot.</summary>
+    public DateTimeOffset? FailedSince { get; private set; }
+
     /// <inheritdoc cref="ProgramRuntime.IsCautious"/>
     public bool IsCautious { get; set; }
 
@@ -222,6 +225,19 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
         bool hasBeenCancelled =
             DeadlineOfRunningCall(current) is not null && !_inbox.IsCancellationRequested(_inbox.First);
         return continues && hasBeenCancelled ? TryFinish(current, fuelLeft: 0, isCancelled: true) : null;
+    }
+
+    /// <summary>Returns a time before the start of a call; null if it has none.</summary>
+    public DateTimeOffset? ArrivalOf(Call call) =>
+        call.Due > 0 ? _log.Clock.ToWall(call.Due)
+        : call.At > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(call.At)
+        : null;
+
+    public DateTimeOffset? TakeFailedSince()
+    {
+        DateTimeOffset? since = FailedSince;
+        FailedSince = null;
+        return since;
     }
 
     public bool TakeSnapshotRequest()
@@ -542,6 +558,8 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
             _host.SkipsHostCall = false;
             return;
         }
+        if (result.Failure != 0 && ArrivalOf(call) is { } arrival && !(FailedSince < arrival))
+            FailedSince = arrival;
         Calls++;
         _host.Causes.EndCall(call);
         _inbox.Complete(call, result, _log.Clock.Now.ToUnixTimeMilliseconds());

@@ -442,7 +442,6 @@ internal sealed class RuntimeExecutor : IExecutionState
             Node = _log.Node,
             Tenant = Identity.TenantOf(_log.Tenant),
         };
-        snapshot.Machine = Current!.Save();
         snapshot.RandomNumbers = _random.Position;
         snapshot.Exit = RunExit;
         snapshot.Failures = Failures.Count;

@@ -278,11 +278,11 @@ internal sealed class RuntimeMachine
             + (Calls.StackBytes > MinMeasureInterval ? Calls.StackBytes : 0);
     }
 
-    public MachineState Save()
+    public MachineState Save(bool omitsHeap = false)
     {
         var state = new MachineState
         {
-            Machine = Snapshot.Take(Machine).ToByteString(),
+            Machine = omitsHeap ? ByteString.Empty : Snapshot.Take(Machine).ToByteString(),
             IsRunning = IsRunning,
             CallBegan = _callBegan,
             HostCalls = HostCalls,
@@ -290,7 +290,7 @@ internal sealed class RuntimeMachine
         };
         if (Function is not null)
             state.Function = Function;
-        if (!IsRunning || Function is null)
+        if (!IsRunning || Function is null || omitsHeap)
             return state;
         state.Step = (int)Step;
         state.StepArgument = Calls!.StepArgument;

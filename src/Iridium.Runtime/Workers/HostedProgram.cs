@@ -34,6 +34,7 @@ internal sealed class HostedProgram
     private PromptHandler? _prompt;
     private RecordedLimits? _newLimits;
     private OfferedVersion? _newOffer;
+    private DateTimeOffset? _snapshotAt;
     private long _liveBytes;
     private long _tasksDescribedAt = -1;
     private ImmutableArray<ProgramTask> _tasks = [];
@@ -100,6 +101,7 @@ internal sealed class HostedProgram
             stored.Entries.Select(entry => entry.Data),
             stored.OutputEnd
         );
+        _snapshotAt = stored.Snapshot?.Timestamp;
         _snapshots.Snapshot(runtime.Execution.Fuel, stored.Snapshot?.Data.Length ?? 0, now);
         foreach (StoredEntry entry in stored.Entries)
             _snapshots.Entry(entry.Data.Length);
@@ -311,11 +313,14 @@ internal sealed class HostedProgram
         long fuel = _runtime.Execution.Fuel;
         bool withSnapshot = rule switch
         {
+            // Only a snapshot pins history, and the sweep could prune the start of a call that began before the last.
+            CommitRule.Passivation when _runtime.FailedSince <= _snapshotAt => true,
             CommitRule.Passivation => _snapshots.IsWorthItAtPassivation(fuel, _liveBytes),
             CommitRule.Shutdown => _snapshots.HasChanged(fuel) || _runtime.NeedsCommit,
             _ => IsSnapshotDue(now),
         };
         RuntimeCommit commit = _runtime.TakeCommit(withSnapshot);
+        _snapshotAt = commit.Snapshot is null ? _snapshotAt : now;
         if (commit.Snapshot is not null)
             _snapshots.Snapshot(fuel, commit.Snapshot.Length, now);
         else if (commit.Entry is not null)

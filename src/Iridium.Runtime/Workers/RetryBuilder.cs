@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Google.Protobuf;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Runtime.Programs;
 
 namespace Iridium.Runtime.Workers;
@@ -19,6 +20,9 @@ internal sealed class RetryBuilder(
 )
 {
     private const int MaxComparedVariables = 1000;
+
+    /// <summary>How long the present program may go on after the retry has read its history.</summary>
+    private static readonly TimeSpan CommitTime = TimeSpan.FromSeconds(1);
 
     private ProgramRuntime Present => recording.Present;
 
@@ -44,6 +48,7 @@ internal sealed class RetryBuilder(
     public RetryVerdict.Prepared Build(UpgradeOffer? target)
     {
         attempt.RequireUntouched();
+        Present.OmitsHeap = true;
         ProgramSnapshot present = ProgramSnapshot.Parser.ParseFrom(Present.Fork().Snapshot);
         if (present.Exit is not null || present.Ending is not null)
             throw new RetryRefusal(RetryRejection.NotRetryable, "the program has ended");
@@ -82,7 +87,8 @@ internal sealed class RetryBuilder(
             SettledHostCalls = [.. commit.SettledHostCalls, .. inFlight.Except(NumbersInFlight(state))],
         };
 
-        var preview = new RetryPreview(Open(state, upgraded), Failure, request.Now, budget);
+        ProgramRuntime next = Open(state, upgraded);
+        var preview = new RetryPreview(next, Failure, request.Now, budget);
         // The next activation drops output below the stored offset, so no line is printed twice.
         state.OutputEnd -= preview.CountRepeatedOutput(recording.LastOutput(record.LaterOutput));
         CallResult? outcome = replay.Result ?? preview.Result;
@@ -102,7 +108,8 @@ internal sealed class RetryBuilder(
         return new RetryVerdict.Prepared(summary, commit, start.Template, IsUpgraded: upgrade is not null)
         {
             LinkedImage = upgrade?.LinkedImage,
-            IsCallingHost = Present.IsCallingHost,
+            IsCallingHost = Present.IsCallingHost || Present.HasAttemptDueBy(request.Now + CommitTime),
+            Resting = attempt.IsWaiting && outcome is null ? DescribeRest(next, state) : null,
             SourceHash = upgraded.Template.SourceHash,
             Callees = [.. reopened.Where(step => step.Request.Message != 0).Select(ReopenedCall.Of)],
         };
@@ -110,6 +117,17 @@ internal sealed class RetryBuilder(
 
     private static ProgramRuntime Open(ProgramSnapshot state, ProgramContext context) =>
         ProgramRuntime.Recover(context, state.ToByteArray(), 0, [], storedOutputEnd: 0);
+
+    /// <param name="next">A copy of the state, after it has done all that it could.</param>
+    /// <returns>Null if it has had anything to do, or has a request to repeat.</returns>
+    private static RestingProgram? DescribeRest(ProgramRuntime next, ProgramSnapshot state)
+    {
+        if (next.Execution.Fuel != state.Machine.Fuel || next is not { IsIdle: true, AwaitsProgramSince: null })
+            return null;
+        ImmutableArray<ProgramTask> tasks = next.Tasks;
+        string labels = ProgramLabels.Of(next.Execution.Current!.Python.Values);
+        return new RestingProgram(tasks, WaitingPlace.Of(next, ProgramKind.Service, tasks), next.NextWakeUp, labels);
+    }
 
     public static ImmutableArray<string> Lines(IEnumerable<string> lines)
     {

@@ -108,6 +108,14 @@ internal sealed record ReopenedCall(
         );
 }
 
+/// <summary>What the row of a passivated program says about its waits.</summary>
+internal sealed record RestingProgram(
+    ImmutableArray<ProgramTask> Tasks,
+    SourceLocation? WaitsAt,
+    DateTimeOffset? WakeAt,
+    string Labels
+);
+
 internal abstract record RetryVerdict
 {
     /// <param name="Commit">Replaces the program's state.</param>
@@ -125,6 +133,9 @@ internal abstract record RetryVerdict
 
         /// <summary>Whether the present program has a host function in flight.</summary>
         public bool IsCallingHost { get; init; }
+
+        /// <summary>Null unless the program only goes on waiting, and so need not be activated.</summary>
+        public RestingProgram? Resting { get; init; }
     }
 
     /// <summary>The answer to <see cref="RetryMode.Again"/>.</summary>

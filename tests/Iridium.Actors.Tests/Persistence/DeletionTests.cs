@@ -79,6 +79,22 @@ public sealed class DeletionTests : StoreTest
     }
 
     [Fact]
+    public async Task The_first_step_of_a_slow_deletion_wakes_everyone_who_waits_for_its_programs()
+    {
+        DeploymentRecord cart = await DeployAsync("cart");
+        foreach (string name in (string[])["cart/a", "cart/b", "cart/c", "other"])
+        {
+            ProgramRecord program = await CreateAsync(name, of: name == "other" ? null : cart);
+            await Store.AddWatchAsync(new WatchRecord(name, program.Id, "parent", "f", []));
+        }
+
+        await Store.DeletionJobs.StepAsync(await StartAsync(isTenant: false), maxPrograms: 1, Now);
+
+        IReadOnlyList<DueWatch> due = await Store.ListDueWatchesAsync(Tenant, null, 10);
+        Assert.Equal(["cart/a", "cart/b", "cart/c"], due.Select(watch => watch.Key));
+    }
+
+    [Fact]
     public async Task Programs_that_await_their_removal_leave_room_for_others_but_not_without_bound()
     {
         const int Limit = 2;

@@ -108,6 +108,18 @@ public sealed class HistoryTests : StoreTest
     }
 
     [Fact]
+    public async Task The_sweep_pauses_although_waiting_programs_keep_history_beyond_a_short_retention()
+    {
+        Options.HistoryRetention = TimeSpan.FromMilliseconds(1);
+        await Task.WhenAll(Enumerable.Range(0, 600).Select(key => CreateAsync($"p/{key}")));
+        Database.Execute("UPDATE iridium_program SET owner = 1, oldest_at = 0");
+
+        await Store.SweepAsync(Now);
+
+        Assert.False(await Store.SweepAsync(Now.AddSeconds(1)));
+    }
+
+    [Fact]
     public async Task Output_is_kept_up_to_its_limit_and_read_in_pages()
     {
         Options.MaxOutputCharacters = 35;

@@ -98,6 +98,15 @@ internal sealed class RetryShop : IAsyncDisposable
             Perform(context, key, what)
         );
         functions.Add("slow", PerformSlowlyAsync);
+        int attempts = 0;
+        functions.Add(
+            "flaky",
+            (HostCallContext context, IdempotencyKey key, string what) =>
+                Interlocked.Increment(ref attempts) == 1
+                    ? throw new IOException("The first attempt fails.")
+                    : PerformSlowlyAsync(context, key, what),
+            new HostFunctionOptions { Retry = new RetryPolicy { InitialDelay = TimeSpan.FromMilliseconds(10) } }
+        );
         functions.Add(
             "once",
             async (HostCallContext context, IdempotencyKey key, string what) =>

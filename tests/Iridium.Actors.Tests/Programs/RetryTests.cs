@@ -880,6 +880,49 @@ public sealed class RetryTests : IAsyncLifetime
         Assert.Equal(["charge", "pack", "post"], _shop.Effects());
     }
 
+    /// <summary>The commits outlast the time for which a caller stays in memory for a reply.</summary>
+    [Fact, Trait("Category", "Long")]
+    public async Task An_order_reaches_its_failure_although_each_commit_takes_longer_than_it_may_stay_idle()
+    {
+        _shop.Faults = new FaultyStore { Before = one => one.Commit is null ? Task.CompletedTask : Task.Delay(700) };
+        _shop.Configure = options => options.Node.PassivateAfter = TimeSpan.FromMilliseconds(5);
+        await _shop.StartAsync();
+        await _shop.DeployAsync("parcel", Header + Parcel);
+
+        await FailAsync("async def place(): await call(instance('parcel').send_parcel)");
+
+        Assert.Equal(["pack"], _shop.Effects());
+    }
+
+    [Fact]
+    public async Task A_call_that_a_restore_has_ended_does_not_count_as_refused()
+    {
+        const string Source = "async def send_parcel():\n    host.step('post')\n    await until(lambda: False)";
+        IProgramHandle parcel = await StartParcelAsync("");
+        await parcel.Call("state");
+        await FixAsync(Source, "parcel");
+        await SendAsync(WithParcel);
+        await TestNode.Until(parcel, one => one.Tasks is [{ Source: "await until(lambda: False)" }]);
+        await parcel.RestoreAsync(RestorePoint.BeforeUpgrade);
+        await UntilFailedAsync();
+        await parcel.DeleteAsync();
+
+        await RejectedAsync(RetryRejection.HistoryGone);
+    }
+
+    [Fact]
+    public async Task A_call_to_a_missing_deployment_can_be_retried_until_that_exists()
+    {
+        CallId call = await FailAsync(WithParcel);
+        await Order.RetryAsync();
+        await TestNode.Until(Order, order => order is { Failures: 2, OpenFailures: 1 });
+        await FixAsync(Parcel, "parcel");
+
+        await Order.RetryAsync();
+
+        Assert.Equal("did post", await _shop.ResultAsync<string>(call));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -466,21 +466,128 @@ public sealed class RetryWaitingTests : IAsyncLifetime
             await DeployAsync(Waiting.Replace("old", $"v{version}"));
             await Order.Call("note", $"{version}");
         }
-        await SweepAsync(TimeSpan.FromDays(1));
-        await SweepAsync(TimeSpan.FromDays(2));
+        await SweepAsync(DateTimeOffset.UtcNow.AddDays(1));
+        await SweepAsync(DateTimeOffset.UtcNow.AddDays(2));
 
         await Order.RetryAsync(Move);
         await Order.Call("note", "go");
 
         Assert.Equal("v5 2 3 4 5 go", await _shop.ResultAsync<string>(call));
-        await SweepAsync(TimeSpan.FromDays(3));
+        await SweepAsync(DateTimeOffset.UtcNow.AddDays(3));
+        Assert.Equal(0, _shop.Store.Count("iridium_journal WHERE sequence = 1"));
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public async Task A_call_that_ends_badly_after_a_long_wait_keeps_its_history_for_a_whole_period(
+        bool isCancelled,
+        bool isUpgradedAfterwards
+    )
+    {
+        const string Source = $"{Waiting} + str(1 // ('old' == 'new'))";
+        TimeSpan period = new StoreOptions().HistoryRetention;
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        _shop.Time = time;
+        _shop.Configure = options =>
+        {
+            options.Store.KeptVersions = 2;
+            options.Node.PassivateAfter = TimeSpan.FromMilliseconds(20);
+        };
+        CallId call = await PlaceAsync(Source);
+        for (int version = 2; version <= 4; version++)
+        {
+            await DeployAsync($"{Source} + '{version}'");
+            await Order.Call("note", $"{version}");
+        }
+        await AgeAsync(TimeSpan.Zero);
+        await AgeAsync(2 * period);
+        await AgeAsync(period * 0.9);
+
+        await (isCancelled ? _shop.Client.CancelAsync(call) : (Task)Order.Call("note", "go"));
+        await Assert.ThrowsAnyAsync<Exception>(() => _shop.ResultAsync<string>(call));
+        if (isUpgradedAfterwards)
+        {
+            await FixAsync(Source);
+            await Order.QueryAsync<int>("1");
+        }
+        await AgeAsync(period / 2);
+        await FixAsync(Source);
+        RetryResult retry = await Order.RetryAsync(new RetryOptions { Call = call, DryRun = true });
+
+        Assert.Equal<string>(["host.step('charge')"], retry.Effects);
+        await AgeAsync(2 * period);
         Assert.Equal(0, _shop.Store.Count("iridium_journal WHERE sequence = 1"));
 
-        async Task SweepAsync(TimeSpan later)
+        async Task AgeAsync(TimeSpan span)
         {
-            await TestNode.Until(() => _shop.Store.Count("iridium_program WHERE owner IS NOT NULL") == 0);
-            await (await _shop.Node.Services.Session.GetAsync()).SweepAsync(DateTimeOffset.UtcNow + later);
+            await SweepAsync(time.GetUtcNow());
+            time.Advance(span);
+            await SweepAsync(time.GetUtcNow());
         }
+    }
+
+    [Theory]
+    [InlineData("await call(host.flaky, 'ship')")]
+    [InlineData("host.flaky('ship')")]
+    public async Task A_move_does_not_interrupt_a_later_attempt_of_a_host_function(string step)
+    {
+        string source = $"async def place(): return 'old ' + {step}";
+        _shop.Configure = options => options.Limits.CallTimeout = TimeSpan.FromSeconds(2);
+        await DeployAsync(source);
+        await Order.SendAsync("place", []);
+        await TestNode.Until(() => _shop.Effects().Length == 1);
+
+        var rejected = await Assert.ThrowsAsync<RetryRejectedException>(() => Order.RetryAsync(Move));
+
+        Assert.Equal(RetryRejection.StepWouldRepeat, rejected.Reason);
+    }
+
+    [Fact]
+    public async Task A_call_that_only_goes_on_waiting_is_moved_without_an_activation_and_keeps_its_wake_up()
+    {
+        const string Source = "async def place():\n    await asyncio.sleep(86400)\n    host.step('old')";
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        _shop.Time = time;
+        await PlaceAsync(Source);
+        ProgramDescription before = await Order.DescribeAsync();
+        await FixAsync($"\n{Source}");
+
+        await Order.RetryAsync(Move);
+
+        ProgramDescription moved = await Order.DescribeAsync();
+        Assert.Equal(0, _shop.Store.Count("iridium_program WHERE owner IS NOT NULL"));
+        Assert.Equal((ProgramStatus.Waiting, before.NextWakeUp), (moved.Status, moved.NextWakeUp));
+        Assert.Equal(before.Tasks[0].Line + 1, Assert.Single(moved.Tasks).Line);
+        time.Advance(TimeSpan.FromDays(1));
+        await TestNode.Until(() => _shop.Effects() is ["new"]);
+    }
+
+    [Fact, Trait("Category", "Long")]
+    public async Task A_deploy_leaves_most_of_many_idle_programs_to_upgrade_with_their_next_call()
+    {
+        const string Source = "def which(): return 'old'";
+        _shop.Configure = options => options.Node.PassivateAfter = TimeSpan.FromHours(1);
+        await DeployAsync(Source);
+        IProgramHandle[] orders =
+        [
+            .. Enumerable.Range(0, 300).Select(key => _shop.Client.GetProgram("order", $"{key}")),
+        ];
+        await Task.WhenAll(orders.Select(order => order.Call("which")));
+
+        await FixAsync(Source);
+
+        await TestNode.Until(async () =>
+            await _shop.Client.CountProgramsAsync(new() { Deployment = "order", Version = 2 }) == 256
+        );
+        Assert.Equal(["new"], (await Task.WhenAll(orders.Select(order => order.Call<string>("which")))).Distinct());
+    }
+
+    private async Task SweepAsync(DateTimeOffset now)
+    {
+        await TestNode.Until(() => _shop.Store.Count("iridium_program WHERE owner IS NOT NULL") == 0);
+        await (await _shop.Node.Services.Session.GetAsync()).SweepAsync(now);
     }
 
     private async Task DeployAsync(string source, string name = "order")

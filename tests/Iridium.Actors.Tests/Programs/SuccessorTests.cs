@@ -230,6 +230,25 @@ public sealed class SuccessorTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_call_from_before_the_deletion_of_its_deployment_is_not_refused_as_if_it_had_never_run()
+    {
+        IProgramHandle child = Client.GetProgram("child");
+        await child.Call("ping");
+        await Client.DeleteDeploymentAsync("child");
+        var copy = new Request(child.Id, new Invoke("ping", [], CallMode.Call))
+        {
+            Sender = 7,
+            Number = 1,
+            Creation = Creation.FromDeployment,
+        };
+
+        Reply reply = await _node.Services.Routes.LocalNode.Ask<Reply>(copy, TestNode.Patience);
+
+        Assert.IsType<Outdated>(reply.Body);
+        await Assert.ThrowsAsync<ProgramNotFoundException>(() => child.Call("ping"));
+    }
+
+    [Fact]
     public async Task A_call_that_waits_for_a_program_which_cannot_run_does_not_outlive_it()
     {
         await Client.GetProgram("child").Call("ping");

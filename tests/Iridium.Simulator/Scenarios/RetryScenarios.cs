@@ -23,7 +23,32 @@ internal static class RetryScenarios
         def state(): return " ".join(log)
         """;
 
-    public static Scenario[] All { get; } = [new("retry", RetryAsync, "packed|placed|order box stamp|placed\n")];
+    private const string Waiting = """
+        import asyncio, host
+        from iridium import call
+        async def place():
+            await call(host.charge, "order")
+            await asyncio.sleep(90)
+            host.charge("old")
+        """;
+
+    public static Scenario[] All { get; } =
+    [new("retry", RetryAsync, "packed|placed|order box stamp|placed\n"), new("move", MoveAsync, "order new")];
+
+    /// <summary>The move leaves the workflow passivated, so only its row can wake it.</summary>
+    private static async Task<string[]> MoveAsync(ScenarioRun run)
+    {
+        ScenarioProgram shop = await run.DeployAsync("shop", Waiting);
+        await shop.Handle.StartAsync(ScenarioRun.HomeOfPrograms);
+        await shop.SendAsync("place");
+        await run.UntilChargedAsync("order");
+        await run.SleepAsync(1);
+        await run.DeployAsync("shop", Waiting.Replace("old", "new"));
+        var move = new RetryOptions { Waiting = true, IdempotencyKey = "move" };
+        await run.Clients.RepeatAsync("shop", "the move", _ => shop.Handle.RetryAsync(move));
+        await run.UntilChargedAsync("new");
+        return [run.Payments.InOrder];
+    }
 
     private static string Without(params string[] bugs) =>
         string.Join('\n', Source.Split('\n').Where(line => !bugs.Any(line.EndsWith)));

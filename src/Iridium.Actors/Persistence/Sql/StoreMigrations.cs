@@ -6,7 +6,7 @@ namespace Iridium.Actors.Persistence.Sql;
 /// <remarks>Scripts use the placeholders of <see cref="SqlDialect"/>, and semicolons only between statements.</remarks>
 internal static class StoreMigrations
 {
-    public static string[] All { get; } = [Version1, Version2, Version3, Version4];
+    public static string[] All { get; } = [Version1, Version2, Version3, Version4, Version5];
 
     // Large values are in the last column and outside the primary key's b-tree, so that SQLite finds a row without
     // reading them.
@@ -284,5 +284,10 @@ internal static class StoreMigrations
         CREATE INDEX iridium_program_parent ON iridium_program (tenant, parent, name) WHERE parent IS NOT NULL;
         CREATE INDEX iridium_program_parent_sender ON iridium_program (tenant, parent_sender)
             WHERE parent_sender IS NOT NULL;
+        """;
+
+    private const string Version5 = """
+        -- When the sweep last found a waiting program that may have run on the version.
+        ALTER TABLE iridium_deployment ADD COLUMN awaited_at BIGINT;
         """;
 }
