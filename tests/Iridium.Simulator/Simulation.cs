@@ -181,7 +181,13 @@ internal sealed class Simulation : IDisposable
         SimulatedNode? cutOff = Settings.LeavesNodeCutOff ? Random.Pick(Nodes) : null;
         cutOff?.StoreOutage = Random.Pick(SimulatedStore.Outage.Refused, SimulatedStore.Outage.Silent);
         if (cutOff is not null)
+        {
             Log.Write("fault", $"{cutOff} loses the store for good");
+            // Often no work is left for its programs, so the work alone would not show that it keeps them.
+            await UntilAsync($"{cutOff} has lost its lease", () =>
+                Store.Read("SELECT COUNT(*) FROM iridium_node WHERE id = $1 AND is_revoked = 0", cutOff.Id) == 0
+            );
+        }
         await work;
         cutOff?.StoreOutage = SimulatedStore.Outage.None;
         await UntilAsync("all nodes are back", () =>
