@@ -134,7 +134,11 @@ internal sealed class WakeWorkload(Simulation world, Clients clients) : Workload
 
     private static async Task CancelAsync(SimulatedNode node, IProgramHandle child)
     {
-        foreach (ProgramTask task in (await child.InspectAsync()).Description.Tasks)
+        ProgramDescription description = (await child.InspectAsync()).Description;
+        // Only a task that waits is listed. After a crash, the child can still be in its call of the host.
+        if (description is { Status: ProgramStatus.Running, Tasks: [] })
+            throw new NodeUnavailableException("The child does not wait yet.");
+        foreach (ProgramTask task in description.Tasks)
             await node.Client.ForTenant(Tenant).CancelAsync(CallId.Parse(task.Call!));
     }
 }
