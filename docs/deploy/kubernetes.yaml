@@ -49,6 +49,7 @@ spec:
           lifecycle:
             # The Service stops sending requests before the node stops accepting them. This action needs Kubernetes 1.30.
             preStop: { sleep: { seconds: 5 } }
+          # Kubernetes has no setting for open files. The node keeps its connections below the container runtime's limit.
           resources:
             requests: { cpu: "1", memory: 2Gi }
             limits: { memory: 2Gi }

@@ -180,6 +180,28 @@ public sealed record TenantLimits
 /// <param name="StoredBytes">The size of its rows in the store, as of each program's latest checkpoint.</param>
 public sealed record TenantUsage(long Programs, long Calls, long Fuel, long StoredBytes);
 
+/// <summary>
+/// What the nodes that are running have spent on a tenant's requests to the HTTP API, the dashboard and MCP. A node
+/// counts from its start.
+/// </summary>
+public sealed record RequestUsage
+{
+    /// <summary>The number of requests, including the rejected ones.</summary>
+    public long Count { get; init; }
+
+    /// <summary>The number of requests that were over a limit.</summary>
+    public long Rejected { get; init; }
+
+    /// <summary>The CPU time of the nodes' own processes. That of workers is not included.</summary>
+    public double CpuSeconds { get; init; }
+
+    /// <summary>The duration of the requests' reads of the store.</summary>
+    public double StoreSeconds { get; init; }
+
+    /// <summary>The memory that large bodies, and responses that wait for their clients, hold now.</summary>
+    public long BufferedBytes { get; init; }
+}
+
 /// <summary>A tenant's settings, usage and state.</summary>
 /// <param name="Name">The tenant's name.</param>
 /// <param name="Limits">The limits that were set.</param>
@@ -192,6 +214,9 @@ public sealed record TenantDescription(string Name, TenantLimits Limits, TenantU
     /// that the tenant has no limit.
     /// </summary>
     public TenantLimits EffectiveLimits { get; init; } = new();
+
+    /// <summary>What its requests have cost the nodes.</summary>
+    public RequestUsage Requests { get; init; } = new();
 
     /// <summary>The grants that were set.</summary>
     public Grants Grants { get; init; } = new();

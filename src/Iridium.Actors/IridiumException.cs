@@ -75,7 +75,11 @@ public sealed class IdempotencyKeyConflictException(string message) : IridiumExc
 
 /// <summary>Arguments, a line or an image exceed their size limit. Nothing was sent.</summary>
 /// <param name="message">The size and the limit.</param>
-public sealed class PayloadTooLargeException(string message) : IridiumException(message);
+public sealed class PayloadTooLargeException(string message) : IridiumException(message)
+{
+    /// <summary>The name of the limit, such as <c>MaxPayloadBytes</c>.</summary>
+    public string Limit { get; init; } = nameof(LimitOptions.MaxPayloadBytes);
+}
 
 /// <summary>
 /// A secret cannot be kept safe: the node has no key for it, or its tenant would run in a shared worker.
@@ -90,6 +94,9 @@ public sealed class QuotaExceededException(string message, TimeSpan? retryAfter 
 {
     /// <summary>When a retry can succeed; <see langword="null"/> if waiting does not help.</summary>
     public TimeSpan? RetryAfter => retryAfter;
+
+    /// <summary>The name of the limit, such as <c>MaxCallsPerSecond</c>.</summary>
+    public string? Limit { get; init; }
 }
 
 /// <summary>The tenant is suspended. The operation had no effect.</summary>

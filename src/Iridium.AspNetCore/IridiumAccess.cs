@@ -1,50 +1,48 @@
 using System.Collections.Immutable;
 using Iridium.AspNetCore.Access;
+using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
 using Microsoft.Extensions.Logging;
 
 namespace Iridium.AspNetCore;
 
 /// <summary>
-/// Applies the API's access control and audit log to other endpoints that show or change programs, such as the
-/// dashboard's.
+/// Applies the API's access control, admission and audit log to other endpoints that show or change programs, such as
+/// the dashboard's.
 /// </summary>
 /// <param name="services">The application's services.</param>
 public sealed class IridiumAccess(IServiceProvider services)
 {
     private readonly AccessGate _gate = new(services);
+    private readonly Admission _admission = new(services);
 
-    /// <summary>
-    /// Identifies the caller, and checks its role and tenant. Unlike the API, it admits a browser that follows a link
-    /// from another site.
-    /// </summary>
+    /// <summary>Identifies the caller, and checks its role and tenant.</summary>
     /// <param name="context">The request.</param>
     /// <param name="roles">The roles, of which the caller needs one.</param>
     /// <param name="tenant">
     /// The tenant to access; <see langword="null"/> for the caller's own, or the default tenant.
     /// </param>
     /// <param name="isClusterWide">Whether the operation is closed to identities that are bound to a tenant.</param>
-    /// <param name="allowsFrames">
-    /// Whether another site's page can load the response in a frame. The response must then name the sites that may
-    /// show it, with <c>frame-ancestors</c>.
+    /// <param name="isTrustedFrame">
+    /// Whether a site that may show the response has loaded it in a frame. Any other request of another site's page is
+    /// rejected.
     /// </param>
     /// <exception cref="BadHttpRequestException">
     /// The request is rejected with the exception's status code. The audit log has an entry for it.
     /// </exception>
     /// <exception cref="StoreUnavailableException">Tokens cannot be checked.</exception>
-    public async ValueTask<IridiumCaller> AdmitAsync(
+    public async ValueTask<IridiumCaller> AuthorizeAsync(
         HttpContext context,
         IridiumRoles roles,
         string? tenant = null,
         bool isClusterWide = false,
-        bool allowsFrames = false
+        bool isTrustedFrame = false
     )
     {
         ArgumentNullException.ThrowIfNull(context);
         try
         {
-            bool isLink = RequestOrigin.IsNavigation(context.Request, allowsFrames);
-            (Caller caller, tenant) = await _gate.AdmitAsync(context, roles, isClusterWide, tenant, isLink);
+            (Caller caller, tenant) = await _gate.AuthorizeAsync(context, roles, isClusterWide, tenant, isTrustedFrame);
             return new IridiumCaller(caller.Name, caller.Roles, tenant, caller.Tenants);
         }
         catch (ApiProblem rejected)
@@ -53,9 +51,60 @@ public sealed class IridiumAccess(IServiceProvider services)
         }
     }
 
+    /// <summary>
+    /// Serves a request in its tenant's turn, and charges the tenant for the node's CPU time, the reads of the store,
+    /// the body and the response. It checks no permissions.
+    /// </summary>
+    /// <param name="context">The request, whose body has not been read.</param>
+    /// <param name="tenant">
+    /// The tenant that is charged; <see langword="null"/> for an operator's request about the cluster.
+    /// </param>
+    /// <param name="maxBodyBytes">The size that the body can have. It is read into memory first.</param>
+    /// <param name="serve">Writes the whole response.</param>
+    /// <param name="isCostly">Whether the request compiles, replays or renders, so that only a few run at once.</param>
+    /// <exception cref="BadHttpRequestException">
+    /// The request is rejected with the exception's status code. If it is over a limit, the response's header
+    /// <c>Iridium-Limit</c> has the limit's name.
+    /// </exception>
+    public async Task AdmitAsync(
+        HttpContext context,
+        string? tenant,
+        int maxBodyBytes,
+        Func<Task> serve,
+        bool isCostly = false
+    )
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        ArgumentNullException.ThrowIfNull(serve);
+        try
+        {
+            await _admission.RunAsync(context, tenant, isCostly, async ticket =>
+            {
+                using var deadline = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
+                deadline.CancelAfter(_admission.Options.RequestTimeout);
+                const string Limit = nameof(IridiumApiOptions.MaxBodyBytes);
+                ReadOnlyMemory<byte> body = await RequestBody.ReadAsync(
+                    context,
+                    ticket,
+                    maxBodyBytes,
+                    Limit,
+                    deadline.Token
+                );
+                context.Request.Body = new MemoryStream(body.ToArray(), writable: false);
+                await serve();
+            });
+        }
+        catch (ApiProblem rejected)
+        {
+            if (!context.Response.HasStarted)
+                rejected.WriteHeaders(context.Response);
+            throw new BadHttpRequestException(rejected.Message, rejected.Status);
+        }
+    }
+
     /// <summary>Writes a change to the audit log, with the request's method, path and status.</summary>
     /// <param name="context">The request.</param>
-    /// <param name="caller">The result of <see cref="AdmitAsync"/>.</param>
+    /// <param name="caller">The result of <see cref="AuthorizeAsync"/>.</param>
     /// <param name="detail">What changed, if the path does not say.</param>
     public void LogChange(HttpContext context, IridiumCaller caller, string? detail = null)
     {

@@ -1,7 +1,10 @@
+using Microsoft.Extensions.Options;
+
 namespace Iridium.AspNetCore;
 
 /// <summary>
-/// Limits and access settings of the HTTP API. Set them with <c>services.Configure&lt;IridiumApiOptions&gt;(…)</c>.
+/// Limits and access settings of the HTTP API, the dashboard and MCP. Set them with
+/// <c>services.Configure&lt;IridiumApiOptions&gt;(…)</c>.
 /// </summary>
 public sealed class IridiumApiOptions
 {
@@ -39,8 +42,9 @@ public sealed class IridiumApiOptions
     public int MaxJsonValues { get; set; } = 1_000_000;
 
     /// <summary>
-    /// The estimated memory that all large bodies and results may use together; one caller gets at most half of it.
-    /// Further ones get 429. The default is 256 MiB, or an eighth of the process's memory limit if that is less.
+    /// The estimated memory that all large bodies, and the responses that wait for their clients, may use together. One
+    /// tenant gets at most half of it, and further requests get 429. The default is 256 MiB, or an eighth of the
+    /// process's memory limit if that is less.
     /// </summary>
     public long MaxBufferedBytes { get; set; } =
         Math.Min(256 << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8);
@@ -48,15 +52,24 @@ public sealed class IridiumApiOptions
     /// <summary>The requests and event streams in flight. Further ones get 429. The default is 8,000.</summary>
     public int MaxConcurrentRequests { get; set; } = 8000;
 
-    /// <summary>
-    /// The same limit for the identities that are bound to one tenant, and for each other identity. The default is
-    /// 2,000.
-    /// </summary>
-    public int MaxConcurrentRequestsPerCaller { get; set; } = 2000;
+    /// <summary>The same limit for one tenant. The default is 2,000.</summary>
+    public int MaxConcurrentRequestsPerTenant { get; set; } = 2000;
 
     /// <summary>
     /// The time for reading and handling a request, not counting the wait for a call's result, and for each write. The
     /// default is 60 seconds.
     /// </summary>
     public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromSeconds(60);
+
+    /// <exception cref="OptionsValidationException">A limit is out of range.</exception>
+    internal IridiumApiOptions Validate() =>
+        this is { MaxBodyBytes: > 0, MaxSourceBytes: > 0, MaxDeployBytes: > 0, MaxJsonValues: > 0 }
+        && this is { MaxBufferedBytes: > 0, MaxConcurrentRequests: > 0, MaxConcurrentRequestsPerTenant: > 0 }
+        && RequestTimeout is { Ticks: > 0, TotalDays: <= 1 }
+            ? this
+            : throw new OptionsValidationException(
+                Options.DefaultName,
+                typeof(IridiumApiOptions),
+                ["Every limit of IridiumApiOptions must be above zero, and RequestTimeout at most a day."]
+            );
 }

@@ -71,7 +71,8 @@ public static class IridiumEndpointExtensions
             {
                 try
                 {
-                    await gate.AdmitAsync(context, roles, isClusterWide: true);
+                    await gate.AuthorizeAsync(context, roles, isClusterWide: true);
+                    context.Features.Get<ConnectionTable.Entry>()?.AssignTo(tenant: "");
                 }
                 catch (Exception failure) when (ApiProblem.From(failure) is { } problem)
                 {

@@ -1,12 +1,17 @@
+using System.Net;
 using Iridium.AspNetCore.Access;
+using Iridium.AspNetCore.Http;
 using Microsoft.AspNetCore.Authentication;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 
 namespace Iridium.AspNetCore;
 
-/// <summary>Adds Iridium's authentication scheme and health check.</summary>
+/// <summary>Adds Iridium's authentication scheme, limits on connections and health check.</summary>
 public static class IridiumServiceExtensions
 {
     /// <summary>
@@ -24,6 +29,33 @@ public static class IridiumServiceExtensions
             options.AddScheme<TokenHandler>(IridiumAuthorization.TokenScheme, null)
         );
         return builder;
+    }
+
+    /// <summary>
+    /// Keeps Kestrel's connections within half of the process's limit of open files, and shares them among tenants, so
+    /// that no client can lock out the others or a health probe.
+    /// </summary>
+    /// <remarks>
+    /// A connection is anonymous until Iridium has admitted one of its requests. An anonymous connection is closed
+    /// after one response or 15 seconds, so serve the application's own long requests on another port.
+    /// </remarks>
+    /// <param name="services">The services of a web application that already has Kestrel.</param>
+    /// <param name="appliesTo">Selects the addresses that Kestrel listens on; <see langword="null"/> for all.</param>
+    /// <returns>The same services.</returns>
+    public static IServiceCollection AddIridiumConnectionLimits(
+        this IServiceCollection services,
+        Func<EndPoint, bool>? appliesTo = null
+    )
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        services.TryAddSingleton(new ConnectionTable(ConnectionTable.OpenFileLimit, TimeProvider.System));
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, LimitedTransport.Middleware>());
+        // Kestrel prefers the transport that was added last.
+        return services.AddSingleton<IConnectionListenerFactory>(provider => new LimitedTransport(
+            ActivatorUtilities.CreateInstance<SocketTransportFactory>(provider),
+            provider.GetRequiredService<ConnectionTable>(),
+            appliesTo ?? (_ => true)
+        ));
     }
 
     /// <summary>

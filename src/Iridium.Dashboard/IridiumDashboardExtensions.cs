@@ -42,7 +42,7 @@ public static class IridiumDashboardExtensions
         if (options.FindProblem() is { } problem)
             throw new ArgumentException(problem, nameof(options));
         // Nothing is created before the first visit, so that the host starts as fast as without a dashboard.
-        var pipeline = new Lazy<Pipeline>(() => new Pipeline(services, options, ErrorPage.Render));
+        var pipeline = new Lazy<Pipeline>(() => new Pipeline(services, options, ErrorPage.Render, LinkPage.Render));
         RouteGroupBuilder group = endpoints.MapGroup(prefix).ExcludeFromDescription();
         Page("", TenantPage.OfKnownTenant(OverviewPage.RenderAsync));
         Page("programs", TenantPage.OfKnownTenant(ProgramsPage.RenderAsync));

@@ -124,7 +124,7 @@ public sealed class BadInputTests(TestApplication app) : IClassFixture<TestAppli
                         options.MaxBodyBytes,
                         options.MaxJsonValues,
                         options.MaxBufferedBytes,
-                        options.MaxConcurrentRequestsPerCaller
+                        options.MaxConcurrentRequestsPerTenant
                     ) = (100_000, 1000, 500_000, 2)
                 ),
         }.RunAsync(async small =>
@@ -153,45 +153,19 @@ public sealed class BadInputTests(TestApplication app) : IClassFixture<TestAppli
 
             Task<Reply> second = small.SendAsync("POST /call/cart/2/wait", "[\"second\"]");
             await small.Gate("second").Entered.Task.WaitAsync(TestApplication.Patience);
-            Assert.NotNull((await small.SendAsync("GET /deployments")).Is(429).Headers.RetryAfter);
+            Reply rejected = (await small.SendAsync("POST /call/cart/add", "[\"tea\"]")).Is(429);
+            Assert.NotNull(rejected.Headers.RetryAfter);
+            Assert.Equal("MaxConcurrentRequestsPerTenant", rejected["limit"]);
+            Assert.Contains(rejected["limit"], rejected["detail"]);
+            Reply tenant = (await small.SendAsync("GET /tenants/default")).Is(200);
+            Assert.Equal(5, tenant.Json.GetProperty("requests").GetProperty("rejected").GetInt32());
 
             small.Gate("first").Opened.SetResult("");
             small.Gate("second").Opened.SetResult("");
             Assert.All(await Task.WhenAll(first, second), reply => reply.Is(200));
             (await small.SendAsync("POST /call/cart/echo", large)).Is(200);
+            Assert.Equal("1", (await small.SendAsync("POST /call/cart/add", "[\"tea\"]")).Text);
         });
-
-    [Fact]
-    public void One_caller_cannot_take_the_whole_memory_budget_and_its_admitted_requests_can_grow()
-    {
-        const long Megabyte = 1 << 20;
-        var budget = new MemoryBudget(100 * Megabyte);
-        MemoryBudget.Reservation[] flood =
-        [
-            .. Enumerable.Range(0, 20).Select(_ => budget.For("noisy")).Where(one => one.TryResize(10 * Megabyte)),
-        ];
-
-        Assert.Equal(3, flood.Length);
-        Assert.True(flood[0].TryResize(25 * Megabyte));
-        Assert.False(flood[1].TryResize(25 * Megabyte));
-        MemoryBudget.Reservation other = budget.For("quiet");
-        Assert.True(other.TryResize(25 * Megabyte));
-        Assert.All(flood.Append(other), one => Assert.True(one.TryResize(0)));
-        Assert.True(budget.For("noisy").TryResize(500 * Megabyte));
-    }
-
-    [Fact]
-    public void Callers_with_one_huge_request_each_leave_room_for_the_small_requests_of_others()
-    {
-        const long Megabyte = 1 << 20;
-        var budget = new MemoryBudget(128 * Megabyte);
-        Assert.True(budget.For("first").TryResize(224 * Megabyte));
-        Assert.True(budget.For("large").TryResize(20 * Megabyte));
-        for (int megabytes = 64; megabytes > 2; megabytes--)
-            budget.For($"hostile {megabytes}").TryResize(megabytes * Megabyte);
-
-        Assert.True(budget.For("quiet").TryResize(Megabyte));
-    }
 
     [Fact]
     public async Task A_call_that_waits_no_longer_holds_what_parsing_its_body_took() =>
@@ -221,7 +195,7 @@ public sealed class BadInputTests(TestApplication app) : IClassFixture<TestAppli
                 quiet = await secured.CreateTokenAsync(IridiumRoles.Deploy, "quiet");
             TcpClient[] stalled =
             [
-                .. Enumerable.Range(0, 205).Select(_ => new TcpClient("127.0.0.1", new Uri(secured.Api).Port)),
+                .. Enumerable.Range(0, 209).Select(_ => new TcpClient("127.0.0.1", new Uri(secured.Api).Port)),
             ];
             foreach (TcpClient client in stalled)
                 await client

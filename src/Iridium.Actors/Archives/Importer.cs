@@ -119,7 +119,10 @@ internal sealed class Importer(IProgramStore store, string tenant, TenantLimits 
             throw new QuotaExceededException(
                 "A large record of the archive arrived too slowly while other imports were waiting. Nothing was "
                     + "imported. Import again later, or from nearer to the node."
-            );
+            )
+            {
+                Limit = "MaxLargeImports",
+            };
         }
     }
 
@@ -134,7 +137,7 @@ internal sealed class Importer(IProgramStore store, string tenant, TenantLimits 
         long maxHistoryBytes = 2 * MaxSnapshotBytes + Retention.MaxHistoryBytes + 2L * Retention.MaxPinnedHistoryBytes;
         bool isHistory = record is { Entry: not null } or { Snapshot: not null };
         if (isHistory && (length > MaxSnapshotBytes || _historyBytes > maxHistoryBytes))
-            throw TooLarge("too large a history", "the tenant's max-program-memory-bytes");
+            throw TooLarge("too large a history", "max-program-memory-bytes");
     }
 
     private QuotaExceededException TooLarge(string what, string setting) =>
@@ -239,13 +242,13 @@ internal sealed class Importer(IProgramStore store, string tenant, TenantLimits 
     private void AddIdentity(Identity identity, ArchiveRules rules)
     {
         RecordedLimits recorded = identity.Limits;
-        CheckLimit(recorded.HeapBytes, programLimits.HeapBytes, "the tenant's max-program-memory-bytes");
-        CheckLimit(recorded.CallFuel, programLimits.CallFuel, "the tenant's max-fuel-per-call");
+        CheckLimit(recorded.HeapBytes, programLimits.HeapBytes, "max-program-memory-bytes");
+        CheckLimit(recorded.CallFuel, programLimits.CallFuel, "max-fuel-per-call");
         CheckLimit(recorded.StackSlots, programLimits.StackSlots, "iridium.vm.max-stack-slots");
         CheckLimit(recorded.PayloadBytes, programLimits.PayloadBytes, "iridium.limits.max-payload-bytes");
         CheckLimit(recorded.OutputBytes, programLimits.OutputBytes, "iridium.vm.output.total");
         // A longer wait costs the node nothing, so the source may have had another timeout.
-        CheckLimit(recorded.CallTimeout, int.MaxValue, "the longest iridium.limits.call-timeout in milliseconds");
+        CheckLimit(recorded.CallTimeout, int.MaxValue, "iridium.limits.call-timeout");
         CheckLimit(recorded.MaxTasks, programLimits.MaxTasks, "iridium.limits.max-tasks");
         CheckLimit(recorded.MaxTimers, programLimits.MaxTimers, "iridium.limits.max-timers");
         CheckLimit(recorded.MaxHostCalls, programLimits.MaxHostCalls, "iridium.limits.max-host-calls-in-flight");
@@ -254,7 +257,10 @@ internal sealed class Importer(IProgramStore store, string tenant, TenantLimits 
             throw new QuotaExceededException(
                 $"The script '{_program.Record.Id}' ran without a limit on its fuel, which only the tenant "
                     + $"{ProgramId.DefaultTenant} allows. Nothing was imported. Import it there, or leave it out."
-            );
+            )
+            {
+                Limit = nameof(TenantLimits.MaxFuelPerCall),
+            };
         var origin = OriginKey.Of(_program.Record with { Origin = rules.OriginOf(identity.Template) });
         if (_origins.Add(origin))
             _batch.Origins.Add(origin);
@@ -266,7 +272,10 @@ internal sealed class Importer(IProgramStore store, string tenant, TenantLimits 
             throw new QuotaExceededException(
                 $"The history of '{_program!.Record.Id}' ran with a limit of {recorded:N0}, and {setting} is "
                     + $"{allowed:N0} here. Nothing was imported. Raise the limit, and import again."
-            );
+            )
+            {
+                Limit = setting,
+            };
     }
 
     private PackedEntry Pack(ArchivedEvent archived, bool compress)

@@ -140,7 +140,10 @@ internal sealed class BatchStarter(string tenant, ClientContext context)
         if (arguments.Length > MaxArgumentBytes)
             throw new PayloadTooLargeException(
                 $"The arguments are {arguments.Length:N0} bytes; the limit for a batch is {MaxArgumentBytes:N0}."
-            );
+            )
+            {
+                Limit = "MaxBatchArgumentBytes",
+            };
         (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         DeploymentRecord? deployment = await store
             .FindDeploymentAsync(tenant, query.Deployment!)

@@ -43,7 +43,10 @@ internal sealed class CallAdmission(string name, ClientContext context)
             throw new QuotaExceededException(
                 $"Tenant {tenant.Name} stores {tenant.StoredBytes:N0} bytes; its limit is "
                     + $"{tenant.Limits.MaxStoredBytes:N0} (MaxStoredBytes). Delete programs, or raise the limit."
-            );
+            )
+            {
+                Limit = nameof(TenantLimits.MaxStoredBytes),
+            };
         }
     }
 
@@ -65,6 +68,7 @@ internal sealed class CallAdmission(string name, ClientContext context)
         bool isOutsideRequestByName = request.IsOrdered && !request.IsTrusted && request.Program.Node is null;
         if (isOutsideRequestByName && Names.FindInternalUse(request.Program.Name) is { } reserved)
             throw new ProgramRejectedException(reserved);
+        context.Requests.NotePresence(name);
         int permits = PermitsFor(bytes);
         bool mustQueue = cancellationToken.IsCancellationRequested || HasBacklog(request.Program);
         if (mustQueue || context.Node.Current is not { HasStopped: false, Session.Store: not null } node)
@@ -104,7 +108,10 @@ internal sealed class CallAdmission(string name, ClientContext context)
                     + $"of iridium.limits.max-pending-calls). "
                     + "The call was not sent. Describe the program to see what it waits for.",
                 TimeSpan.FromSeconds(1)
-            );
+            )
+            {
+                Limit = nameof(LimitOptions.MaxPendingCalls),
+            };
         }
         using var late = new CancellationTokenSource(timeout, context.Time);
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellationToken);
@@ -178,7 +185,10 @@ internal sealed class CallAdmission(string name, ClientContext context)
                     $"Tenant {name} is over its limit of {rate.Rate:N0} calls per second on this node "
                         + $"(MaxCallsPerSecond).",
                     TimeSpan.FromSeconds(1 / rate.Rate)
-                );
+                )
+                {
+                    Limit = nameof(TenantLimits.MaxCallsPerSecond),
+                };
             }
         }
         catch (IridiumException)
@@ -242,7 +252,10 @@ internal sealed class CallAdmission(string name, ClientContext context)
             $"Tenant {name} has too many calls in flight on this node, in total or to '{program}' "
                 + $"(iridium.limits.max-pending-calls). The call was not sent.",
             TimeSpan.FromSeconds(1)
-        );
+        )
+        {
+            Limit = nameof(LimitOptions.MaxPendingCalls),
+        };
 
     private sealed class Backlog(ProgramId program, CallAdmission admission) : IDisposable
     {

@@ -42,6 +42,18 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
 
     public Archives.LargeRecordGate LargeRecords { get; } = new();
 
+    public RequestBudget Requests { get; } = new(accessor.Environment.Time);
+
+    /// <param name="tenant">Null for an operator's request about the cluster.</param>
+    public RequestAccount RequestsOf(string? tenant)
+    {
+        if (tenant is null)
+            return Requests.Operators;
+        Names.ValidateTenant(tenant, nameof(tenant));
+        // A node that has not started has no tenants yet, and its requests only wait for it.
+        return accessor.Current?.Tenants[tenant].Requests ?? Requests.Operators;
+    }
+
     public CallAdmission AdmissionOf(string tenant)
     {
         if (_admissions.TryGetValue(tenant, out CallAdmission? known))
@@ -187,7 +199,10 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
             throw new PayloadTooLargeException(
                 $"A program can have {MaxStrings:N0} arguments with {MaxStringCharacters:N0} characters in all, and as "
                     + "many environment variables. Pass larger data in a call or a file."
-            );
+            )
+            {
+                Limit = "MaxProgramArguments",
+            };
         return strings;
     }
 

@@ -100,7 +100,10 @@ internal sealed class DraftRunner(string tenant, string name, ClientContext cont
         Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
         using var allowance = new CopyAllowance(node.Memory, owner);
         if (!await allowance.TryWaitAsync(bytes, context, cancellationToken).ConfigureAwait(false))
-            throw new QuotaExceededException("There was no memory for a copy of the instance. Try again later.");
+            throw new QuotaExceededException("There was no memory for a copy of the instance. Try again later.")
+            {
+                Limit = nameof(TenantLimits.MaxMemoryBytes),
+            };
         T answer = await new TenantTools(node.Workers, owner)
             .AskAsync<T>(() => prepare(owner.ProgramLimits), cancellationToken)
             .ConfigureAwait(false);

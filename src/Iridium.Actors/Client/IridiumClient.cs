@@ -17,6 +17,8 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
 
     public string Tenant => tenant;
 
+    public ClientContext Context => context;
+
     public HostFunctions HostFunctions => context.Host;
 
     public IIridiumJobs Jobs => new IridiumJobs(tenant, context);

@@ -208,6 +208,7 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
         return stored with
         {
             EffectiveLimits = Tenant.EffectiveLimitsOf(stored.Name, stored.Limits, context.Options),
+            Requests = unrecorded.Requests!,
             Usage = stored.Usage with
             {
                 Calls = stored.Usage.Calls + unrecorded.Calls,
@@ -228,6 +229,17 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
                 .Select(one => one.Response)
                 .OfType<Usage>(),
         ];
-        return new Usage(Calls: parts.Sum(usage => usage.Calls), Fuel: parts.Sum(usage => usage.Fuel));
+        RequestUsage[] requests = [.. parts.Select(usage => usage.Requests).OfType<RequestUsage>()];
+        return new Usage(Calls: parts.Sum(usage => usage.Calls), Fuel: parts.Sum(usage => usage.Fuel))
+        {
+            Requests = new RequestUsage
+            {
+                Count = requests.Sum(usage => usage.Count),
+                Rejected = requests.Sum(usage => usage.Rejected),
+                CpuSeconds = requests.Sum(usage => usage.CpuSeconds),
+                StoreSeconds = requests.Sum(usage => usage.StoreSeconds),
+                BufferedBytes = requests.Sum(usage => usage.BufferedBytes),
+            },
+        };
     }
 }

@@ -71,7 +71,10 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             throw new PayloadTooLargeException(
                 $"The query has {expression.Length:N0} characters; the limit is "
                     + $"{QueryCompiler.MaxCharacters:N0}. Move it into a function of the program."
-            );
+            )
+            {
+                Limit = "MaxQueryCharacters",
+            };
         var request = new PendingRequest(id, new Query(expression));
         IResponse response = await DeliverAsync(request, expression.Length, TimeoutOf(null), cancellationToken)
             .ConfigureAwait(false);

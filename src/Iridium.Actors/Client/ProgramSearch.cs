@@ -44,7 +44,10 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
             throw new PayloadTooLargeException(
                 $"The filter has {filter.Length:N0} characters; the limit is {QueryCompiler.MaxCharacters:N0}. "
                     + "Move it into a function of the program."
-            );
+            )
+            {
+                Limit = "MaxQueryCharacters",
+            };
     }
 
     /// <summary>

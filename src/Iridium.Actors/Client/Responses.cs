@@ -24,7 +24,10 @@ internal static class Responses
             FailureKind.Suspended => new ProgramSuspendedException(failure.Message),
             FailureKind.IdempotencyConflict => new IdempotencyKeyConflictException(failure.Message),
             FailureKind.CallNotFound => new CallNotFoundException(failure.Message),
-            FailureKind.Quota => new QuotaExceededException(failure.Message),
+            FailureKind.Quota => new QuotaExceededException(failure.Message)
+            {
+                Limit = nameof(TenantLimits.MaxPrograms),
+            },
             FailureKind.NodeUnavailable => new NodeUnavailableException(failure.Message),
             FailureKind.StoreUnavailable => new StoreUnavailableException(failure.Message),
             _ => new ProgramRejectedException(failure.Message),

@@ -74,6 +74,30 @@ internal static class Telemetry
         Seconds
     );
 
+    private static readonly Counter<double> RequestCpuTime = Meter.CreateCounter<double>(
+        "iridium.request.cpu.time",
+        "s",
+        "The node's own CPU time for a tenant's requests that have ended."
+    );
+
+    private static readonly Counter<double> RequestStoreTime = Meter.CreateCounter<double>(
+        "iridium.request.store.time",
+        "s",
+        "The duration of the reads of the store for a tenant's requests."
+    );
+
+    private static readonly UpDownCounter<long> RequestMemory = Meter.CreateUpDownCounter<long>(
+        "iridium.request.memory",
+        "By",
+        "The memory of a tenant's large bodies, and of its responses that wait for their clients."
+    );
+
+    private static readonly Counter<long> Rejections = Meter.CreateCounter<long>(
+        "iridium.request.rejections",
+        "{request}",
+        "A tenant's requests that were over a limit, by the limit's name."
+    );
+
     private static readonly BoundedTag Tenants = new("iridium.tenant", 100);
 
     private static readonly BoundedTag Deployments = new("iridium.deployment", 200);
@@ -248,6 +272,20 @@ internal static class Telemetry
         if (Fuel.Enabled && fuel > 0)
             Fuel.Add(fuel, Tenants.Of(tenant));
     }
+
+    public static void RecordRequest(string tenant, TimeSpan cpuTime)
+    {
+        if (RequestCpuTime.Enabled)
+            RequestCpuTime.Add(cpuTime.TotalSeconds, Tenants.Of(tenant));
+    }
+
+    public static void RecordStoreRead(string tenant, TimeSpan duration) =>
+        RequestStoreTime.Add(duration.TotalSeconds, Tenants.Of(tenant));
+
+    public static void RecordBufferedBytes(string tenant, long change) => RequestMemory.Add(change, Tenants.Of(tenant));
+
+    public static void RecordRejection(string tenant, string limit) =>
+        Rejections.Add(1, Tenants.Of(tenant), new("iridium.limit", limit));
 
     /// <param name="function">The program's function, which the span is then named after.</param>
     private static Activity? Describe(Activity? span, ProgramId program, string? function = null)

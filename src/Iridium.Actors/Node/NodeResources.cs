@@ -40,7 +40,7 @@ internal sealed class NodeResources(
     public Usage UsageOf(string tenant)
     {
         (long calls, long fuel) = tenants[tenant].Unrecorded;
-        return new Usage(calls, fuel);
+        return new Usage(calls, fuel) { Requests = tenants[tenant].Requests.Usage };
     }
 
     public RecentActivity ActivityOf(string tenant)

@@ -26,6 +26,7 @@ internal sealed class Tenant
         Name = name;
         Environment = environment;
         Log = new ProgramLog(environment.Time);
+        Requests = new RequestAccount(name, environment.Time);
         _options = options;
         _budgetBytes = options.Node.EffectiveMemoryBudgetBytes;
         Limits = EffectiveLimitsOf(name, _configured, options);
@@ -93,6 +94,8 @@ internal sealed class Tenant
     public TenantHosts.Supplied Supplied { get; } = new();
 
     public ProgramLog Log { get; }
+
+    public RequestAccount Requests { get; }
 
     public MemoryBudget.Account Memory { get; } = new();
 
@@ -192,6 +195,8 @@ internal sealed class Tenant
     public bool Update(TenantDescription? stored)
     {
         bool isDeleted = IsStored && stored is null;
+        if (isDeleted)
+            Requests.ForgetUsage();
         IsStored = stored is not null;
         stored ??= new TenantDescription(Name, new TenantLimits(), new TenantUsage(0, 0, 0, 0), IsSuspended: false);
         StoredBytes = stored.Usage.StoredBytes;

@@ -14,6 +14,9 @@ internal sealed class TokenBucket(double rate, double burst, TimeProvider time)
 
     public double Rate => rate;
 
+    /// <summary>The overdraft beyond which spending is forgiven.</summary>
+    public double MaxOverdraft { get; init; } = double.PositiveInfinity;
+
     /// <summary>How long it takes to pay off the overdraft; zero if there is none.</summary>
     public TimeSpan Delay => Volatile.Read(ref _tokens) >= 0 ? TimeSpan.Zero : Spend(0);
 
@@ -23,7 +26,7 @@ internal sealed class TokenBucket(double rate, double burst, TimeProvider time)
         lock (_lock)
         {
             Refill();
-            _tokens -= tokens;
+            _tokens = Math.Max(_tokens - tokens, -MaxOverdraft);
             return _tokens >= 0 ? TimeSpan.Zero : TimeSpan.FromSeconds(-_tokens / rate);
         }
     }

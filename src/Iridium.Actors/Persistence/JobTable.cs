@@ -154,7 +154,10 @@ internal sealed class JobTable(SqlDatabase database)
             throw new QuotaExceededException(
                 $"Tenant {job.Owner} has {count[0]:N0} running jobs; its limit is {maxRunning:N0} (MaxConcurrentJobs). "
                     + "Wait for one, or cancel it."
-            );
+            )
+            {
+                Limit = nameof(TenantLimits.MaxConcurrentJobs),
+            };
     }
 
     public static void Insert(SqlTransaction transaction, JobRecord job, string goal = "") =>

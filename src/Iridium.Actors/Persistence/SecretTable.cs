@@ -72,7 +72,10 @@ internal sealed class SecretTable(SqlDatabase database)
             if (count > MaxSecrets)
                 throw new QuotaExceededException(
                     $"Tenant {secret.Tenant} has {MaxSecrets:N0} secrets, which is the limit. Delete one first."
-                );
+                )
+                {
+                    Limit = nameof(MaxSecrets),
+                };
             // A credential that has leaked must be replaceable even when the tenant is over its limit.
             if (replaced.Changes == 0)
                 await TenantTable

@@ -167,7 +167,10 @@ internal static class TenantTable
             throw new QuotaExceededException(
                 $"{subject} was not stored: tenant {tenant} would store {stored[0]:N0} bytes, and its limit is "
                     + $"{maxBytes:N0} (MaxStoredBytes). Delete programs or deployments, or raise the limit."
-            );
+            )
+            {
+                Limit = nameof(TenantLimits.MaxStoredBytes),
+            };
     }
 
     /// <summary>Adds to a tenant's usage, without waiting for any other transaction.</summary>

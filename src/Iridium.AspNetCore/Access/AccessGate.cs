@@ -32,21 +32,21 @@ internal sealed class AccessGate
     /// Whether the route affects or shows more than one tenant, so that a bound identity cannot use it.
     /// </param>
     /// <param name="routeTenant">The tenant that the path names, if it does.</param>
-    /// <param name="isLink">Whether a browser opens a page that other sites may link to, and cannot read.</param>
+    /// <param name="isTrustedFrame">Whether a site that may show the page has loaded it in a frame.</param>
     /// <exception cref="ApiProblem">The request is rejected, and the audit log has an entry for it.</exception>
-    public async ValueTask<(Caller Caller, string Tenant)> AdmitAsync(
+    public async ValueTask<(Caller Caller, string Tenant)> AuthorizeAsync(
         HttpContext context,
         IridiumRoles roles,
         bool isClusterWide,
         string? routeTenant = null,
-        bool isLink = false
+        bool isTrustedFrame = false
     )
     {
         Caller? caller = null;
         string? tenant = null;
         try
         {
-            if (RequestOrigin.IsCrossSite(context.Request, _options.AllowedOrigins) && !isLink)
+            if (RequestOrigin.IsCrossSite(context.Request, _options.AllowedOrigins) && !isTrustedFrame)
                 throw ApiProblem.Forbidden(
                     "Requests from other sites' pages are rejected. "
                         + "Add the origin to IridiumApiOptions.AllowedOrigins to allow it."

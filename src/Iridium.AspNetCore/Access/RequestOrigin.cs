@@ -53,14 +53,6 @@ internal static class RequestOrigin
             && !allowed.Contains(origin, StringComparer.OrdinalIgnoreCase);
     }
 
-    /// <summary>
-    /// Whether a browser loads the response as a window's page, which the site that linked to it cannot read.
-    /// </summary>
-    /// <param name="includesFrames">Whether the page of a frame counts too.</param>
-    public static bool IsNavigation(HttpRequest request, bool includesFrames) =>
-        HttpMethods.IsGet(request.Method)
-        && (request.Headers["Sec-Fetch-Dest"].ToString(), includesFrames) is ("document", _) or ("iframe", true);
-
     private static bool IsLoopback(IPAddress address) =>
         IPAddress.IsLoopback(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address);
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Iridium.Actors.Node;
 using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Responses;
 using Iridium.Palladium.Errors;
@@ -8,12 +9,11 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Iridium.AspNetCore.Http;
 
 /// <summary>
-/// An admitted request: its caller, its validated inputs, its deadline and its share of the memory budget.
+/// An admitted request: its caller, its validated inputs, its deadline and its ticket.
 /// </summary>
 internal sealed class ApiRequest : IDisposable
 {
     private readonly ApiRoute _route;
-    private readonly MemoryBudget.Reservation _memory;
     private readonly CancellationTokenSource _deadline;
 
     public ApiRequest(
@@ -22,7 +22,7 @@ internal sealed class ApiRequest : IDisposable
         Caller caller,
         IIridiumClient client,
         IridiumApiOptions options,
-        MemoryBudget.Reservation memory
+        RequestTicket ticket
     )
     {
         Context = context;
@@ -30,7 +30,7 @@ internal sealed class ApiRequest : IDisposable
         Caller = caller;
         Client = client;
         Options = options;
-        _memory = memory;
+        Ticket = ticket;
         _deadline = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         RenewDeadline();
     }
@@ -43,6 +43,8 @@ internal sealed class ApiRequest : IDisposable
     public IIridiumClient Client { get; }
 
     public IridiumApiOptions Options { get; }
+
+    public RequestTicket Ticket { get; }
 
     /// <summary>Cancelled when the client disconnects or the deadline passes.</summary>
     public CancellationToken Cancellation => _deadline.Token;
@@ -79,19 +81,12 @@ internal sealed class ApiRequest : IDisposable
     public void RemoveDeadline() => _deadline.CancelAfter(Timeout.InfiniteTimeSpan);
 
     /// <exception cref="ApiProblem">The budget is exhausted.</exception>
-    public void Reserve(long bytes)
-    {
-        if (!_memory.TryResize(_memory.Bytes + bytes))
-            throw ApiProblem.Overloaded(
-                "Too many large requests are in flight (IridiumApiOptions.MaxBufferedBytes). "
-                    + "Retry later, or send fewer at once."
-            );
-    }
+    public void Reserve(long bytes) => RequestBody.Reserve(Ticket, bytes);
 
     /// <summary>
     /// Releases what parsing the body has taken, before the request waits. What remains is the encoded arguments.
     /// </summary>
-    public void ReleaseParsed() => _memory.TryResize(Math.Min(_memory.Bytes, 2 * BodyBytes + 16 * BodyValues));
+    public void ReleaseParsed() => Ticket.TryResize(Math.Min(Ticket.Bytes, 2 * BodyBytes + 16 * BodyValues));
 
     /// <summary>A segment of the path; empty if the route has none of that name.</summary>
     public string Segment(string name)
@@ -174,10 +169,19 @@ internal sealed class ApiRequest : IDisposable
             );
     }
 
+    /// <param name="limit">The name of <paramref name="maxBytes"/>.</param>
+    public Task<ReadOnlyMemory<byte>> ReadBytesAsync(int maxBytes, string limit = nameof(Options.MaxBodyBytes)) =>
+        RequestBody.ReadAsync(Context, Ticket, maxBytes, limit, Cancellation);
+
+    /// <param name="limit">The name of <paramref name="maxBytes"/>.</param>
     /// <param name="whenEmpty">What an empty body stands for; null if a body is required.</param>
-    public async Task<T> ReadAsync<T>(int? maxBytes = null, T? whenEmpty = default)
+    public async Task<T> ReadAsync<T>(
+        int? maxBytes = null,
+        string limit = nameof(Options.MaxBodyBytes),
+        T? whenEmpty = default
+    )
     {
-        using JsonDocument? body = await JsonBody.ReadAsync(this, maxBytes ?? Options.MaxBodyBytes);
+        using JsonDocument? body = await JsonBody.ReadAsync(this, maxBytes ?? Options.MaxBodyBytes, limit);
         if (body is null && whenEmpty is not null)
             return whenEmpty;
         string problem = "must be a JSON object";
@@ -207,24 +211,13 @@ internal sealed class ApiRequest : IDisposable
 
     private async Task WriteJsonAsync(byte[] json)
     {
-        // The response stays in memory for as long as the client takes to read it.
-        if (!_memory.TryResize(2L * json.Length))
-        {
-            throw ApiProblem.Unavailable(
-                "The request was carried out, but too many large responses are in flight "
-                    + "(IridiumApiOptions.MaxBufferedBytes). "
-                    + "Retry later; repeat a call only if it had an Idempotency-Key."
-            );
-        }
+        // The body is no longer needed, and the response is charged as it is written.
+        Ticket.TryResize(0);
         RenewDeadline();
         Context.Response.ContentType = "application/json; charset=utf-8";
         Context.Response.ContentLength = json.Length;
         await Context.Response.Body.WriteAsync(json, Cancellation);
     }
 
-    public void Dispose()
-    {
-        _memory.TryResize(0);
-        _deadline.Dispose();
-    }
+    public void Dispose() => _deadline.Dispose();
 }

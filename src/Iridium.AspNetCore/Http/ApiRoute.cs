@@ -30,7 +30,7 @@ internal sealed record ApiRoute(
     /// <summary>Whether the route is a program's ordinary traffic, which is audited only at the debug level.</summary>
     public bool IsTraffic { get; init; }
 
-    /// <summary>Whether the route compiles or replays, so that each caller's requests take turns.</summary>
+    /// <summary>Whether the route compiles or replays, so that only a few of a tenant's run at once.</summary>
     public bool IsCostly { get; init; }
 
     /// <summary>Whether the route responds with 202 and a job if the caller does not wait.</summary>

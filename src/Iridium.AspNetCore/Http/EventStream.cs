@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Responses;
@@ -27,6 +28,9 @@ internal static class EventStream
         Func<T, long>? idOf = null
     )
     {
+        // Once the stream has begun, it can no longer be a 429.
+        if (request.Ticket.Account.IsFull)
+            throw ApiProblem.NoRoomForResponse(hasHadEffect: false);
         HttpContext context = request.Context;
         CancellationToken stopping = context
             .RequestServices.GetRequiredService<IHostApplicationLifetime>()
@@ -41,11 +45,12 @@ internal static class EventStream
         {
             await SendAsync(request, ":");
             for (; await WaitAsync(request, next); next = items.MoveNextAsync().AsTask())
-                await SendAsync(
-                    request,
-                    $"event: {name}\n{(idOf is null ? "" : $"id: {idOf(items.Current)}\n")}data: "
-                        + $"{ToJson(items.Current)}"
-                );
+            {
+                // One line of output can wake a thousand streams.
+                await request.Ticket.TakeTurnAsync(request.Cancellation);
+                string id = idOf is null ? "" : $"id: {idOf(items.Current)}\n";
+                await SendAsync(request, $"event: {name}\n{id}data: ", ToJson(items.Current));
+            }
             await SendAsync(request, "event: end\ndata: {}");
         }
         catch (Exception failure)
@@ -58,7 +63,7 @@ internal static class EventStream
                     is { } problem
             )
         {
-            await SendAsync(request, $"event: problem\ndata: {ToJson(problem.ToBody())}");
+            await SendAsync(request, "event: problem\ndata: ", ToJson(problem.ToBody()));
         }
         finally
         {
@@ -94,11 +99,15 @@ internal static class EventStream
                         .GetUtcNow()
                         .ToUnixTimeSeconds();
 
-    private static string ToJson<T>(T value) => JsonSerializer.Serialize(value, ApiJson.Options);
+    private static byte[] ToJson<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, ApiJson.Options);
 
-    private static Task SendAsync(ApiRequest request, string message)
+    /// <summary>
+    /// Writes a message at once, so that one for which there is no room leaves no part in the stream.
+    /// </summary>
+    private static ValueTask SendAsync(ApiRequest request, string start, ReadOnlySpan<byte> json = default)
     {
         request.RenewDeadline();
-        return request.Context.Response.WriteAsync($"{message}\n\n", request.Cancellation);
+        byte[] message = [.. Encoding.UTF8.GetBytes(start), .. json, .. "\n\n"u8];
+        return request.Context.Response.Body.WriteAsync(message, request.Cancellation);
     }
 }

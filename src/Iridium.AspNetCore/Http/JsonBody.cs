@@ -1,9 +1,6 @@
-using System.Buffers;
-using System.IO.Pipelines;
 using System.Text.Json;
 using System.Text.Unicode;
 using Iridium.AspNetCore.Responses;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace Iridium.AspNetCore.Http;
 
@@ -16,15 +13,17 @@ internal static class JsonBody
     /// <summary>Parsing a number takes quadratic time. CPython has the same limit.</summary>
     private const int MaxNumberLength = 4300;
 
-    // Estimates of memory: a byte is buffered, decoded to UTF-16 and encoded for the call, and a value can become a
-    // dict.
-    private const int CostOfByte = 6;
+    /// <summary>An estimate of memory: a value can become a dict.</summary>
     private const int CostOfValue = 128;
 
     /// <returns>Null if the body is empty.</returns>
-    public static async Task<JsonDocument?> ReadAsync(ApiRequest request, int maxBytes)
+    public static async Task<JsonDocument?> ReadAsync(
+        ApiRequest request,
+        int maxBytes,
+        string limit = nameof(IridiumApiOptions.MaxBodyBytes)
+    )
     {
-        ReadOnlyMemory<byte> bytes = await ReadBytesAsync(request, maxBytes);
+        ReadOnlyMemory<byte> bytes = await request.ReadBytesAsync(maxBytes, limit);
         if (bytes.Span.StartsWith("\uFEFF"u8))
             bytes = bytes[3..];
         if (bytes.IsEmpty)
@@ -59,54 +58,6 @@ internal static class JsonBody
         }
     }
 
-    public static async Task<ReadOnlyMemory<byte>> ReadBytesAsync(ApiRequest request, int maxBytes)
-    {
-        HttpRequest http = request.Context.Request;
-        if (http.ContentLength > maxBytes)
-            throw TooLarge(maxBytes);
-        // The server's own limit may be lower, and counts the framing of chunks too.
-        if (request.Context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
-            limit.MaxRequestBodySize = 2L * maxBytes + 1024;
-        // Bodies that grew side by side would exhaust the budget before any was complete.
-        request.Reserve(CostOfByte * (http.ContentLength ?? 0));
-        var body = new ArrayBufferWriter<byte>(Math.Max(1, (int)(http.ContentLength ?? 0)));
-        // A read that ends with an exception leaves the server's reader in use, and the server logs an error when it
-        // drains the body.
-        using CancellationTokenRegistration deadline = request.Cancellation.Register(http.BodyReader.CancelPendingRead);
-        try
-        {
-            for (bool isComplete = false; !isComplete; )
-            {
-                ReadResult read = await http.BodyReader.ReadAsync();
-                isComplete = read.IsCompleted;
-                try
-                {
-                    request.Cancellation.ThrowIfCancellationRequested();
-                    if (body.WrittenCount + read.Buffer.Length > maxBytes)
-                        throw TooLarge(maxBytes);
-                    if (body.WrittenCount + read.Buffer.Length > (http.ContentLength ?? 0))
-                        request.Reserve(CostOfByte * read.Buffer.Length);
-                    foreach (ReadOnlyMemory<byte> segment in read.Buffer)
-                        body.Write(segment.Span);
-                }
-                finally
-                {
-                    http.BodyReader.AdvanceTo(read.Buffer.End);
-                }
-            }
-            return body.WrittenMemory;
-        }
-        catch (OperationCanceledException) when (!request.Context.RequestAborted.IsCancellationRequested)
-        {
-            throw new BadHttpRequestException("The body arrived too slowly.", StatusCodes.Status408RequestTimeout);
-        }
-        catch (IOException broken) when (broken is not BadHttpRequestException)
-        {
-            request.Context.Abort();
-            throw ApiProblem.BadRequest($"The body could not be read: {broken.Message}");
-        }
-    }
-
     private static long CountValues(ReadOnlySpan<byte> json, int maxValues)
     {
         var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = MaxDepth });
@@ -118,6 +69,7 @@ internal static class JsonBody
             count++;
             if (count > maxValues)
                 throw ApiProblem.TooLarge(
+                    nameof(IridiumApiOptions.MaxJsonValues),
                     $"The body has more than {maxValues:N0} JSON values (IridiumApiOptions.MaxJsonValues). "
                         + $"Split it into several calls."
                 );
@@ -129,7 +81,4 @@ internal static class JsonBody
         }
         return count;
     }
-
-    private static ApiProblem TooLarge(int maxBytes) =>
-        ApiProblem.TooLarge($"The body is larger than the limit of {maxBytes:N0} bytes. Send less at once.");
 }

@@ -9,6 +9,10 @@ namespace Iridium.AspNetCore.Responses;
 /// <summary>The body of an error response (RFC 9457).</summary>
 internal sealed record Problem(string Type, string Title, int Status, string Detail)
 {
+    /// <summary>The name of the limit that the request has exceeded.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Limit { get; init; }
+
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ProgramError? Exception { get; init; }
 
@@ -58,6 +62,9 @@ internal sealed class ApiProblem(int status, string code, string detail) : Excep
 
     public TimeSpan? RetryAfter { get; init; }
 
+    /// <inheritdoc cref="Problem.Limit"/>
+    public string? Limit { get; private init; }
+
     private ProgramError? Error { get; init; }
 
     private CallId? CallId { get; init; }
@@ -86,10 +93,26 @@ internal sealed class ApiProblem(int status, string code, string detail) : Excep
 
     public static ApiProblem Conflict(string detail) => new(409, "rejected", detail);
 
-    public static ApiProblem TooLarge(string detail) => new(413, "too-large", detail);
+    public static ApiProblem TooLarge(string limit, string detail) => OverLimit(413, "too-large", limit, detail, null);
 
-    public static ApiProblem Overloaded(string detail) =>
-        new(429, "overloaded", detail) { RetryAfter = TimeSpan.FromSeconds(1) };
+    public static ApiProblem Overloaded(string limit, string detail) =>
+        OverLimit(429, "overloaded", limit, detail, TimeSpan.FromSeconds(1));
+
+    /// <param name="hasHadEffect">Whether the request may have changed something, which 429 would deny.</param>
+    public static ApiProblem NoRoomForResponse(bool hasHadEffect)
+    {
+        const string Limit = nameof(IridiumApiOptions.MaxBufferedBytes);
+        if (!hasHadEffect)
+            return Overloaded(Limit, "Too many responses wait for their clients. Read or close them, and retry.");
+        return OverLimit(
+            503,
+            "unavailable",
+            Limit,
+            "The request was carried out, but too many responses wait for their clients. "
+                + "Retry later; repeat a call only if it had an Idempotency-Key.",
+            TimeSpan.FromSeconds(1)
+        );
+    }
 
     public static ApiProblem Unavailable(string detail) =>
         new(503, "unavailable", detail) { RetryAfter = TimeSpan.FromSeconds(1) };
@@ -113,7 +136,10 @@ internal sealed class ApiProblem(int status, string code, string detail) : Excep
                 "request-timeout",
                 "The body arrived too slowly. Send it without pauses."
             ),
-            BadHttpRequestException { StatusCode: 413 } => TooLarge(failure.Message),
+            BadHttpRequestException { StatusCode: 413 } => TooLarge(
+                nameof(IridiumApiOptions.MaxBodyBytes),
+                failure.Message
+            ),
             BadHttpRequestException => BadRequest(failure.Message),
             ArgumentException invalid => BadRequest(invalid.Message.Split(" (Parameter '")[0]),
             InvalidScriptException invalid => new(
@@ -136,7 +162,7 @@ internal sealed class ApiProblem(int status, string code, string detail) : Excep
             ProgramSuspendedException => new(409, "program-suspended", failure.Message),
             StoreDamagedException or InvalidDataException => new(409, "store-damaged", failure.Message),
             InvalidArchiveException => new(400, "invalid-archive", failure.Message),
-            PayloadTooLargeException => TooLarge(failure.Message),
+            PayloadTooLargeException large => TooLarge(large.Limit, failure.Message),
             UncaughtException raised => Failed(
                 raised.Type,
                 raised.Message,
@@ -150,10 +176,13 @@ internal sealed class ApiProblem(int status, string code, string detail) : Excep
                 null
             ),
             PythonException => Failed(failure.GetType().Name, failure.Message, null),
-            QuotaExceededException quota => new(429, "quota-exceeded", failure.Message)
-            {
-                RetryAfter = quota.RetryAfter ?? TimeSpan.FromMinutes(1),
-            },
+            QuotaExceededException quota => OverLimit(
+                429,
+                "quota-exceeded",
+                quota.Limit,
+                failure.Message,
+                quota.RetryAfter ?? TimeSpan.FromMinutes(1)
+            ),
             NodeUnavailableException or StoreUnavailableException => Unavailable(failure.Message),
             CallTimeoutException timeout => new(504, "timeout", failure.Message) { CallId = timeout.CallId },
             IridiumTimeoutException => new(504, "timeout", failure.Message),
@@ -165,6 +194,17 @@ internal sealed class ApiProblem(int status, string code, string detail) : Excep
             IridiumException => Conflict(failure.Message),
             _ => null,
         };
+
+    /// <summary>Returns a problem that has a limit's name, both as a property and in its text.</summary>
+    private static ApiProblem OverLimit(int status, string code, string? limit, string detail, TimeSpan? retryAfter)
+    {
+        bool isNamed = limit is null || detail.Contains(limit, StringComparison.Ordinal);
+        return new(status, code, isNamed ? detail : $"{detail} The limit is {limit}.")
+        {
+            Limit = limit,
+            RetryAfter = retryAfter,
+        };
+    }
 
     private static ApiProblem Failed(
         string type,
@@ -185,6 +225,7 @@ internal sealed class ApiProblem(int status, string code, string detail) : Excep
             Message
         )
         {
+            Limit = Limit,
             Exception = Error,
             CallId = CallId?.ToString(),
             Errors = Errors,
@@ -199,6 +240,8 @@ internal sealed class ApiProblem(int status, string code, string detail) : Excep
         response.StatusCode = status;
         if (status == StatusCodes.Status401Unauthorized)
             response.Headers.WWWAuthenticate = "Bearer";
+        if (Limit is not null)
+            response.Headers["Iridium-Limit"] = Limit;
         if (RetryAfter is { } delay)
             response.Headers.RetryAfter = Math.Max(1, Math.Ceiling(delay.TotalSeconds))
                 .ToString(CultureInfo.InvariantCulture);

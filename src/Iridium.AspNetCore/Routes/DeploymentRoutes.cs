@@ -194,7 +194,10 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
     private async Task<(string Name, ProgramSource Source, DeployOptions Options)> ReadAsync(ApiRequest request)
     {
         string name = ProgramId.Create(request.Client.Tenant, request.Segment("deployment")).Name;
-        DeployRequest body = await request.ReadAsync<DeployRequest>(request.Options.MaxDeployBytes);
+        DeployRequest body = await request.ReadAsync<DeployRequest>(
+            request.Options.MaxDeployBytes,
+            nameof(IridiumApiOptions.MaxDeployBytes)
+        );
         if (body.Arguments?.Contains(null) == true)
             throw ApiProblem.BadRequest("'arguments' must be an array of strings.");
         CheckSourceSize(body, request.Options.MaxSourceBytes);
@@ -239,6 +242,7 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
         IEnumerable<string?> texts = [body.Source, .. body.Modules?.Values.AsEnumerable() ?? []];
         if (texts.Sum(text => (long)Encoding.UTF8.GetByteCount(text ?? "")) > maxBytes)
             throw ApiProblem.TooLarge(
+                nameof(IridiumApiOptions.MaxSourceBytes),
                 $"The source is larger than the limit of {maxBytes:N0} bytes (IridiumApiOptions.MaxSourceBytes). "
                     + "Move data and large modules to files of their own."
             );

@@ -61,7 +61,6 @@ internal static class FileRoutes
     {
         if (content is null)
             throw NoFile(request);
-        request.Reserve(content.Length);
         request.RenewDeadline();
         HttpResponse response = request.Context.Response;
         // A program chooses the content, so a browser must never interpret it.
@@ -73,7 +72,7 @@ internal static class FileRoutes
 
     private static async Task WriteAsync(ApiRequest request)
     {
-        ReadOnlyMemory<byte> content = await JsonBody.ReadBytesAsync(request, request.Options.MaxBodyBytes);
+        ReadOnlyMemory<byte> content = await request.ReadBytesAsync(request.Options.MaxBodyBytes);
         await ProgramOf(request).WriteFileAsync(request.Segment("path"), content, request.Cancellation);
     }
 

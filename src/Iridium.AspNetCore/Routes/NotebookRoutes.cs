@@ -295,7 +295,7 @@ internal sealed class NotebookRoutes(IServiceProvider services)
 
     private static async Task WriteFileAsync(ApiRequest request)
     {
-        ReadOnlyMemory<byte> content = await JsonBody.ReadBytesAsync(request, request.Options.MaxBodyBytes);
+        ReadOnlyMemory<byte> content = await request.ReadBytesAsync(request.Options.MaxBodyBytes);
         await NotebookOf(request).WriteFileAsync(request.Segment("path"), content, request.Cancellation);
     }
 

@@ -75,7 +75,7 @@ internal sealed class SecretRoutes(IServiceProvider services)
 
     private static async Task SetAsync(ApiRequest request)
     {
-        SecretRequest secret = await request.ReadAsync<SecretRequest>(MaxBodyBytes);
+        SecretRequest secret = await request.ReadAsync<SecretRequest>(MaxBodyBytes, "MaxSecretBodyBytes");
         await request.Client.Secrets.SetAsync(
             request.Segment("name"),
             secret.Value,

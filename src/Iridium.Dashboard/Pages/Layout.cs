@@ -15,6 +15,17 @@ internal static class Layout
         ("tenant", "Usage"),
     ];
 
+    private static Html Scripts =>
+        Each((string[])["python.js", "dashboard.js"], file => H($"""<script src="{Assets.Link(file)}"></script>"""));
+
+    private static Html ThemeButton =>
+        H(
+            $"""
+            <button class="icon" data-theme-toggle aria-label="Switch between the light and dark themes"
+              title="Switch theme">{Parts.Icon("M12 3a9 9 0 1 0 9 9 7 7 0 0 1-9-9z")}</button>
+            """
+        );
+
     /// <param name="section">The page of the navigation that this one belongs to; null for none.</param>
     /// <param name="isLive">Whether the script loads the page again every few seconds.</param>
     public static Html Render(Visit visit, string title, string? section, Html content, bool isLive = false) =>
@@ -27,7 +38,8 @@ internal static class Layout
         string title,
         string? section,
         Html content,
-        bool isLive = false
+        bool isLive = false,
+        bool hasScript = true
     ) =>
         H(
             $"""
@@ -37,7 +49,7 @@ internal static class Layout
               <meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
               <title>{title} · {NameOf(options)}</title><link rel="icon" href="{LogoOf(options)}">
               <link rel="stylesheet" href="{Assets.Link("dashboard.css")}">{AccentOf(options)}
-              <script src="{Assets.Link("python.js")}"></script><script src="{Assets.Link("dashboard.js")}"></script>
+              {(hasScript ? Scripts : None)}
             </head>
             <body>
               <a class="skip" href="#main">Skip to content</a>
@@ -45,8 +57,7 @@ internal static class Layout
                 <a class="brand" href="{visit?.Link("") ?? "./"}"><img src="{LogoOf(options)}" alt=""
                   height="24">{NameOf(options)}</a>
                 {(visit is null ? None : Navigation(visit, section))}
-                <button class="icon" data-theme-toggle aria-label="Switch between the light and dark themes"
-                  title="Switch theme">{Parts.Icon("M12 3a9 9 0 1 0 9 9 7 7 0 0 1-9-9z")}</button>
+                {(hasScript ? ThemeButton : None)}
               </header>
               <div id="offline" role="status" hidden>The server does not reply.
                 This page shows what it last knew, and keeps trying.</div>

@@ -11,6 +11,8 @@ internal static class Assets
 {
     private const string AccentFile = "accent.css";
 
+    private const int PieceBytes = 8 << 10;
+
     /// <summary>Changes with every build, so that browsers can cache an asset for good.</summary>
     private static readonly string Version = typeof(Assets).Module.ModuleVersionId.ToString("N")[..8];
 
@@ -50,15 +52,16 @@ internal static class Assets
         response.Headers.Vary = HeaderNames.AcceptEncoding;
         if (accent is not null)
             await response.WriteAsync(StylesFor(accent), context.RequestAborted);
-        else if (AcceptsGzip(context.Request))
-        {
-            response.Headers.ContentEncoding = "gzip";
-            await response.Body.WriteAsync(Compressed[file].Value, context.RequestAborted);
-        }
         else
         {
-            await using Stream content = Open(file);
-            await content.CopyToAsync(response.Body, context.RequestAborted);
+            bool isCompressed = AcceptsGzip(context.Request);
+            if (isCompressed)
+                response.Headers.ContentEncoding = "gzip";
+            // Anyone can ask for an asset and not read it, and the server would keep a copy of all that it is given.
+            await using Stream content = isCompressed ? new MemoryStream(Compressed[file].Value) : Open(file);
+            byte[] piece = new byte[PieceBytes];
+            for (int length; (length = await content.ReadAsync(piece, context.RequestAborted)) > 0; )
+                await response.Body.WriteAsync(piece.AsMemory(0, length), context.RequestAborted);
         }
     }
 

@@ -1,4 +1,4 @@
-using System.Threading.RateLimiting;
+using System.Text;
 using Iridium.AspNetCore;
 using Iridium.Palladium;
 using Microsoft.Extensions.Options;
@@ -12,7 +12,13 @@ internal sealed record DashboardRoute(
     Func<Visit, Task<Html>> Render,
     bool IsClusterWide = false,
     bool IsAudited = false
-);
+)
+{
+    /// <summary>
+    /// Whether it only waits for a program. Every other page and action compiles, replays or renders.
+    /// </summary>
+    public bool IsTraffic => Path is "call" or "query" or "input";
+}
 
 /// <summary>Renders the response to a request that has failed. The response's status code is already set.</summary>
 /// <param name="visit">Null if the caller was not admitted.</param>
@@ -24,88 +30,111 @@ internal delegate Html ErrorRenderer(
     Exception failure
 );
 
-/// <summary>What happens around every page and action: access control, limits, errors and the audit log.</summary>
-internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOptions options, ErrorRenderer renderError)
+/// <summary>What happens around every page and action: access control, admission, errors and the audit log.</summary>
+/// <param name="renderLink">Renders what a link from another site shows in place of its page.</param>
+internal sealed class Pipeline(
+    IServiceProvider services,
+    IridiumDashboardOptions options,
+    ErrorRenderer renderError,
+    Func<HttpContext, IridiumDashboardOptions, DashboardRoute, Html> renderLink
+)
 {
-    /// <summary>Replaying and compiling take a core each, and one tenant must not take them all.</summary>
-    private const int MaxRequestsPerTenant = 4;
-
-    private const int MaxQueuedPerTenant = 100;
-
     private readonly IridiumAccess _access = new(services);
     private readonly IridiumApiOptions _limits = services.GetRequiredService<IOptions<IridiumApiOptions>>().Value;
     private readonly HistoryCache _histories = new();
     private readonly BackgroundReads _reads = new();
     private readonly ActivityCache _activity = new();
-    private readonly PartitionedRateLimiter<string> _limiter = PartitionedRateLimiter.Create<string, string>(tenant =>
-        RateLimitPartition.GetConcurrencyLimiter(tenant, _ => new ConcurrencyLimiterOptions
-        {
-            PermitLimit = MaxRequestsPerTenant,
-            QueueLimit = MaxQueuedPerTenant,
-        })
-    );
 
     public async Task RunAsync(HttpContext context, DashboardRoute route)
     {
         HttpRequest request = context.Request;
+        // A site that has opened the dashboard in a window loses its handle, with which it could time the pages.
+        context.Response.Headers["Cross-Origin-Opener-Policy"] = "same-origin";
+        context.Response.Headers["Referrer-Policy"] = "same-origin";
         if (route.Path.Length == 0 && (request.PathBase + request.Path).ToUriComponent() is [.., not '/'] path)
         {
             context.Response.Redirect($"./{path[(path.LastIndexOf('/') + 1)..]}/{request.QueryString}");
             return;
         }
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
-        deadline.CancelAfter(_limits.RequestTimeout);
-        Visit? visit = null;
-        bool isPost = HttpMethods.IsPost(request.Method);
-        Html body;
-        // The permit also covers the form and the response, which stay in memory for as long as the client takes.
-        RateLimitLease? lease = null;
-        context.Response.OnCompleted(() =>
+        if (ForeignLink.NeedsConfirmation(request, options))
         {
-            lease?.Dispose();
-            return Task.CompletedTask;
-        });
+            // A browser discards a prefetched error, and loads the page when the user asks for it.
+            if (ForeignLink.IsPrefetch(request))
+                context.Response.StatusCode = StatusCodes.Status403Forbidden;
+            await WriteAsync(context, route, renderLink(context, options, route));
+            return;
+        }
         try
         {
-            if (options.AllowsTokenSignIn)
-                await TokenSignIn.ApplyAsync(context);
-            string? tenant = request.Query["tenant"].FirstOrDefault() is { Length: > 0 } named ? named : null;
-            IridiumCaller caller = await _access.AdmitAsync(
+            IridiumCaller caller = await AuthorizeAsync(context, route);
+            await _access.AdmitAsync(
                 context,
-                route.Role,
-                tenant,
-                route.IsClusterWide,
-                allowsFrames: options.FrameOrigins.Count > 0
+                route.IsClusterWide ? null : caller.Tenant,
+                _limits.MaxSourceBytes,
+                async () => await WriteAsync(context, route, await RenderAsync(context, route, caller)),
+                isCostly: !route.IsTraffic
             );
-            visit = new Visit(context, caller, options, _histories, _reads, _activity, deadline.Token);
-            lease = await _limiter.AcquireAsync(caller.Tenant, 1, deadline.Token);
-            if (!lease.IsAcquired)
-                throw new BadHttpRequestException(
-                    "Too many pages of this tenant are loading. Try again.",
-                    StatusCodes.Status429TooManyRequests
-                );
-            if (isPost)
+        }
+        catch (Exception failure) when (StatusOf(failure) is { } status)
+        {
+            context.Response.StatusCode = status;
+            await WriteAsync(context, route, renderError(context, options, route, null, failure));
+        }
+    }
+
+    private async Task<IridiumCaller> AuthorizeAsync(HttpContext context, DashboardRoute route)
+    {
+        if (options.AllowsTokenSignIn)
+            await TokenSignIn.ApplyAsync(context);
+        string? tenant = context.Request.Query["tenant"].FirstOrDefault() is { Length: > 0 } named ? named : null;
+        bool isTrustedFrame = ForeignLink.IsTrustedFrame(context.Request, options);
+        return await _access.AuthorizeAsync(context, route.Role, tenant, route.IsClusterWide, isTrustedFrame);
+    }
+
+    private async Task<Html> RenderAsync(HttpContext context, DashboardRoute route, IridiumCaller caller)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
+        deadline.CancelAfter(_limits.RequestTimeout);
+        var visit = new Visit(context, caller, options, _histories, _reads, _activity, deadline.Token);
+        Html body;
+        try
+        {
+            if (HttpMethods.IsPost(context.Request.Method))
                 await ReadFormAsync(context, route, deadline.Token);
             body = await route.Render(visit);
         }
         catch (Exception failure) when (StatusOf(failure) is { } status)
         {
             context.Response.StatusCode = status;
+            if (
+                ((failure as QuotaExceededException)?.Limit ?? (failure as PayloadTooLargeException)?.Limit) is
+                { } limit
+            )
+                context.Response.Headers["Iridium-Limit"] = limit;
             body = renderError(context, options, route, visit, failure);
         }
-        if (visit is not null && route.IsAudited)
-            _access.LogChange(context, visit.Caller, visit.AuditDetail);
-        context.Response.Headers.ContentSecurityPolicy = ContentPolicy.Of(options, isEditor: route.Path == "editor");
-        using var writing = new CancellationTokenSource(_limits.RequestTimeout);
-        await WriteAsync(context.Response, body, writing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (route.IsAudited)
+            _access.LogChange(context, caller, visit.AuditDetail);
+        return body;
     }
 
-    private static Task WriteAsync(HttpResponse response, Html body, CancellationToken cancellationToken)
+    private async Task WriteAsync(HttpContext context, DashboardRoute route, Html body)
     {
+        HttpResponse response = context.Response;
+        response.Headers.ContentSecurityPolicy = ContentPolicy.Of(options, isEditor: route.Path == "editor");
         response.ContentType = "text/html; charset=utf-8";
         response.Headers.XContentTypeOptions = "nosniff";
         response.Headers.CacheControl = "no-store";
-        return response.WriteAsync(body.ToString(), cancellationToken);
+        using var writing = new CancellationTokenSource(_limits.RequestTimeout);
+        try
+        {
+            // In one write, so that the whole page is charged while it waits.
+            await response.Body.WriteAsync(Encoding.UTF8.GetBytes(body.ToString()), writing.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            context.Abort();
+        }
     }
 
     private Task ReadFormAsync(HttpContext context, DashboardRoute route, CancellationToken cancellationToken)
@@ -122,6 +151,8 @@ internal sealed class Pipeline(IServiceProvider services, IridiumDashboardOption
             BadHttpRequestException rejected => rejected.StatusCode,
             ArgumentException or InvalidDataException => StatusCodes.Status400BadRequest,
             ProgramNotFoundException or PendingCallNotFoundException => StatusCodes.Status404NotFound,
+            PayloadTooLargeException => StatusCodes.Status413PayloadTooLarge,
+            QuotaExceededException => StatusCodes.Status429TooManyRequests,
             PythonException => StatusCodes.Status422UnprocessableEntity,
             NodeUnavailableException or StoreUnavailableException => StatusCodes.Status503ServiceUnavailable,
             IridiumTimeoutException or OperationCanceledException => StatusCodes.Status504GatewayTimeout,

@@ -1,7 +1,6 @@
 using System.Security.Claims;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Threading.RateLimiting;
 using Iridium.AspNetCore;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -21,11 +20,8 @@ namespace Iridium.Mcp.Server;
 /// </remarks>
 internal sealed class HttpEndpoint
 {
-    /// <summary>With the next two, this bounds the memory of requests, which the SDK reads whole.</summary>
+    /// <summary>The SDK reads a request whole, and keeps it as a tree.</summary>
     private const int MaxBodyBytes = 1 << 20;
-
-    private const int MaxRequestsPerCaller = 64;
-    private const int MaxRequests = 1024;
 
     /// <summary>The code of JSON-RPC for an error that the server defines.</summary>
     private const int ServerError = -32000;
@@ -42,10 +38,6 @@ internal sealed class HttpEndpoint
     private readonly IridiumAccess _access;
     private readonly DeploymentTools _deployments;
     private readonly RequestDelegate _transport;
-    private readonly PartitionedRateLimiter<string> _limiter = PartitionedRateLimiter.CreateChained(
-        Limit(account => account, MaxRequestsPerCaller),
-        Limit(_ => "", MaxRequests)
-    );
 
     public HttpEndpoint(IServiceProvider application, IridiumMcpOptions options)
     {
@@ -79,7 +71,6 @@ internal sealed class HttpEndpoint
         {
             container.Dispose();
             _deployments.Dispose();
-            _limiter.Dispose();
         });
     }
 
@@ -87,29 +78,18 @@ internal sealed class HttpEndpoint
     {
         try
         {
-            IridiumCaller caller = await _access.AdmitAsync(context, IridiumRoles.Call);
-            string identity = IdentityOf(caller, context.User);
-            string account = caller.BoundTenants.IsEmpty ? $"user {identity}" : $"tenant {caller.Tenant}";
-            using RateLimitLease lease = _limiter.AttemptAcquire(account);
-            if (!lease.IsAcquired)
-                throw new BadHttpRequestException(
-                    "Too many requests are in flight. Retry later.",
-                    StatusCodes.Status429TooManyRequests
-                );
-            if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
-                limit.MaxRequestBodySize = MaxBodyBytes;
-            var calls = new CallerCalls(ClientOf(caller), caller, identity, _options, change =>
+            IridiumCaller caller = await _access.AuthorizeAsync(context, IridiumRoles.Call);
+            var calls = new CallerCalls(ClientOf(caller), caller, IdentityOf(caller, context.User), _options, change =>
                 _access.LogChange(context, caller, change)
             );
-            bool isSessionless = string.CompareOrdinal(context.Request.Headers[VersionHeader], SessionlessVersion) >= 0;
-            context.Features.Set(
-                isSessionless ? ServeAlone(context, calls) : await ServeInSessionAsync(context, calls)
-            );
-            await _transport(context);
+            await _access.AdmitAsync(context, caller.Tenant, MaxBodyBytes, () => ServeAsync(context, calls));
         }
-        catch (BadHttpRequestException rejected) when (!context.Response.HasStarted)
+        catch (BadHttpRequestException rejected)
         {
-            await RejectAsync(context.Response, rejected.StatusCode, rejected.Message);
+            if (context.Response.HasStarted)
+                context.Abort();
+            else
+                await RejectAsync(context.Response, rejected.StatusCode, rejected.Message);
         }
         catch (StoreUnavailableException outage) when (!context.Response.HasStarted)
         {
@@ -126,7 +106,6 @@ internal sealed class HttpEndpoint
     /// <summary>Reads a request's message, and leaves it for the SDK, which also reports an invalid one.</summary>
     private static async Task<JsonRpcMessage?> PeekAsync(HttpRequest request)
     {
-        request.EnableBuffering(bufferThreshold: MaxBodyBytes);
         try
         {
             return await JsonSerializer.DeserializeAsync<JsonRpcMessage>(
@@ -152,20 +131,25 @@ internal sealed class HttpEndpoint
             response.Headers.WWWAuthenticate = "Bearer";
         if (status is StatusCodes.Status429TooManyRequests or StatusCodes.Status503ServiceUnavailable)
             response.Headers.RetryAfter = "1";
-        var error = new JsonObject
+        var error = new JsonObject { ["code"] = ServerError, ["message"] = message };
+        if (response.Headers["Iridium-Limit"] is [var limit])
+            error["data"] = new JsonObject { ["limit"] = limit };
+        var reply = new JsonObject
         {
             ["jsonrpc"] = "2.0",
             ["id"] = null,
-            ["error"] = new JsonObject { ["code"] = ServerError, ["message"] = message },
+            ["error"] = error,
         };
         response.ContentType = "application/json";
-        return response.WriteAsync(error.ToJsonString());
+        return response.WriteAsync(reply.ToJsonString());
     }
 
-    private static PartitionedRateLimiter<string> Limit(Func<string, string> partition, int permits) =>
-        PartitionedRateLimiter.Create<string, string>(account =>
-            RateLimitPartition.GetConcurrencyLimiter(partition(account), _ => new() { PermitLimit = permits })
-        );
+    private async Task ServeAsync(HttpContext context, CallerCalls calls)
+    {
+        bool isSessionless = string.CompareOrdinal(context.Request.Headers[VersionHeader], SessionlessVersion) >= 0;
+        context.Features.Set(isSessionless ? ServeAlone(context, calls) : await ServeInSessionAsync(context, calls));
+        await _transport(context);
+    }
 
     private ToolServer ServeAlone(HttpContext context, CallerCalls calls)
     {

@@ -95,6 +95,8 @@ internal static partial class TenantCommands
     private static Task ListAsync(ClientSession session)
     {
         static Func<JsonElement, string> Usage(string name) => row => $"{row.Field("usage").Number(name):N0}";
+        static Func<JsonElement, string> Requests(string name, string format = "N0") =>
+            row => row.Field("requests").Field(name).GetDouble().ToString(format, CultureInfo.InvariantCulture);
         return session.PrintTableAsync(
             session
                 .Api.ListAsync("/tenants")
@@ -106,7 +108,12 @@ internal static partial class TenantCommands
             ("PROGRAMS", Usage("programs")),
             ("CALLS", Usage("calls")),
             ("FUEL", Usage("fuel")),
-            ("STORED BYTES", Usage("storedBytes"))
+            ("STORED BYTES", Usage("storedBytes")),
+            ("REQUESTS", Requests("count")),
+            ("REJECTED", Requests("rejected")),
+            ("NODE CPU S", Requests("cpuSeconds", "N1")),
+            ("STORE S", Requests("storeSeconds", "N1")),
+            ("BUFFERED", Requests("bufferedBytes"))
         );
     }
 

@@ -27,12 +27,13 @@ namespace Iridium.Node.Endpoints;
 /// <remarks>It is a host of its own, so that the prompt does not wait for ASP.NET Core to start.</remarks>
 internal sealed class EndpointServer(WebApplication application) : IAsyncDisposable
 {
-    private const int MaxConnections = 10_000;
-
     /// <summary>
     /// What Kestrel reads ahead on each connection. Its default of 1 MB would let idle requests hold gigabytes.
     /// </summary>
     private const int ReadBufferBytes = 32 << 10;
+
+    /// <summary>A client whose connection finds the kernel's queue full tries again only after a second.</summary>
+    private const int Backlog = 4096;
 
     private static readonly TimeSpan HeadersTimeout = TimeSpan.FromSeconds(10);
 
@@ -117,17 +118,19 @@ internal sealed class EndpointServer(WebApplication application) : IAsyncDisposa
     )
     {
         builder.WebHost.UseKestrelCore();
+        // The remote shell has a limit of its own.
+        builder.Services.AddIridiumConnectionLimits(address => address.Equals(http.LocalEndPoint));
         if (security.UsesHttps)
             builder.WebHost.UseKestrelHttpsConfiguration();
         builder.Services.Configure<SocketTransportOptions>(options =>
         {
             options.CreateBoundListenSocket = address => address.Equals(http.LocalEndPoint) ? http : remote!;
             options.MaxReadBufferSize = ReadBufferBytes;
+            options.Backlog = Backlog;
         });
         builder.Services.Configure<KestrelServerOptions>(options =>
         {
             options.AddServerHeader = false;
-            options.Limits.MaxConcurrentConnections = MaxConnections;
             options.Limits.MaxRequestBufferSize = ReadBufferBytes;
             options.Limits.MaxRequestHeadersTotalSize = ReadBufferBytes / 2;
             options.Limits.RequestHeadersTimeout = HeadersTimeout;

@@ -298,6 +298,50 @@ public sealed class DashboardAccessTests(DashboardHost host)
         );
     }
 
+    [Theory]
+    [InlineData("Sec-Fetch-Site: cross-site", "Sec-Fetch-Dest: document")]
+    [InlineData("Sec-Fetch-Site: same-site", "Sec-Fetch-Dest: document", "Referer: https://app.example.com/")]
+    [InlineData("Sec-Fetch-Site: cross-site", "Sec-Fetch-Dest: iframe", "Referer: https://evil.example/")]
+    [InlineData("Sec-Fetch-Site: cross-site", "Sec-Fetch-Dest: iframe")]
+    [InlineData("Sec-Fetch-Site: none", "Sec-Fetch-Dest: document", "Sec-Purpose: prefetch")]
+    [InlineData("Upgrade-Insecure-Requests: 1")]
+    public async Task A_link_from_another_site_to_any_page_only_fills_in_a_form(params string[] headers)
+    {
+        using HttpClient client = await LogInAsync("admin");
+        foreach (string[] header in headers.Select(header => header.Split(": ")))
+            client.DefaultRequestHeaders.Add(header[0], header[1]);
+        string[] pages =
+        [
+            .. from route in host.RoutesUnder("product")
+            where route.Method == HttpMethod.Get && !route.Path.Contains("assets", StringComparison.Ordinal)
+            select route.Path,
+        ];
+        IIridiumTenants tenants = host.Services.GetRequiredService<IIridiumTenants>();
+        long before = (await tenants.GetAsync("acme"))!.Requests.Count;
+
+        Assert.Contains("product/programs", pages);
+        foreach (string page in pages)
+        {
+            HttpResponseMessage response = await client.GetAsync($"{page}?name=notes/of-acme&where=len(text)");
+            string html = await response.Content.ReadAsStringAsync();
+            Assert.Equal("same-origin", response.Headers.GetValues("Cross-Origin-Opener-Policy").Single());
+            Assert.Contains("name=\"where\" value=\"len(text)\"", html);
+            Assert.DoesNotContain("<script", html);
+        }
+        Assert.Equal(before, (await tenants.GetAsync("acme"))!.Requests.Count);
+    }
+
+    [Fact]
+    public async Task A_site_that_may_frame_the_dashboard_needs_no_confirmation()
+    {
+        using HttpClient client = await LogInAsync("read");
+        client.DefaultRequestHeaders.Add("Sec-Fetch-Site", "cross-site");
+        client.DefaultRequestHeaders.Add("Sec-Fetch-Dest", "iframe");
+        client.DefaultRequestHeaders.Add("Referer", "https://app.example.com/");
+
+        Assert.Contains("notes/of-acme", await client.GetStringAsync("product/programs"));
+    }
+
     /// <summary>The routes come from the host, so that one that is added later is covered too.</summary>
     [Fact]
     public async Task Every_form_rejects_forged_requests_other_tenants_and_identities_without_its_role()

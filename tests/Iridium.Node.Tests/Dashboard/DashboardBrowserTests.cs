@@ -9,6 +9,30 @@ namespace Iridium.Node.Tests.Dashboard;
 public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<DashboardHost>
 {
     [Fact]
+    public async Task Another_site_runs_no_filter_and_loses_the_window_that_it_has_opened()
+    {
+        IIridiumTenants tenants = host.Services.GetRequiredService<IIridiumTenants>();
+        await using DashboardTab tab = await DashboardTab.OpenAsync();
+        await tab.Page.GoToAsync($"{host.Address}login?role=admin");
+        // For a browser, localhost and 127.0.0.1 are different sites.
+        await tab.Page.GoToAsync($"http://localhost:{host.Address.Port}/base/logo.svg");
+        long before = (await tenants.GetAsync("acme"))!.Requests.Count;
+        string link = $"{host.Address}ops/ui/programs?where=text";
+
+        await tab.Page.EvaluateFunctionAsync("link => { window.opened = open(link); }", link);
+        await tab.Page.WaitForExpressionAsync("window.opened.closed", new() { PollingInterval = 50 });
+        await tab.Page.BringToFrontAsync();
+        await tab.Page.EvaluateFunctionAsync("link => { setTimeout(() => location.assign(link)); }", link);
+        await tab.ShowsAsync("form", "another site");
+        await tab.ReviewAsync("link");
+        Assert.Equal(before, (await tenants.GetAsync("acme"))!.Requests.Count);
+
+        await tab.FollowAsync("button", "Open");
+        await tab.ShowsAsync("#programs", "notes/of-acme");
+        tab.AssertNoProblems();
+    }
+
+    [Fact]
     public async Task A_user_of_one_tenant_sees_hostile_and_large_values_as_text_and_in_pages()
     {
         const string Hostile = DashboardHost.Hostile;

@@ -40,12 +40,14 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
         _settings.CommandTimeout = 0;
         _settings.IncludeFailedBatchedCommand = true;
 
-        // A burst of reads must leave connections for commits and leases.
-        _readers = new SemaphoreSlim(Math.Max(1, _settings.MaxPoolSize / 2));
+        _readers = new SemaphoreSlim(Readers);
         _source = CreateSource(_settings);
     }
 
     public override int Lanes => Math.Max(1, _settings.MaxPoolSize / 4);
+
+    // A burst of reads must leave connections for commits and leases.
+    protected override int Readers => Math.Max(1, _settings.MaxPoolSize / 2);
 
     // Data exception, integrity violation, insufficient resources, limit exceeded, corruption.
     public override bool IsRejection(Exception? cause) =>

@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Diagnostics;
+using Iridium.Actors.Diagnostics;
 using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Persistence.Sql;
@@ -41,6 +42,9 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
 
     protected ILogger Logger => logger;
 
+    /// <summary>The number of reads that run at once.</summary>
+    protected virtual int Readers => 2;
+
     public static SqlDatabase Create(StoreLocation location, ILogger logger) =>
         location.Dialect == SqlDialect.Sqlite
             ? new SqliteDatabase(location, logger)
@@ -61,7 +65,10 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     public async Task<T> ReadAsync<T>(Func<SqlTransaction, ValueTask<T>> body)
     {
         await OpenAsync().ConfigureAwait(false);
-        return await TranslateErrorsAsync(RunAsync(body, isWrite: false)).ConfigureAwait(false);
+        Task<T> reading = RequestMeter.Current is { } request
+            ? request.ReadAsync(() => RunAsync(body, isWrite: false), Readers, Timeout)
+            : RunAsync(body, isWrite: false);
+        return await TranslateErrorsAsync(reading).ConfigureAwait(false);
     }
 
     /// <summary>Runs a read transaction without creating or migrating the schema.</summary>

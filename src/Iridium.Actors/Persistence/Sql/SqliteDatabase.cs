@@ -7,8 +7,6 @@ namespace Iridium.Actors.Persistence.Sql;
 /// <summary>A SQLite database in WAL mode, with one writing connection and separate reading ones.</summary>
 internal sealed class SqliteDatabase : SqlDatabase
 {
-    private const int Readers = 2;
-
     // A few free pages are reused sooner than it pays to move them.
     private const int SparePages = 256;
 

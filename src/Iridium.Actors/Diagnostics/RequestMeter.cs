@@ -1,0 +1,78 @@
+using System.Diagnostics;
+using Iridium.Palladium;
+
+namespace Iridium.Actors.Diagnostics;
+
+/// <summary>
+/// Measures what the node does for a client's request. It flows with the execution context, so it sees every
+/// continuation of the request on any thread, and no handler has to report anything.
+/// </summary>
+internal abstract class RequestMeter
+{
+    /// <summary>
+    /// Reading a thread's CPU time is a system call, too slow for every switch (benchmark <c>instances</c>). So a
+    /// stretch shorter than this is timed by the wall clock, and a longer one is overcharged by at most this.
+    /// </summary>
+    private static readonly TimeSpan Precision = TimeSpan.FromMilliseconds(0.5);
+
+    private static readonly AsyncLocal<RequestMeter?> Ambient = new(OnSwitch);
+
+    [ThreadStatic]
+    private static long _enteredAt;
+
+    [ThreadStatic]
+    private static (long At, TimeSpan ThreadTime) _reading;
+
+    private volatile bool _hasEnded;
+
+    /// <summary>The meter of the request that the calling code works for; null if there is none.</summary>
+    /// <remarks>
+    /// A timer or a loop that a request has started keeps its context, and must not be charged for good.
+    /// </remarks>
+    public static RequestMeter? Current => Ambient.Value is { _hasEnded: false } meter ? meter : null;
+
+    protected bool HasEnded => _hasEnded;
+
+    /// <summary>Measures the rest of the calling async method, and everything that it starts.</summary>
+    public void Begin() => Ambient.Value = this;
+
+    /// <summary>Runs a read of the store in the tenant's turn, and charges its duration.</summary>
+    /// <param name="readers">The number of reads that the store runs at once.</param>
+    /// <exception cref="OperationCanceledException">The turn did not come within the timeout.</exception>
+    public abstract Task<T> ReadAsync<T>(Func<Task<T>> read, int readers, TimeSpan timeout);
+
+    /// <remarks>It must not throw, because .NET ends the process if it does.</remarks>
+    protected abstract void ChargeCpu(TimeSpan time);
+
+    protected void End()
+    {
+        if (Ambient.Value == this)
+            Ambient.Value = null;
+        _hasEnded = true;
+    }
+
+    private static void OnSwitch(AsyncLocalValueChangedArgs<RequestMeter?> change)
+    {
+        long now = Stopwatch.GetTimestamp();
+        if (change.PreviousValue is { _hasEnded: false } left)
+            left.ChargeCpu(StretchUntil(now));
+        if (change.CurrentValue is not { _hasEnded: false })
+            return;
+        _enteredAt = now;
+        if (Stopwatch.GetElapsedTime(_reading.At, now) > Precision)
+            _reading = (now, ThreadBackstop.ThreadTime);
+    }
+
+    /// <summary>
+    /// A thread that was preempted, blocked or paused by the collector has used less than has passed.
+    /// </summary>
+    private static TimeSpan StretchUntil(long now)
+    {
+        TimeSpan passed = Stopwatch.GetElapsedTime(_enteredAt, now);
+        if (passed <= Precision)
+            return passed;
+        TimeSpan before = _reading.ThreadTime;
+        _reading = (now, ThreadBackstop.ThreadTime);
+        return TimeSpan.FromTicks(Math.Min(passed.Ticks, (_reading.ThreadTime - before).Ticks));
+    }
+}

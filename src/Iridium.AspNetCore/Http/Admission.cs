@@ -1,0 +1,94 @@
+using System.Threading.RateLimiting;
+using Iridium.Actors.Client;
+using Iridium.Actors.Node;
+using Iridium.AspNetCore.Responses;
+using Microsoft.Extensions.Options;
+
+namespace Iridium.AspNetCore.Http;
+
+/// <summary>
+/// The one step that every request of the API, the dashboard and MCP passes before its body is read. It waits for the
+/// tenant's turn, and charges the tenant for the node's time and memory until the response has been sent.
+/// </summary>
+/// <remarks>
+/// It knows whom to charge, and nothing of how the sender was identified. The accounts belong to the node, so all
+/// endpoints of an application share them.
+/// </remarks>
+internal sealed class Admission(IServiceProvider services)
+{
+    public IridiumApiOptions Options { get; } =
+        services.GetRequiredService<IOptions<IridiumApiOptions>>().Value.Validate();
+
+    /// <remarks>
+    /// It is resolved on first use, because resolving it while routes are mapped could start the actor system too
+    /// early. A web host apart from the node's own has only the client.
+    /// </remarks>
+    private ClientContext Node =>
+        field ??= services.GetService<ClientContext>()
+            ?? ((IridiumClient)services.GetRequiredService<IIridiumClient>()).Context;
+
+    /// <param name="tenant">The tenant that is charged; null for an operator's request about the cluster.</param>
+    /// <param name="isCostly">Whether the request compiles, replays or renders, so that only a few run at once.</param>
+    /// <param name="serve">Reads the body, and writes the whole response.</param>
+    /// <exception cref="ApiProblem">The request is over a limit.</exception>
+    public async Task RunAsync(HttpContext context, string? tenant, bool isCostly, Func<RequestTicket, Task> serve)
+    {
+        RequestBudget budget = Node.Requests;
+        RequestAccount account = Node.RequestsOf(tenant);
+        account.CountRequest();
+        context.Features.Get<ConnectionTable.Entry>()?.AssignTo(account.Tenant);
+        Stream response = context.Response.Body;
+        try
+        {
+            if (!budget.TryEnter(account, Options.MaxConcurrentRequestsPerTenant, Options.MaxConcurrentRequests))
+                throw TooMany(account);
+            using var ticket = new RequestTicket(budget, account, Options.MaxBufferedBytes);
+            using RateLimitLease? place = await WaitAsync(ticket, isCostly, context.RequestAborted);
+            ticket.Begin();
+            context.Response.Body = new ChargedResponse(context, response, ticket);
+            await serve(ticket);
+        }
+        catch (ApiProblem rejected) when (rejected.Limit is { } limit)
+        {
+            account.CountRejection(limit);
+            throw;
+        }
+        finally
+        {
+            context.Response.Body = response;
+        }
+    }
+
+    private ApiProblem TooMany(RequestAccount account) =>
+        ApiProblem.Overloaded(
+            account.InFlight >= Options.MaxConcurrentRequestsPerTenant
+                ? nameof(Options.MaxConcurrentRequestsPerTenant)
+                : nameof(Options.MaxConcurrentRequests),
+            "Too many requests are in flight. Retry later."
+        );
+
+    /// <returns>The place of a costly request; null for another.</returns>
+    private async ValueTask<RateLimitLease?> WaitAsync(RequestTicket ticket, bool isCostly, CancellationToken aborted)
+    {
+        Task turn = ticket.TakeTurnAsync(aborted);
+        if (turn.IsCompletedSuccessfully && !isCostly)
+            return null;
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(aborted);
+        patience.CancelAfter(Options.RequestTimeout);
+        string limit = "NodeTime";
+        try
+        {
+            await turn.WaitAsync(patience.Token);
+            if (!isCostly)
+                return null;
+            limit = "MaxCostlyRequests";
+            if (await ticket.Account.Costly.AcquireAsync(1, patience.Token) is { IsAcquired: true } place)
+                return place;
+        }
+        catch (OperationCanceledException) when (!aborted.IsCancellationRequested)
+        {
+            // The request has had no effect, which a timeout would not tell.
+        }
+        throw ApiProblem.Overloaded(limit, "Too many requests of this tenant wait for their turn. Send fewer at once.");
+    }
+}

@@ -1,0 +1,99 @@
+using Iridium.Actors.Node;
+using Iridium.AspNetCore.Responses;
+
+namespace Iridium.AspNetCore.Http;
+
+/// <summary>
+/// The body of an admitted request's response. What is written to it stays in memory for as long as the client takes to
+/// read it, and counts against the tenant meanwhile.
+/// </summary>
+internal sealed class ChargedResponse(HttpContext context, Stream inner, RequestTicket ticket) : Stream
+{
+    /// <summary>The server copies all that it is given, and only then waits for the client.</summary>
+    private const int SliceBytes = 64 << 10;
+
+    /// <summary>
+    /// What a response holds besides its current write while it waits: the server's buffer, and the page of output or
+    /// of programs that it is in the middle of.
+    /// </summary>
+    private const int WaitingBytes = 256 << 10;
+
+    /// <summary>How long a response for which there is no room may wait. A client that reads needs less.</summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(250);
+
+    public override bool CanRead => false;
+
+    public override bool CanSeek => false;
+
+    public override bool CanWrite => true;
+
+    public override long Length => throw new NotSupportedException();
+
+    public override long Position
+    {
+        get => throw new NotSupportedException();
+        set => throw new NotSupportedException();
+    }
+
+    /// <exception cref="ApiProblem">There is no room for the bytes, and none were written.</exception>
+    public override async ValueTask WriteAsync(
+        ReadOnlyMemory<byte> buffer,
+        CancellationToken cancellationToken = default
+    )
+    {
+        long held = ticket.Bytes;
+        // The writer also has what it has made these bytes from.
+        long needed = 2L * buffer.Length;
+        if (needed > held && !ticket.TryResize(needed))
+        {
+            ticket.NoteFull();
+            throw ApiProblem.NoRoomForResponse(hasHadEffect: !HttpMethods.IsGet(context.Request.Method));
+        }
+        try
+        {
+            for (int start = 0; start < buffer.Length; start += SliceBytes)
+            {
+                ValueTask write = inner.WriteAsync(
+                    buffer.Slice(start, Math.Min(SliceBytes, buffer.Length - start)),
+                    cancellationToken
+                );
+                bool isCovered = write.IsCompleted || ticket.Bytes >= WaitingBytes || ticket.TryResize(WaitingBytes);
+                await (isCovered ? write : WaitBrieflyAsync(write.AsTask()));
+            }
+        }
+        finally
+        {
+            ticket.TryResize(held);
+        }
+    }
+
+    public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
+        WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
+
+    public override Task FlushAsync(CancellationToken cancellationToken) => inner.FlushAsync(cancellationToken);
+
+    public override void Flush() => inner.Flush();
+
+    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+
+    public override void SetLength(long value) => throw new NotSupportedException();
+
+    private async ValueTask WaitBrieflyAsync(Task write)
+    {
+        ticket.NoteFull();
+        await write.WaitAsync(Grace).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (write.IsCompleted)
+        {
+            await write;
+            return;
+        }
+        ticket.Account.CountRejection(nameof(IridiumApiOptions.MaxBufferedBytes));
+        context.Abort();
+        await write;
+        throw new OperationCanceledException("The client does not read its response.");
+    }
+}

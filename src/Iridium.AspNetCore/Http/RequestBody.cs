@@ -1,0 +1,84 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using Iridium.Actors.Node;
+using Iridium.AspNetCore.Responses;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Iridium.AspNetCore.Http;
+
+/// <summary>Reads the body of an admitted request, and charges its memory to the tenant.</summary>
+internal static class RequestBody
+{
+    /// <summary>An estimate of memory: a byte is buffered, decoded to UTF-16 and encoded for the call.</summary>
+    private const int CostOfByte = 6;
+
+    /// <param name="limit">The name of <paramref name="maxBytes"/>.</param>
+    public static async Task<ReadOnlyMemory<byte>> ReadAsync(
+        HttpContext context,
+        RequestTicket ticket,
+        int maxBytes,
+        string limit,
+        CancellationToken cancellationToken
+    )
+    {
+        HttpRequest http = context.Request;
+        if (http.ContentLength > maxBytes)
+            throw TooLarge(maxBytes, limit);
+        // The server's own limit may be lower, and counts the framing of chunks too.
+        if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } server)
+            server.MaxRequestBodySize = 2L * maxBytes + 1024;
+        // Bodies that grew side by side would exhaust the budget before any was complete.
+        Reserve(ticket, CostOfByte * (http.ContentLength ?? 0));
+        var body = new ArrayBufferWriter<byte>(Math.Max(1, (int)(http.ContentLength ?? 0)));
+        // A read that ends with an exception leaves the server's reader in use, and the server logs an error when it
+        // drains the body.
+        using CancellationTokenRegistration deadline = cancellationToken.Register(http.BodyReader.CancelPendingRead);
+        try
+        {
+            for (bool isComplete = false; !isComplete; )
+            {
+                ReadResult read = await http.BodyReader.ReadAsync();
+                isComplete = read.IsCompleted;
+                try
+                {
+                    cancellationToken.ThrowIfCancellationRequested();
+                    if (body.WrittenCount + read.Buffer.Length > maxBytes)
+                        throw TooLarge(maxBytes, limit);
+                    if (body.WrittenCount + read.Buffer.Length > (http.ContentLength ?? 0))
+                        Reserve(ticket, CostOfByte * read.Buffer.Length);
+                    foreach (ReadOnlyMemory<byte> segment in read.Buffer)
+                        body.Write(segment.Span);
+                }
+                finally
+                {
+                    http.BodyReader.AdvanceTo(read.Buffer.End);
+                }
+            }
+        }
+        catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
+        {
+            throw new BadHttpRequestException("The body arrived too slowly.", StatusCodes.Status408RequestTimeout);
+        }
+        catch (IOException broken) when (broken is not BadHttpRequestException)
+        {
+            context.Abort();
+            throw ApiProblem.BadRequest($"The body could not be read: {broken.Message}");
+        }
+        // Many bodies can become complete at once, long after their requests were admitted.
+        await ticket.TakeTurnAsync(cancellationToken);
+        return body.WrittenMemory;
+    }
+
+    /// <exception cref="ApiProblem">The budget is exhausted.</exception>
+    public static void Reserve(RequestTicket ticket, long bytes)
+    {
+        if (!ticket.TryResize(ticket.Bytes + bytes))
+            throw ApiProblem.Overloaded(
+                nameof(IridiumApiOptions.MaxBufferedBytes),
+                "Too many large requests are in flight. Retry later, or send fewer at once."
+            );
+    }
+
+    private static ApiProblem TooLarge(int maxBytes, string limit) =>
+        ApiProblem.TooLarge(limit, $"The body is larger than {maxBytes:N0} bytes ({limit}). Send less at once.");
+}
