@@ -13,6 +13,12 @@ namespace Iridium.AspNetCore;
 /// <param name="services">The application's services.</param>
 public sealed class IridiumAccess(IServiceProvider services)
 {
+    /// <summary>
+    /// An estimate of what an endpoint keeps for a request, such as a server of MCP. Costly requests need none, because
+    /// they are few.
+    /// </summary>
+    private const int BytesPerRequest = 128 << 10;
+
     private readonly AccessGate _gate = new(services);
     private readonly Admission _admission = new(services);
 
@@ -80,6 +86,7 @@ public sealed class IridiumAccess(IServiceProvider services)
         {
             await _admission.RunAsync(context, tenant, isCostly, async ticket =>
             {
+                RequestBody.Reserve(ticket, isCostly ? 0 : BytesPerRequest);
                 using var deadline = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
                 deadline.CancelAfter(_admission.Options.RequestTimeout);
                 const string Limit = nameof(IridiumApiOptions.MaxBodyBytes);

@@ -48,6 +48,12 @@ public sealed class ChargingTests
     private static Task RespondAsync(IridiumAccess access, Pipe client)
     {
         var context = new DefaultHttpContext { Response = { Body = client.Writer.AsStream() } };
-        return access.AdmitAsync(context, "default", 1, () => context.Response.Body.WriteAsync(new byte[100]).AsTask());
+        return access.AdmitAsync(
+            context,
+            "default",
+            1,
+            () => context.Response.Body.WriteAsync(new byte[100]).AsTask(),
+            isCostly: true
+        );
     }
 }

@@ -36,6 +36,12 @@ internal abstract class RequestMeter
     /// <summary>Measures the rest of the calling async method, and everything that it starts.</summary>
     public void Begin() => Ambient.Value = this;
 
+    /// <summary>
+    /// Exempts the rest of the calling async method. A tenant must not be able to delay, with its own reads, the one
+    /// that finds that it is suspended or its token revoked.
+    /// </summary>
+    public static void Exempt() => Ambient.Value = null;
+
     /// <summary>Runs a read of the store in the tenant's turn, and charges its duration.</summary>
     /// <param name="readers">The number of reads that the store runs at once.</param>
     /// <exception cref="OperationCanceledException">The turn did not come within the timeout.</exception>

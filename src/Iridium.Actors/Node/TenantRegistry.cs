@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Persistence;
 
 namespace Iridium.Actors.Node;
@@ -57,6 +58,7 @@ internal sealed class TenantRegistry(
 
     public async Task ReloadAsync(Tenant tenant, bool onlyIfStale = false)
     {
+        RequestMeter.Exempt();
         await tenant.Loading.WaitAsync().ConfigureAwait(false);
         try
         {

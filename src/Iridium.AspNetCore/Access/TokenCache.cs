@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Iridium.Actors.Diagnostics;
 
 namespace Iridium.AspNetCore.Access;
 
@@ -50,6 +51,7 @@ internal sealed class TokenCache(IServiceProvider services, TimeProvider? time =
 
     public async ValueTask<AccessToken?> ValidateAsync(string secret)
     {
+        RequestMeter.Exempt();
         Entry<AccessToken?>? known = _valid.GetValueOrDefault(secret);
         Entry<AccessToken?> entry = await RefreshAsync(known, cancellation =>
             known is null ? LookUpAsync(secret, cancellation) : Tokens.ValidateAsync(secret, cancellation)
