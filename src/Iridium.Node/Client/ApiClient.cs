@@ -15,6 +15,9 @@ internal sealed class ApiException(int status, JsonElement problem) : Exception(
     public int Status => status;
 
     public JsonElement Problem => problem;
+
+    /// <summary>What to do next, if the command knows that better than the status tells.</summary>
+    public string? Advice { get; set; }
 }
 
 /// <summary>Sends requests to the HTTP API of a node or an application.</summary>

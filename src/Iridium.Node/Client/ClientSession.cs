@@ -120,32 +120,35 @@ internal sealed record ClientSession(
             string text = exception.Text("traceback") is { Length: > 0 } traceback ? traceback.TrimEnd() : summary;
             return $"{Sanitize(text)}\n";
         }
-        string next = rejected.Status switch
-        {
-            400 or 413 => "correct this and run the command again",
-            401 => $"set {ApiClient.TokenVariable} to a valid token",
-            403 => $"check --tenant, and the roles of the token in {ApiClient.TokenVariable}",
-            404 when problem.TextOrNull("type") == "urn:iridium:problem:function-not-found" =>
-                "`iridium deployments show NAME` lists a deployment's functions",
-            404 when problem.TextOrNull("type") == "urn:iridium:problem:file-not-found" =>
-                "`iridium files list PROGRAM` lists a program's files",
-            404
-            or 409
-                when problem.Text("type").StartsWith("urn:iridium:problem:pending-call-", StringComparison.Ordinal) =>
-                "`iridium pending` lists the calls that can be decided",
-            404 when rejected.Message.Contains("no group of failures '") =>
-                "check the id and --tenant; `iridium failures` lists the groups",
-            404 when rejected.Message.Contains("no job '") =>
-                "check the id and --tenant; `iridium jobs` lists the jobs",
-            404 => "check the name and --tenant; `iridium deployments` and `iridium ps` list what exists",
-            409 when problem.TextOrNull("reason") is { } reason => RetryCommand.AdviceFor(reason),
-            429 when problem.TextOrNull("type") == "urn:iridium:problem:quota-exceeded" =>
-                "try again later, or see `iridium tenants limits`",
-            429 or 503 => "try again later",
-            504 when problem.TextOrNull("callId") is { } id => $"`iridium result {id}` waits for the result",
-            >= 500 => "see the node's log",
-            _ => "correct the cause and run the command again",
-        };
+        string next = rejected.Advice
+            ?? rejected.Status switch
+            {
+                400 or 413 => "correct this and run the command again",
+                401 => $"set {ApiClient.TokenVariable} to a valid token",
+                403 => $"check --tenant, and the roles of the token in {ApiClient.TokenVariable}",
+                404 when problem.TextOrNull("type") == "urn:iridium:problem:function-not-found" =>
+                    "`iridium deployments show NAME` lists a deployment's functions",
+                404 when problem.TextOrNull("type") == "urn:iridium:problem:file-not-found" =>
+                    "`iridium files list PROGRAM` lists a program's files",
+                404
+                or 409
+                    when problem
+                        .Text("type")
+                        .StartsWith("urn:iridium:problem:pending-call-", StringComparison.Ordinal) =>
+                    "`iridium pending` lists the calls that can be decided",
+                404 when rejected.Message.Contains("no group of failures '") =>
+                    "check the id and --tenant; `iridium failures` lists the groups",
+                404 when rejected.Message.Contains("no job '") =>
+                    "check the id and --tenant; `iridium jobs` lists the jobs",
+                404 => "check the name and --tenant; `iridium deployments` and `iridium ps` list what exists",
+                409 when problem.TextOrNull("reason") is { } reason => RetryCommand.AdviceFor(reason),
+                429 when problem.TextOrNull("type") == "urn:iridium:problem:quota-exceeded" =>
+                    "try again later, or see `iridium tenants limits`",
+                429 or 503 => "try again later",
+                504 when problem.TextOrNull("callId") is { } id => $"`iridium result {id}` waits for the result",
+                >= 500 => "see the node's log",
+                _ => "correct the cause and run the command again",
+            };
         return string.Concat(problem.Items("errors").Select(error => $"{Sanitize(error.Text("text"))}\n"))
             + new UserError(rejected.Message, Api.Address, next).ToText();
     }

@@ -80,9 +80,15 @@ internal static class RetryCommand
         JsonElement retry = await PostAsync(session, target, how, isDryRun);
         bool failsAgain = retry.Flag("failsAgain");
         string? outcome = retry.TextOrNull("outcome");
+        string verb = isDryRun ? "A retry would resume" : "Resumed";
+        // A call that waits is not resumed, and an earlier retry may have moved it already.
+        string heading =
+            how["waiting"]!.GetValue<bool>() && retry.Text("failure").Length == 0
+                ? $"{NameOf(retry)} {(isDryRun ? "would be" : "is now")}"
+                : $"{verb} {NameOf(retry)}";
         string[] lines =
         [
-            $"{(isDryRun ? "A retry would resume" : "Resumed")} {NameOf(retry)} on version {retry.Number("version")}.",
+            $"{heading} on version {retry.Number("version")}.",
             .. Rows("Had raised", retry.Text("failure") is { Length: > 0 } failure ? [failure] : []),
             .. Rows("Not repeated", retry.Texts("effects")),
             .. Rows("Also retried", retry.Texts("callees")),
@@ -125,12 +131,25 @@ internal static class RetryCommand
         session.Print(sent, string.Join('\n', [$"Sent {NameOf(sent)} again.", .. WaitHint(sent)]));
     }
 
-    private static Task<JsonElement> PostAsync(ClientSession session, string target, JsonObject body, bool isDryRun)
+    private static async Task<JsonElement> PostAsync(
+        ClientSession session,
+        string target,
+        JsonObject body,
+        bool isDryRun
+    )
     {
         body["dryRun"] = isDryRun;
         if (CallId.TryParse(target, out CallId? call))
             body["call"] = target;
-        return session.Api.PostAsync($"/programs/{ApiClient.PathOf(call?.Program ?? target)}/-/retry", body);
+        try
+        {
+            return await session.Api.PostAsync($"/programs/{ApiClient.PathOf(call?.Program ?? target)}/-/retry", body);
+        }
+        catch (ApiException missing) when (missing.Status == 404 && call is null && !target.Contains('/'))
+        {
+            missing.Advice = $"name one program, as in {target}/KEY, or add a filter such as --status failed";
+            throw;
+        }
     }
 
     private static string NameOf(JsonElement retry) => $"{retry.Text("function")}() of {retry.Text("program")}";

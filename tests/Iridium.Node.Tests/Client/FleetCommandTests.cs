@@ -74,7 +74,11 @@ public sealed class FleetCommandTests(Daemon node) : IClassFixture<Daemon>
         Assert.Contains("`iridium retry move --waiting`", await RunAsync("deploy", node.Folder.File("move.py", fix)));
         Assert.Contains("--waiting", (await node.RunAsync("retry", "move/0")).Failed());
         Assert.Contains("leave out", (await node.RunAsync("retry", "move/0", "--waiting", "--again")).Errors);
-        Assert.Contains("Returns:      1", await RunAsync("retry", "move/0", "--waiting", "--repeat-step"));
+        Assert.Contains("--status failed", (await node.RunAsync("retry", "move")).Failed());
+        Assert.Matches(
+            "(?s)of move/0 is now on version 2.*Returns:      1",
+            await RunAsync("retry", "move/0", "--waiting", "--repeat-step")
+        );
         Assert.Contains("Retried 2 programs", await RunAsync("retry", "move", "--waiting", "--yes"));
     }
 
