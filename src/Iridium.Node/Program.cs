@@ -13,6 +13,7 @@ public static class Program
 {
     public static async Task<int> Main(string[] words)
     {
+        Runtime.Confinement.LinuxConfinement.ConserveAddressSpace();
         // Warm up the compiler on another core while the command line is parsed.
         if (Array.Exists(words, word => word.EndsWith(".py", StringComparison.Ordinal)))
             Palladium.Code.ProgramCompiler.WarmUp();

@@ -24,7 +24,19 @@ internal sealed record WorkerSettings(int Parent, int Threads, bool UsesJit, lon
     /// The limit of the worker's address space, which bounds its memory even if its code is hostile. Beside the heap
     /// there are libraries, compiled code and stacks, and .NET reserves a fifth of the limit for code.
     /// </summary>
-    public long AddressSpaceBytes => (HeapRangeBytes + (512L << 20) + Threads * (24L << 20)) * 4 / 3;
+    public long AddressSpaceBytes => (HeapRangeBytes + OtherBytes) * 4 / 3;
+
+    private long OtherBytes => (512L << 20) + Threads * (24L << 20);
+
+    /// <summary>Returns these settings with a heap that fits an inherited limit of the address space.</summary>
+    public WorkerSettings Within(long? addressSpaceBytes)
+    {
+        const long MinHeapBytes = 64 << 20;
+        if (addressSpaceBytes is not { } limit || AddressSpaceBytes <= limit)
+            return this;
+        long heapBytes = (limit / 4 * 3 - OtherBytes) / 3 * 2;
+        return this with { HeapBytes = Math.Max(MinHeapBytes, heapBytes / MinHeapBytes * MinHeapBytes) };
+    }
 
     public static WorkerSettings Parse(string text)
     {

@@ -63,6 +63,8 @@ internal sealed class IridiumCluster : IIridiumCluster
             string? reason = node.Membership.JoinProblem ?? (session.IsConfigured ? session.Problem : null);
             return $"The node has not joined its cluster yet. {reason}".TrimEnd();
         }
+        if (node.Workers.StartProblem is { } failure)
+            return $"The node cannot start workers. The latest one has ended, because {failure.TrimEnd('.')}.";
         if (!session.IsConfigured)
             return null;
         if ((session.Problem ?? session.Status.WriteProblem) is { } problem)

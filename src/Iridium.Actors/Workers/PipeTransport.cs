@@ -76,10 +76,13 @@ internal sealed class PipeTransport(Worker worker, Stream requests, Stream answe
             )
                 return;
             TimeSpan start = ThreadBackstop.ThreadTime;
+            TimeSpan pausedBefore = GC.GetTotalPauseDuration();
             Answer answer = WireFormat.Read<Answer>(new WireReader(frame));
             TimeSpan reading = TimeSpan.FromMicroseconds(length * ReadNanosecondsPerByte / 1000);
+            // A collection of the node's whole heap can run on this thread, and is not the tenant's to pay for.
+            TimeSpan decoding = ThreadBackstop.ThreadTime - start - (GC.GetTotalPauseDuration() - pausedBefore);
             if (!isFirst)
-                worker.Receive(answer, length, reading + ThreadBackstop.ThreadTime - start);
+                worker.Receive(answer, length, decoding > TimeSpan.Zero ? reading + decoding : reading);
             else if (answer.Response is not WorkerReady ready)
                 throw new InvalidDataException("It did not begin by saying that it is ready.");
             else if (accept(ready) is { } objection)

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 using Akka.Actor;
+using Akka.Event;
 using Iridium.Actors.Diagnostics;
 using Iridium.Runtime;
 
@@ -50,7 +51,7 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers
 
     private sealed record Launch;
 
-    private sealed record Inspect;
+    private sealed record Inspect : IDeadLetterSuppression;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -196,8 +197,14 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers
     private void OnStarted(Process process)
     {
         _process = process;
-        Timers.StartPeriodicTimer(nameof(Inspect), new Inspect(), WorkerWatch.Interval);
+        ScheduleInspection();
     }
+
+    /// <remarks>
+    /// The ticks of a periodic timer would pile up while the node is behind, and then count as time in which the worker
+    /// did nothing. This delay ends on the thread pool, so inspections stop whenever the worker's pipes are not served.
+    /// </remarks>
+    private void ScheduleInspection() => Task.Delay(WorkerWatch.Interval).PipeTo(Self, success: () => new Inspect());
 
     private void OnInspect()
     {
@@ -210,6 +217,7 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers
         {
             // The process has just ended, and its reader reports that.
         }
+        ScheduleInspection();
     }
 
     private string? Measure()

@@ -12,6 +12,8 @@ namespace Iridium.Actors.Workers;
 /// </remarks>
 internal sealed class WorkerLauncher(string configuredPath) : IDisposable
 {
+    private const string ExtractionVariable = "DOTNET_BUNDLE_EXTRACT_BASE_DIR";
+
     /// <summary>
     /// The only variables of the node that a worker inherits. It needs them to find .NET and the system's libraries.
     /// </summary>
@@ -21,7 +23,7 @@ internal sealed class WorkerLauncher(string configuredPath) : IDisposable
         "DOTNET_ROOT_X64",
         "DOTNET_ROOT_ARM64",
         "DOTNET_ROLL_FORWARD",
-        "DOTNET_BUNDLE_EXTRACT_BASE_DIR",
+        ExtractionVariable,
         "LD_LIBRARY_PATH",
         "SystemRoot",
     ];
@@ -114,6 +116,11 @@ internal sealed class WorkerLauncher(string configuredPath) : IDisposable
             WorkingDirectory = AppContext.BaseDirectory,
         };
         start.Environment.Clear();
+        // A self-extracting application has unpacked itself there. Its worker gets neither HOME nor TEMP, and so would
+        // look for the home of a user who may have none.
+        string? home = OperatingSystem.IsWindows() ? Path.GetTempPath() : Environment.GetEnvironmentVariable("HOME");
+        if (!string.IsNullOrEmpty(home))
+            start.Environment[ExtractionVariable] = Path.GetFullPath(Path.Combine(home, ".net"));
         foreach (string name in InheritedVariables)
         {
             if (Environment.GetEnvironmentVariable(name) is { } value)

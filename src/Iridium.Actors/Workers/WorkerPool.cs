@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Iridium.Actors.Diagnostics;
 using Iridium.Runtime;
+using Iridium.Runtime.Confinement;
 using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Workers;
@@ -45,7 +46,9 @@ internal sealed class WorkerPool(
     private readonly Dictionary<Worker, Entry> _all = [];
     private readonly Dictionary<WorkerKey, Deaths> _deaths = [];
     private readonly TaskCompletionSource<Action<WorkerActor.Start>> _supervisor = new();
+    private readonly long? _addressSpaceLimit = LinuxConfinement.AddressSpaceLimit;
     private Entry? _spare;
+    private Worker? _trial;
     private WorkerSettings? _spareSettings;
     private Deaths _spareDeaths;
     private bool _hasWarned;
@@ -71,6 +74,9 @@ internal sealed class WorkerPool(
 
     /// <summary>What the latest worker has reported; null until one has started.</summary>
     public WorkerReady? LatestReport { get; private set; }
+
+    /// <summary>Why the latest worker that tried to start has failed to; null if it has started.</summary>
+    public string? StartProblem { get; private set; }
 
     /// <summary>Sets who creates the <see cref="WorkerActor"/>s. Workers that were needed earlier start then.</summary>
     public void SetSupervisor(Action<WorkerActor.Start> start) => _supervisor.TrySetResult(start);
@@ -127,6 +133,8 @@ internal sealed class WorkerPool(
                 _deaths[key] = _deaths.GetValueOrDefault(key).Add(now);
             else
                 _spareDeaths = _spareDeaths.Add(now);
+            if (!worker.Ready.IsCompleted)
+                StartProblem = reason;
         }
         if (!worker.End(reason, end) || _isDisposed)
             return;
@@ -138,15 +146,16 @@ internal sealed class WorkerPool(
     public string? FindObjection(WorkerReady ready)
     {
         LatestReport = ready;
-        if (ready.Engine != Engine.Current.ToText())
-            return "it is another build of Iridium than the node. Restart the node after replacing its files";
-        if (ready.Unconfined is not { } reason)
-            return null;
-        if (options.Confinement == Confinement.Required)
-            return $"it cannot be confined, and iridium.isolation.confinement is required: {reason}";
-        if (!Interlocked.Exchange(ref _hasWarned, true))
+        string? objection =
+            ready.Engine != Engine.Current.ToText()
+                ? "it is another build of Iridium than the node. Restart the node after replacing its files"
+            : ready.Unconfined is not null && options.Confinement == Confinement.Required
+                ? $"it cannot be confined, and iridium.isolation.confinement is required: {ready.Unconfined}"
+            : null;
+        StartProblem = objection;
+        if (objection is null && ready.Unconfined is { } reason && !Interlocked.Exchange(ref _hasWarned, true))
             logger.WorkersUnconfined(reason);
-        return null;
+        return objection;
     }
 
     /// <summary>Lists the workers that are processes, the oldest first.</summary>
@@ -201,7 +210,9 @@ internal sealed class WorkerPool(
                 _deaths.Remove(key);
             // A spare that starts beside a worker which someone waits for would slow that one down.
             bool isAnyStarting = assigned.Any(entry => !entry.Worker.Ready.IsCompleted);
-            if (options.KeepsSpare && !isAnyStarting)
+            if (StartProblem is not null)
+                TryStartAgain();
+            else if (options.KeepsSpare && !isAnyStarting)
                 KeepSpare(now);
         }
     }
@@ -235,7 +246,9 @@ internal sealed class WorkerPool(
     }
 
     private WorkerSettings SettingsOf(WorkerKey key) =>
-        new(Environment.ProcessId, vm.Threads, vm.Jit, key.HeapBytes, key.MaxFrameBytes);
+        new WorkerSettings(Environment.ProcessId, vm.Threads, vm.Jit, key.HeapBytes, key.MaxFrameBytes).Within(
+            _addressSpaceLimit
+        );
 
     private Entry Assign(WorkerKey key)
     {
@@ -272,6 +285,19 @@ internal sealed class WorkerPool(
             return;
         _spare?.Worker.End("it was no longer needed");
         _spare = Start(_spareSettings, _spareDeaths.DelayAt(now), isSpare: true);
+    }
+
+    /// <summary>
+    /// Finds out whether workers start again. A node that is not ready gets no requests that would show it.
+    /// </summary>
+    private void TryStartAgain()
+    {
+        if (_spareSettings is null || _trial is { Lost.IsCompleted: false })
+            return;
+        TimeSpan delay = _trial is { Ready.IsCompleted: false } ? MaxRestartDelay : TimeSpan.Zero;
+        Worker trial = Start(_spareSettings, delay, isSpare: false).Worker;
+        trial.Ready.ContinueWith(_ => trial.End("it was no longer needed"), TaskScheduler.Default);
+        _trial = trial;
     }
 
     private Entry Start(WorkerSettings settings, TimeSpan delay, bool isSpare)

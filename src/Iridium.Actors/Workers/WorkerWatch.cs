@@ -5,12 +5,18 @@ namespace Iridium.Actors.Workers;
 /// </summary>
 /// <remarks>
 /// A worker runs its requests about in order, so the oldest unanswered one is running. Its deadline is in CPU time, so
-/// that a busy machine never ends a worker. Time is counted in inspections, so that a node which was paused does not
+/// that a busy machine never ends a worker. Time is counted in inspections, so that a node which is behind does not
 /// either.
 /// </remarks>
 internal sealed class WorkerWatch(TimeSpan deadline)
 {
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>
+    /// How many further inspections must find a request overdue. After a stall, the node may inspect a worker before it
+    /// has read an answer that came in time, or has written a cancellation.
+    /// </summary>
+    public const int Confirmations = 4;
 
     /// <summary>A plan or a restore replays much more than a step does.</summary>
     private const int ToolsFactor = 10;
@@ -27,6 +33,7 @@ internal sealed class WorkerWatch(TimeSpan deadline)
     private TimeSpan _lastCpu;
     private TimeSpan _blocked;
     private TimeSpan _starting;
+    private int _overdueInspections;
 
     /// <summary>Whether it must be ended for its memory, or for the CPU time of a request.</summary>
     public bool IsOverLimit { get; private set; }
@@ -67,7 +74,8 @@ internal sealed class WorkerWatch(TimeSpan deadline)
             : deadline;
         if (_blocked > deadline)
             return $"it did nothing for {deadline.TotalSeconds:0.#} s although a request was waiting";
-        if (cpu - _cpuAtStart <= limit)
+        _overdueInspections = cpu - _cpuAtStart > limit ? _overdueInspections + 1 : 0;
+        if (_overdueInspections <= Confirmations)
             return null;
         IsOverLimit = !isIdle && !load.IsOldestCancelled;
         return isIdle ? $"it used {limit.TotalSeconds:0.#} s of CPU time without a request"

@@ -9,6 +9,7 @@ using Iridium.Mcp;
 using Iridium.Node.Endpoints;
 using Iridium.Node.Options;
 using Iridium.Node.Terminal;
+using Iridium.Runtime.Confinement;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -129,11 +130,15 @@ internal static class NodeApplication
         catch (Exception failed) when (!IsTaken(failed))
         {
             host.Dispose();
+            string advice =
+                CauseOf(failed) is OutOfMemoryException && LinuxConfinement.AddressSpaceLimit is { } limit
+                    ? $"raise the limit of the address space (ulimit -v), which is {limit >> 20:N0} MiB"
+                    : "check the akka keys that you changed";
             throw new UserErrorException(
                 new(
                     $"the node's actor system did not start: {CauseOf(failed).Message}",
                     options.ConfigFile ?? "options and variables",
-                    "check the akka keys that you changed"
+                    advice
                 ),
                 failed
             );

@@ -37,6 +37,20 @@ internal static class LinuxConfinement
             ? "workers are confined only on x86-64 and ARM64"
         : null;
 
+    /// <summary>The limit that <c>ulimit -v</c> has set for this process and its children; null without one.</summary>
+    public static long? AddressSpaceLimit
+    {
+        get
+        {
+            long[] limits = [0, 0];
+            bool isKnown = OperatingSystem.IsLinux() && getrlimit(RlimitAddressSpace, limits) == 0;
+            return isKnown && limits[0] > 0 ? limits[0] : null;
+        }
+    }
+
+    private static bool IsGlibc =>
+        NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "gnu_get_libc_version", out _);
+
     private static bool IsX64 => RuntimeInformation.ProcessArchitecture == Architecture.X64;
 
     /// <summary>
@@ -69,6 +83,7 @@ internal static class LinuxConfinement
         ForbidChanges();
         const int CloseOnExec = 4;
         syscall(CloseRange, 3, -1, CloseOnExec);
+        addressSpaceBytes = Math.Min(addressSpaceBytes, AddressSpaceLimit ?? long.MaxValue);
         // The running .NET may have reserved more address space than the limit, so the call is compiled before it is
         // set.
         _ = execve("", [null], [null]);
@@ -92,7 +107,8 @@ internal static class LinuxConfinement
         const int AllThreads = 1;
         FilterInstruction[] filter = SystemCallFilter.Build(
             RuntimeInformation.ProcessArchitecture,
-            Environment.ProcessId
+            Environment.ProcessId,
+            isMusl: !IsGlibc
         );
         var pinned = GCHandle.Alloc(filter, GCHandleType.Pinned);
         try
@@ -104,6 +120,16 @@ internal static class LinuxConfinement
         {
             pinned.Free();
         }
+    }
+
+    /// <summary>
+    /// Keeps <c>malloc</c> from using up a limited address space. It would reserve 512 MiB for each processor.
+    /// </summary>
+    public static void ConserveAddressSpace()
+    {
+        const int MaxArenas = -8;
+        if (AddressSpaceLimit is not null && IsGlibc)
+            _ = mallopt(MaxArenas, 2);
     }
 
     /// <summary>Lowers the priority of the calling thread for good. The filter forbids this call.</summary>
@@ -189,6 +215,12 @@ internal static class LinuxConfinement
 
     [DllImport("libc")]
     private static extern int nice(int increment);
+
+    [DllImport("libc")]
+    private static extern int mallopt(int parameter, int value);
+
+    [DllImport("libc")]
+    private static extern int getrlimit(int resource, [Out] long[] limits);
 
     [DllImport("libc", SetLastError = true)]
     private static extern int setrlimit(int resource, long[] limits);

@@ -25,10 +25,25 @@ internal static class SystemCallFilter
     private const uint NumberOffset = 0;
     private const uint ArchitectureOffset = 4;
     private const uint FirstArgumentOffset = 16;
-    private const uint FourthArgumentOffset = 40;
+    private const uint ArgumentBytes = 8;
 
     /// <summary><c>MAP_SHARED</c>, <c>MAP_GROWSDOWN</c>, <c>MAP_LOCKED</c> and <c>MAP_HUGETLB</c>.</summary>
     private const uint ForbiddenMappings = 0x1 | 0x100 | 0x2000 | 0x4_0000;
+
+    /// <summary><c>FUTEX_REQUEUE_PRIVATE</c>, with which musl, and not glibc, signals a condition variable.</summary>
+    private const uint FutexRequeue = 131;
+
+    /// <summary>
+    /// <c>FUTEX_WAIT</c>, <c>FUTEX_WAKE</c>, and <c>FUTEX_WAIT_BITSET</c> with either clock, all private.
+    /// Priority inheritance, which is not among them, has had exploitable bugs (CVE-2014-3153, CVE-2021-3347).
+    /// </summary>
+    private static readonly uint[] FutexOperations = [128, 129, 137, 393];
+
+    /// <summary>
+    /// <c>MADV_DONTNEED</c>, <c>MADV_FREE</c>, <c>MADV_DONTDUMP</c> and <c>MADV_DODUMP</c>, with which .NET and
+    /// <c>malloc</c> give pages back. Other advice reaches the page cache, huge pages and the merging of pages.
+    /// </summary>
+    private static readonly uint[] MemoryAdvice = [4, 8, 16, 17];
 
     /// <summary>The allowed calls, with their numbers on x86-64 and on ARM64.</summary>
     public static readonly (string Name, uint X64, uint Arm64)[] Calls =
@@ -70,7 +85,7 @@ internal static class SystemCallFilter
         };
 
     /// <param name="process">The worker's process id. It may send signals only to its own threads.</param>
-    public static FilterInstruction[] Build(Architecture architecture, int process)
+    public static FilterInstruction[] Build(Architecture architecture, int process, bool isMusl)
     {
         // A process can enter the kernel as another architecture, whose calls have other numbers.
         List<FilterInstruction> program =
@@ -82,7 +97,7 @@ internal static class SystemCallFilter
         ];
         foreach ((string name, uint x64, uint arm64) in Calls)
         {
-            FilterInstruction[] decision = DecisionFor(name, process);
+            FilterInstruction[] decision = DecisionFor(name, process, isMusl);
             program.Add(new(JumpIfEqual, 0, (byte)decision.Length, architecture == Architecture.X64 ? x64 : arm64));
             program.AddRange(decision);
         }
@@ -90,17 +105,31 @@ internal static class SystemCallFilter
     }
 
     /// <summary>Returns the instructions that decide on one call. Every path through them returns.</summary>
-    private static FilterInstruction[] DecisionFor(string call, int process)
+    private static FilterInstruction[] DecisionFor(string call, int process, bool isMusl)
     {
         FilterInstruction allow = new(Return, 0, 0, Allow);
         FilterInstruction deny = new(Return, 0, 0, Deny);
-        FilterInstruction first = new(Load, 0, 0, FirstArgumentOffset);
         return call switch
         {
-            "write" => [first, new(JumpIfEqual, 1, 0, 1), new(JumpIfEqual, 0, 1, 2), allow, deny],
-            "tgkill" => [first, new(JumpIfEqual, 0, 1, (uint)process), allow, deny],
-            "mmap" => [new(Load, 0, 0, FourthArgumentOffset), new(JumpIfAnyBit, 1, 0, ForbiddenMappings), allow, deny],
+            "write" => AllowOnly(argument: 0, [1, 2]),
+            "tgkill" => AllowOnly(argument: 0, [(uint)process]),
+            "futex" => AllowOnly(argument: 1, isMusl ? [.. FutexOperations, FutexRequeue] : FutexOperations),
+            "madvise" => AllowOnly(argument: 2, MemoryAdvice),
+            "mmap" => [LoadArgument(3), new(JumpIfAnyBit, 1, 0, ForbiddenMappings), allow, deny],
             _ => [allow],
         };
+
+        FilterInstruction[] AllowOnly(uint argument, uint[] values) =>
+            [
+                LoadArgument(argument),
+                .. values.Select(
+                    (value, index) => new FilterInstruction(JumpIfEqual, (byte)(values.Length - index), 0, value)
+                ),
+                deny,
+                allow,
+            ];
     }
+
+    private static FilterInstruction LoadArgument(uint index) =>
+        new(Load, 0, 0, FirstArgumentOffset + index * ArgumentBytes);
 }

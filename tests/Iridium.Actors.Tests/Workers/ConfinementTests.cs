@@ -110,12 +110,24 @@ public sealed class ConfinementTests
         Assert.False(Allows(own, numbers["tgkill"], OwnProcess + 1));
         Assert.True(Allows(own, numbers["mmap"], 0, flags: 0x22));
         Assert.False(Allows(own, numbers["mmap"], 0, flags: 0x21));
+        Assert.Equal([128u, 129u, 137u, 393u], all.Where(one => Allows(own, numbers["futex"], 0, operation: one)));
+        Assert.Equal([4u, 8u, 16u, 17u], all.Where(one => Allows(own, numbers["madvise"], 0, advice: one)));
 
-        bool Allows(Architecture caller, uint number, uint first, uint flags = 0)
+        bool Allows(Architecture caller, uint number, uint first, uint flags = 0, uint operation = 128, uint advice = 4)
         {
-            uint[] data = [number, SystemCallFilter.AuditValueOf(caller)!.Value, 0, 0, first, 0, 0, 0, 0, 0, flags];
-            return Run(SystemCallFilter.Build(own, (int)OwnProcess), data) == SystemCallFilter.Allow;
+            uint audit = SystemCallFilter.AuditValueOf(caller)!.Value;
+            uint[] data = [number, audit, 0, 0, first, 0, operation, 0, advice, 0, flags];
+            return Run(SystemCallFilter.Build(own, (int)OwnProcess, isMusl: false), data) == SystemCallFilter.Allow;
         }
+    }
+
+    [Theory, InlineData(2), InlineData(4), InlineData(16)]
+    public void A_worker_fits_the_address_space_that_it_inherits(long gibibytes)
+    {
+        var wanted = new WorkerSettings(1, Threads: 8, true, HeapBytes: 20L << 30, 1 << 20);
+
+        Assert.InRange(wanted.Within(gibibytes << 30).AddressSpaceBytes, (gibibytes << 30) * 9 / 10, gibibytes << 30);
+        Assert.Same(wanted, wanted.Within(null));
     }
 
     [KernelHeadersFact]

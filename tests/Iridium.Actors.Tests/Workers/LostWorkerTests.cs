@@ -26,6 +26,23 @@ public sealed class LostWorkerTests
         Assert.Empty(fates);
     }
 
+    [Fact]
+    public async Task A_node_is_not_ready_while_it_cannot_start_workers()
+    {
+        await using TestNode node = await WorkerNode.StartAsync();
+        await node.Cluster.WaitUntilReadyAsync().WaitAsync(TestNode.Patience);
+        await node.Tenants.SetIsolationAsync(WorkerNode.Tenant, TenantIsolation.Dedicated);
+        node.Services.Workers.Launcher.Starting = start => start.FileName = "/nowhere/worker";
+
+        await Assert.ThrowsAsync<NodeUnavailableException>(() =>
+            node.Client.ForTenant(WorkerNode.Tenant).CompileAsync(new ProgramSource("", "empty.py"))
+        );
+
+        Assert.Matches("cannot start workers.*/nowhere/worker", node.Cluster.Status.Reason);
+        node.Services.Workers.Launcher.Starting = null;
+        await node.Cluster.WaitUntilReadyAsync().WaitAsync(TestNode.Patience);
+    }
+
     /// <summary>Ends its worker at a request, as long as fates are left.</summary>
     private sealed class Doomed(Worker worker, Queue<WorkerEnd> fates) : IWorkerTransport
     {

@@ -19,6 +19,11 @@ namespace Iridium.Actors.Tests.Workers
 
         private const int ReadWrite = 3;
         private const int PrivateAnonymous = 0x22;
+        private const int WakeShared = 1;
+        private const int LockPiPrivate = 134;
+        private const int WillNeed = 3;
+
+        private static long Futex => RuntimeInformation.ProcessArchitecture == Architecture.X64 ? 202 : 98;
 
         public static void Start()
         {
@@ -53,6 +58,9 @@ namespace Iridium.Actors.Tests.Workers
                 ("raise the priority", () => setpriority(0, 0, 19)),
                 ("shared memory", () => mmap(0, 4096, ReadWrite, 0x21, -1, 0)),
                 ("a growing stack", () => mmap(0, 4096, ReadWrite, PrivateAnonymous | 0x100, -1, 0)),
+                ("a futex with priority inheritance", () => futex(Futex, new int[1], LockPiPrivate, 0, 0)),
+                ("wake a futex of another process", () => futex(Futex, new int[1], WakeShared, 1, 0)),
+                ("populate memory", () => madvise(mmap(0, 4096, ReadWrite, PrivateAnonymous, -1, 0), 4096, WillNeed)),
                 ("4 GiB of memory", () => mmap(0, 4L << 30, ReadWrite, PrivateAnonymous, -1, 0)),
             ];
 
@@ -95,6 +103,12 @@ namespace Iridium.Actors.Tests.Workers
 
         [DllImport("libc")]
         private static extern long syscall(long number, long first, byte[]? second);
+
+        [DllImport("libc", EntryPoint = "syscall")]
+        private static extern long futex(long number, int[] word, long operation, long value, long timeout);
+
+        [DllImport("libc")]
+        private static extern int madvise(long address, long length, int advice);
 
         [DllImport("libc")]
         private static extern int kill(int process, int signal);

@@ -49,7 +49,23 @@ public sealed class SchedulingTests
         Assert.All(Enumerable.Range(0, seconds), second =>
             Assert.Null(watch.Inspect(role, Heap, load, second * Second, 0))
         );
+        for (int inspection = 0; inspection < WorkerWatch.Confirmations; inspection++)
+            watch.Inspect(role, Heap, load, seconds * Second, 0);
         Assert.Contains(reason, watch.Inspect(role, Heap, load, seconds * Second, 0), StringComparison.Ordinal);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_node_that_has_stalled_reads_the_answers_that_wait_before_it_ends_a_worker(bool isCancelled)
+    {
+        var watch = new WorkerWatch(Second);
+        var unread = new Worker.Load(Oldest: 1, isCancelled, Requests: 100, IsHeldUp: false);
+        watch.Inspect(WorkerRole.Programs, Heap, unread, TimeSpan.Zero, 0);
+
+        // The worker has answered a hundred requests while the node was stopped.
+        Assert.Null(watch.Inspect(WorkerRole.Programs, Heap, unread, 60 * Second, 0));
+        Assert.All(Enumerable.Range(0, 100), _ =>
+            Assert.Null(watch.Inspect(WorkerRole.Programs, Heap, new(0, false, 100, false), 60 * Second, 0))
+        );
     }
 
     [Fact]
