@@ -39,7 +39,7 @@ internal sealed class ScriptNumbers(string? folder, string alias, TimeProvider c
             return null;
         try
         {
-            Directory.CreateDirectory(folder);
+            PrivateFiles.CreateFolder(folder);
             using var file = new FileStream(
                 Path.Combine(folder, $"{alias}.programs"),
                 FileMode.OpenOrCreate,

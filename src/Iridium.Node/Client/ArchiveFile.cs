@@ -1,3 +1,5 @@
+using Iridium.Actors;
+
 namespace Iridium.Node.Client;
 
 /// <summary>
@@ -30,15 +32,7 @@ internal sealed class ArchiveFile : IAsyncDisposable
             return;
         }
         _partialPath = $"{path}.{Environment.ProcessId}.partial";
-        var options = new FileStreamOptions
-        {
-            Mode = FileMode.Create,
-            Access = FileAccess.Write,
-            BufferSize = 0,
-        };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        Stream = new FileStream(_partialPath, options);
+        Stream = PrivateFiles.Open(_partialPath, FileMode.Create);
     }
 
     public Stream Stream { get; }

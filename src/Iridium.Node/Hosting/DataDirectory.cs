@@ -1,3 +1,4 @@
+using Iridium.Actors;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Hosting;
@@ -51,7 +52,7 @@ public sealed record DataDirectory(string Path, string? Note)
     {
         try
         {
-            Directory.CreateDirectory(directory);
+            PrivateFiles.CreateFolder(directory);
             string probe = System.IO.Path.Combine(directory, $".probe-{Environment.ProcessId}");
             using FileStream file = new(
                 probe,

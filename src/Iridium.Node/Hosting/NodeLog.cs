@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Text;
+using Iridium.Actors;
 using Iridium.AspNetCore;
 using Iridium.Node.Text;
 using Serilog;
@@ -8,6 +10,7 @@ using Serilog.Debugging;
 using Serilog.Events;
 using Serilog.Formatting;
 using Serilog.Formatting.Display;
+using Serilog.Sinks.File;
 
 namespace Iridium.Node.Hosting;
 
@@ -89,7 +92,8 @@ internal static class NodeLog
             file,
             fileSizeLimitBytes: MaxFileBytes,
             rollOnFileSizeLimit: true,
-            retainedFileCountLimit: count
+            retainedFileCountLimit: count,
+            hooks: new PrivateLogFiles(existing: File.Exists(file) ? Path.GetFullPath(file) : null)
         );
 
     private static bool IsAudit(LogEvent entry) =>
@@ -117,8 +121,8 @@ internal static class NodeLog
     {
         try
         {
-            Directory.CreateDirectory(Path.GetDirectoryName(file)!);
-            File.Open(file, FileMode.Append, FileAccess.Write, FileShare.ReadWrite).Dispose();
+            PrivateFiles.CreateFolder(Path.GetDirectoryName(file)!);
+            PrivateFiles.Open(file, FileMode.Append).Dispose();
             return null;
         }
         catch (Exception closed) when (closed is IOException or UnauthorizedAccessException)
@@ -166,6 +170,19 @@ internal static class NodeLog
             string level =
                 logEvent.Level == LogEventLevel.Information ? "INFO" : $"{logEvent.Level}".ToUpperInvariant();
             output.WriteLine($"{time} {level} {TextSanitizer.Of(SourceOf(logEvent))} {text}");
+        }
+    }
+
+    /// <summary>The sink creates its files itself, and has no option for their permissions.</summary>
+    /// <param name="existing">A file that keeps its permissions, because an operator may have chosen them.</param>
+    private sealed class PrivateLogFiles(string? existing) : FileLifecycleHooks
+    {
+        public override Stream OnFileOpened(string path, Stream underlyingStream, Encoding encoding)
+        {
+            bool isNew = Path.GetFullPath(path) != existing && underlyingStream is { CanSeek: true, Length: 0 };
+            if (isNew && !OperatingSystem.IsWindows())
+                File.SetUnixFileMode(path, PrivateFiles.Mode);
+            return underlyingStream;
         }
     }
 }

@@ -155,10 +155,7 @@ internal sealed record CertsCommand(string Folder, string[] Nodes, string[] Host
 
     private static void WriteKey(string file, ECDsa key)
     {
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        using var writer = new StreamWriter(file, options);
+        using var writer = new StreamWriter(PrivateFiles.Open(file, FileMode.Create));
         writer.WriteLine(key.ExportPkcs8PrivateKeyPem());
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text;
+using Iridium.Actors;
 
 namespace Iridium.Node.Options;
 
@@ -18,7 +19,7 @@ internal static class RunningNodes
             return null;
         try
         {
-            Directory.CreateDirectory(folder);
+            PrivateFiles.CreateFolder(folder);
             // Listing deletes the files of killed nodes, which would otherwise accumulate.
             List();
             var file = new FileStream(

@@ -61,6 +61,7 @@ internal sealed class DiskReserve(string database)
 
     private void Allocate(long bytes)
     {
+        PrivateFiles.CreateIfMissing(_path);
         // A length alone would make a sparse file, which takes no space.
         using var file = File.OpenHandle(_path, FileMode.Create, FileAccess.Write, preallocationSize: bytes);
         RandomAccess.SetLength(file, bytes);

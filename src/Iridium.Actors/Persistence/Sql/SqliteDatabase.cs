@@ -176,8 +176,9 @@ internal sealed class SqliteDatabase : SqlDatabase
     private SqliteSession Connect()
     {
         ThrowIfMissing();
-        if (!_hasExisted && !Location.IsInMemory && Path.GetDirectoryName(Location.Target) is { } folder)
-            Directory.CreateDirectory(folder);
+        // SQLite gives its log and its shared memory the permissions of this file.
+        if (!_hasExisted && !Location.IsInMemory)
+            PrivateFiles.CreateIfMissing(Location.Target);
         return new SqliteSession(Location.Target, canCreate: !_hasExisted, Timeout, _closing.Token);
     }
 
