@@ -29,6 +29,8 @@ internal sealed class Deployer(
     IProgramStore store
 )
 {
+    private const string Advice = "Choose another name, or delete it first.";
+
     private const int MaxReplayCalls = 10_000;
 
     private const int MaxAuthorLength = 200;
@@ -37,6 +39,8 @@ internal sealed class Deployer(
     /// How many active instances a deploy waits for, if they have yet to run a migration that it drops.
     /// </summary>
     private const int MaxAwaitedInstances = 200;
+
+    private string TakenByProgram => $"The name '{name}' is taken by a program that another one started. {Advice}";
 
     public static async Task<Deployer> OpenAsync(
         string tenant,
@@ -365,7 +369,6 @@ internal sealed class Deployer(
         CancellationToken cancellationToken
     )
     {
-        const string Advice = "Choose another name, or delete it first.";
         if (candidate.Previous is not (var previous, var image))
         {
             return options.CanaryPercent is not null
@@ -373,7 +376,7 @@ internal sealed class Deployer(
                         + $"Deploy the first version without a canary."
                 : await store.FindProgramAsync(new ProgramId(tenant, name)).ConfigureAwait(false) is { } namesake
                 && namesake.Origin.Deployment != name
-                    ? $"The name '{name}' is taken by a program that another one started. {Advice}"
+                    ? TakenByProgram
                 : null;
         }
         bool arePython =
@@ -471,14 +474,15 @@ internal sealed class Deployer(
         DeploymentRecord record,
         Template template,
         CancellationToken cancellationToken
-    ) =>
-        await store.FindDeploymentAsync(tenant, name).ConfigureAwait(false) is { } winner
-        && winner.Canary == record.Canary
-        && (await node.Catalog.GetTemplateAsync(tenant, winner.Template.Hex).ConfigureAwait(false)).IsEquivalentTo(
-            template
-        )
+    )
+    {
+        DeploymentRecord winner = await store.FindDeploymentAsync(tenant, name).ConfigureAwait(false)
+            ?? throw (record.Version == 1 ? new DeploymentRejectedException(TakenByProgram) : Overtaken());
+        Template won = await node.Catalog.GetTemplateAsync(tenant, winner.Template.Hex).ConfigureAwait(false);
+        return winner.Canary == record.Canary && won.IsEquivalentTo(template)
             ? await SetCanaryAsync(winner, winner.Canary?.Percent, cancellationToken).ConfigureAwait(false)
             : throw Overtaken();
+    }
 
     private DeploymentRejectedException Overtaken() =>
         new(

@@ -285,6 +285,8 @@ internal sealed class CatalogRow(
             };
         if (kind == CommitKind.Create && _originBlobs is null)
             commit = commit with { IsFromDeployment = activation.Template.Module.Length == 0 };
+        if (kind == CommitKind.Create && activation.Template.Module.Length > 0)
+            commit = commit with { IsStarted = true };
         // The point before an upgrade is kept for a restore, as a failure is for the debugger.
         if (taken.Snapshot is not null && (_hasFailedSinceSnapshot || _originBlobs is not null))
         {

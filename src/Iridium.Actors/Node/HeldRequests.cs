@@ -93,6 +93,9 @@ internal sealed class HeldRequests
         }
         if (refusal is Failed && RankOf(request.Creation) > RankOf(_tried?.Creation))
             return null;
+        // The calls of a deployment must not fail because a start() has asked for its name.
+        if (refusal is Failed { Kind: FailureKind.Rejected } && RankOf(request.Creation) < RankOf(_tried?.Creation))
+            return null;
         if (refusal is not Failed { Kind: FailureKind.NotFound } || request.Instance == 0)
             return refusal;
         // Another instance may have been created after the store was read.

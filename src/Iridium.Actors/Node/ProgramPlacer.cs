@@ -80,6 +80,13 @@ internal sealed class ProgramPlacer(
     /// </summary>
     private async Task<Placement> PlaceAsync(Request request, Tenant tenant, IProgramStore store)
     {
+        // This only gives the reason. The commit of the creation is what excludes a deployment that arrives later.
+        bool isStart = request.Creation?.Template is not null && Names.FindInternalUse(request.Program.Name) is null;
+        if (
+            isStart
+            && await catalog.FindRolloutAsync(tenant.Name, request.Program.Name).ConfigureAwait(false) is not null
+        )
+            return Fail(FailureKind.Rejected, $"The name '{request.Program}' belongs to a deployment. Choose another.");
         for (int decisions = 0; decisions < MaxDecisions; decisions++)
         {
             (ProgramRecord? record, NameDeletions deletions) = await store

@@ -55,6 +55,7 @@ internal static class CatalogTable
             {{OriginTable.ByKey}} AND NOT EXISTS (SELECT 1 FROM iridium_tombstone WHERE instance = $8)
                 AND NOT EXISTS (SELECT 1 FROM iridium_deletion WHERE tenant = $1 AND subject = $34 AND number > $33)
                 {if_concurrent AND NOT EXISTS (SELECT 1 FROM iridium_program WHERE tenant = o.tenant AND name = $28)}
+                {{(commit.IsStarted ? $"AND NOT {DeploymentNames.IsDeployed("o.tenant", "$28")}" : "")}}
             ON CONFLICT DO NOTHING
             """,
             [

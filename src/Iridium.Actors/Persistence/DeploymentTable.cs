@@ -25,6 +25,13 @@ internal static class DeploymentTable
                 LockedTenant tenant = await TenantTable
                     .CreateAndLockAsync(transaction, deployment.Tenant)
                     .ConfigureAwait(false);
+                bool isTaken =
+                    deployment.Version == 1
+                    && await DeploymentNames
+                        .IsTakenAsync(transaction, tenant.Id, deployment.Name)
+                        .ConfigureAwait(false);
+                if (isTaken)
+                    return false;
                 SqlStatement insert = transaction.Add(
                     """
                     INSERT INTO iridium_deployment (tenant, name, version, template, image, deployed_at, canary_percent,

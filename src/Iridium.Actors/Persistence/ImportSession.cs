@@ -94,6 +94,11 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
         }
         if (hasLostVersions)
             throw DeploymentDeleted();
+        if (await DeploymentNames.FindConflictAsync(transaction, _tenantId, Id).ConfigureAwait(false) is { } name)
+            throw new ProgramRejectedException(
+                $"The name '{name}' would belong to both a deployment and a program that another one started. "
+                    + $"{Unchanged} Delete one of them, or import under another tenant."
+            );
         ImportTable.Delete(transaction, Id, _tenantId);
         Revisions.Advance(transaction, tenant);
         return true;

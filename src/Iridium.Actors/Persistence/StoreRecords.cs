@@ -204,6 +204,10 @@ internal sealed record ProgramCommit(ProgramRecord Program, CommitKind Kind)
     /// </summary>
     public bool IsFromDeployment { get; init; }
 
+    /// <summary>For <see cref="CommitKind.Create"/>: whether it comes from <c>start()</c>.</summary>
+    /// <seealso cref="DeploymentNames"/>
+    public bool IsStarted { get; init; }
+
     /// <summary>
     /// Whether the watches that would call the program are deleted, so that its successor does not get them.
     /// </summary>

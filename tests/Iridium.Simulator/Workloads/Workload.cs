@@ -49,6 +49,7 @@ internal abstract partial class Workload(Simulation world, Clients clients)
             new EndingWorkload(world, clients),
             new BatchWorkload(world, clients),
             new NotebookWorkload(world, clients),
+            new NameWorkload(world, clients),
         ];
         if (world.Focus.Workloads is [_, ..] named)
             return Array.FindAll(all, one => named.Contains(NameOf(one.GetType())));
