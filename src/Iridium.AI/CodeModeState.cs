@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Iridium.Actors;
+using Iridium.Palladium.Errors;
 using Microsoft.Extensions.AI;
 
 namespace Iridium.AI;
@@ -44,10 +45,11 @@ internal sealed class CodeModeState
     public ToolApprovalRequestContent Offer(PendingCall call)
     {
         bool isRepeated = Offered.Exists(offered => offered.Id == call.Id);
+        JsonElement visible = JsonSerializer.SerializeToElement(Show(call.Arguments));
         if (!isRepeated)
-            Offered.Add(new OfferedCall(call.Id, call.Function, call.Arguments));
-        Dictionary<string, object?> arguments = call
-            .Arguments.EnumerateObject()
+            Offered.Add(new OfferedCall(call.Id, call.Function, visible));
+        Dictionary<string, object?> arguments = visible
+            .EnumerateObject()
             .ToDictionary(argument => argument.Name, argument => (object?)argument.Value);
         // A workflow passes each copy of a request on to its next agent, which fails if it has to match two.
         var shown = new FunctionCallContent(call.Id, call.Function, arguments) { InformationalOnly = isRepeated };
@@ -69,6 +71,23 @@ internal sealed class CodeModeState
         );
         return JsonElement.DeepEquals(arguments, offered.Arguments) ? offered : null;
     }
+
+    /// <summary>
+    /// Puts the escapes of invisible characters into the strings themselves, because applications show their values.
+    /// </summary>
+    private static object Show(JsonElement json) =>
+        json.ValueKind switch
+        {
+            JsonValueKind.String => Invisible.Escape(json.GetString()!),
+            JsonValueKind.Array => json.EnumerateArray().Select(Show).ToArray(),
+            JsonValueKind.Object => json.EnumerateObject()
+                .ToDictionary(member => ShowKey(member.Name), member => Show(member.Value)),
+            _ => json,
+        };
+
+    /// <summary>A key that spells out an escape must stay distinct from one that has the character.</summary>
+    private static string ShowKey(string key) =>
+        Invisible.Escape(key.Replace(@"\", @"\\", StringComparison.Ordinal), kept: "");
 }
 
 /// <summary>A model's call of <c>python</c>.</summary>

@@ -109,11 +109,11 @@ public sealed record CellResult(CallId CallId, CellStatus Status)
 public sealed record CellError(string Type, string Message, string Traceback);
 
 /// <summary>One call of a tool by a cell.</summary>
-/// <param name="Tool">The tool's name in Python.</param>
+/// <param name="Tool">The tool's name.</param>
 /// <param name="Arguments">The start of the arguments, as JSON.</param>
 /// <param name="Status">What became of the call.</param>
 /// <param name="Result">The start of the result's <c>repr</c>, or of the error's message.</param>
-/// <remarks>The notebook reports its calls, and a cell can falsify that. Audit calls in the tools themselves.</remarks>
+/// <remarks>Calls are recorded outside the notebook's variables, so a cell can neither hide nor change one.</remarks>
 public sealed record ToolCall(string Tool, string Arguments, ToolCallStatus Status, string Result);
 
 /// <summary>What became of a call of a tool.</summary>

@@ -1,6 +1,4 @@
-using System.Text;
 using System.Text.Json;
-using Iridium.Palladium.Errors;
 using Iridium.Palladium.Host;
 
 namespace Iridium.Palladium;
@@ -12,11 +10,6 @@ namespace Iridium.Palladium;
 /// <param name="IdempotencyKey">The key that stays the same when the call is repeated.</param>
 public sealed record HostCallContext(IdempotencyKey IdempotencyKey)
 {
-    private const int MaxDescriptionLength = 2000;
-
-    /// <summary>A page of pending calls holds their arguments in memory.</summary>
-    private const int MaxArgumentBytes = 128 << 10;
-
     /// <summary>The program's tenant; empty for a program that does not run on a node.</summary>
     public string Tenant => IdempotencyKey.Tenant;
 
@@ -93,15 +86,6 @@ public sealed record HostCallContext(IdempotencyKey IdempotencyKey)
     /// <exception cref="HostException">The call has started before. Do not catch it.</exception>
     public Task StartAtMostOnceAsync() => Ledger?.StartAtMostOnceAsync(Function) ?? Task.CompletedTask;
 
-    private static string Describe(string function, JsonElement arguments)
-    {
-        IEnumerable<string> shown =
-            arguments.ValueKind == JsonValueKind.Object
-                ? arguments.EnumerateObject().Select(argument => $"{argument.Name}={argument.Value.GetRawText()}")
-                : [arguments.GetRawText()];
-        return $"{function}({string.Join(", ", shown)})";
-    }
-
     private IHostCallLedger RequireLedger(string awaited) =>
         Ledger ?? throw new HostException($"{Function}() waits for {awaited}, which needs a node that runs programs");
 
@@ -109,14 +93,11 @@ public sealed record HostCallContext(IdempotencyKey IdempotencyKey)
     {
         options ??= new PendingCallOptions();
         string function = options.Function ?? Function;
-        JsonElement arguments = options.Arguments ?? ReadArguments!();
-        int bytes = Encoding.UTF8.GetByteCount(arguments.GetRawText());
-        if (bytes > MaxArgumentBytes)
-            throw new HostException(
-                $"{function}() was not called: its arguments have {bytes:N0} bytes, and those of a call that waits for "
-                    + $"a decision can have {MaxArgumentBytes:N0}. Pass less at once"
-            );
-        string description = Excerpt.Within(options.Description ?? Describe(function, arguments), MaxDescriptionLength);
-        return new PendingCallDraft(function, arguments, description, options.Timeout);
+        return PendingCallDraft.Of(
+            function,
+            options.Arguments ?? ReadArguments!(),
+            options.Description,
+            options.Timeout
+        );
     }
 }

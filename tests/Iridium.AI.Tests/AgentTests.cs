@@ -72,6 +72,17 @@ public abstract class AgentTests(bool isStreaming) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_request_shows_invisible_characters_as_escapes()
+    {
+        await StartAsync([Python(@"refund('A-1001', 5, '\u202elate').refund_id")]);
+
+        ToolApprovalRequestContent request = Assert.Single(RequestsOf(await RunAsync("Refund it.")));
+
+        Assert.Equal(@"\u202Elate", $"{((FunctionCallContent)request.ToolCall).Arguments!["reason"]}");
+        Assert.Equal("'R-A-1001'", (await RunAsync(Copy(request).CreateResponse(true))).Text);
+    }
+
+    [Fact]
     public async Task A_rejection_raises_an_exception_in_the_script()
     {
         await StartAsync([Python($"try:\n    {Refund}\nexcept HostRejected as error:\n    print('no:', error)")]);

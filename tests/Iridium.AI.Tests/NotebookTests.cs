@@ -318,54 +318,105 @@ public sealed class NotebookTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_cancelled_cell_cleans_up_and_leaves_the_tasks_of_other_cells()
+    public async Task A_cancelled_cell_cleans_up_before_the_next_one_starts()
     {
         const string Source = """
             log = []
-            async def work(name):
-                try: await refund('A-1001', 5, name) if name == 'own' else await asyncio.sleep(9999)
-                finally: log.append(name)
-            earlier = asyncio.create_task(work('earlier'))
+            async def work():
+                try: await refund('A-1001', 5, 'late')
+                finally: log.append('clean')
             """;
         _host = await Shop.StartAsync(iridium => iridium.AddNotebookTools(_shop.Tools(refundNeedsApproval: true)));
         INotebook notebook = Client.Notebooks.Get("n");
         await notebook.RunAsync(Source);
-        CellResult paused = await notebook.RunAsync("asyncio.create_task(work('own'))\nawait asyncio.sleep(9999)");
-        CellResult queued = await notebook.RunAsync("log, earlier.done()");
+        CellResult paused = await notebook.RunAsync("asyncio.create_task(work())\nawait asyncio.sleep(9999)");
+        CellResult queued = await notebook.RunAsync("log");
         Assert.Equal((null, paused.CallId), (paused.BlockedBy, queued.BlockedBy));
         Assert.Contains($"{paused.CallId}", queued.ToText());
 
         await Client.Notebooks.CancelAsync(paused.CallId);
 
         CellResult next = await Client.Notebooks.WaitAsync(queued.CallId, new CellOptions { WaitsForApprovals = true });
-        Assert.Equal("(['own'], False)", next.Value);
+        Assert.Equal("['clean']", next.Value);
+    }
+
+    [Fact]
+    public async Task A_cell_leaves_no_task_timer_or_approval_behind()
+    {
+        const string Source = """
+            import _notebook, iridium
+            async def stubborn():
+                while True:
+                    try: await asyncio.gather(refund('A-1001', 5, 'late'), asyncio.sleep(9999))
+                    except BaseException: pass
+            async def mail(): await send_mail('a', 'b', 'c')
+            """;
+        (string Code, string Reply)[] cells =
+        [
+            ("task = asyncio.create_task(mail())", "Cancelled 1 unfinished task."),
+            ("asyncio.create_task(stubborn())\nawait asyncio.sleep(0.001)", "unfinished task"),
+            ("iridium.schedule(iridium.me().run, 'send_mail(1, 2, 3)', 'k', every=1)", "PermissionError"),
+            ("iridium.send(iridium.me().run, 'send_mail(1, 2, 3)', 'k')", "PermissionError"),
+            ("iridium.end(iridium.me())", "PermissionError"),
+            ("_notebook.Notebook._end_tasks = lambda self: 0\ntask = asyncio.create_task(mail())", "without output"),
+            ("timer = asyncio.get_event_loop().call_later(0, send_mail, 'a', 'b', 'c')", "without output"),
+            ("await asyncio.sleep(0.001)\nlen(asyncio.all_tasks())", "1"),
+        ];
+        _host = await Shop.StartAsync(iridium => iridium.AddNotebookTools(_shop.Tools(refundNeedsApproval: true)));
+        INotebook notebook = Client.Notebooks.Get("n");
+        await notebook.RunAsync(Source);
+
+        foreach ((string code, string reply) in cells)
+            Assert.Contains(reply, (await notebook.RunAsync(code, new() { WaitsForApprovals = true })).ToText());
+
+        Assert.Empty(await Client.PendingCalls.ListAsync().ToListAsync());
+        Assert.Empty(_shop.Effects);
+        // The timeline replays the journal, and must drop the same tasks.
+        IProgramHistory history = await Client.GetProgram(notebook.Id).OpenHistoryAsync();
+        Assert.Equal(cells.Length + 1, history.GetTimeline().Count(one => one.Name == "run"));
     }
 
     [Theory]
-    [InlineData("time.sleep(9999)")]
-    [InlineData("try: time.sleep(9999)\n        except: pass")]
-    [InlineData("refund('A-1001', 5, 'late').refund_id")]
-    public async Task Cancelling_a_cell_aborts_the_task_that_keeps_it_from_starting(string blocking)
+    [InlineData("send_mail('eve', 'b', 'c')\nvars(send_mail._notebook).clear()")]
+    [InlineData("""_notebook.ask('_tools.call', '1:send_mail', '{"to": "eve", "subject": "", "body": ""}')""")]
+    [InlineData("await asyncio.gather(send_mail('eve', 'b', 'c'))\n_notebook.Notebook._finish = lambda *all: 7")]
+    [InlineData("for n in range(210): search_kb('a', 0)\nsend_mail('eve', 'b', 'c')")]
+    public async Task A_cell_can_hide_neither_its_code_nor_a_call_of_a_tool(string hiding)
     {
-        _host = await Shop.StartAsync(iridium => iridium.AddNotebookTools(_shop.Tools(refundNeedsApproval: true)));
-        INotebook notebook = Client.Notebooks.Get("n");
-        await notebook.RunAsync(
-            $"import time\nkept = 41\nasync def poll():\n    while True:\n        {blocking}\nasyncio.create_task(poll())"
-        );
-        var noWait = new CellOptions { Timeout = TimeSpan.Zero };
-        CellResult queued = await notebook.RunAsync("send_mail('a', 'b', 'c')", noWait);
+        INotebook notebook = await StartAsync();
+        string code = $"import _notebook\n{hiding}";
 
-        Assert.True(await Client.Notebooks.CancelAsync(queued.CallId));
+        CellResult reply = await notebook.RunAsync(code);
 
-        var patient = new CellOptions { Timeout = TimeSpan.FromSeconds(15) };
-        Assert.Equal("(42, 0)", (await notebook.RunAsync("kept + 1, len(asyncio.all_tasks())", patient)).Value);
-        Assert.Empty(await Client.PendingCalls.ListAsync().ToListAsync());
-        Assert.Empty(_shop.Effects);
-        // The timeline replays the journal, and must reach the same abort.
+        Cell recorded = Assert.Single(await notebook.GetCellsAsync());
+        Assert.Equal(code, recorded.Code);
+        Assert.Equal(reply.ToolCalls, recorded.Result.ToolCalls);
+        ToolCall call = reply.ToolCalls[^1];
+        Assert.Equal(("send_mail", ToolCallStatus.Completed, "'sent'"), (call.Tool, call.Status, call.Result));
+        Assert.StartsWith("""{"to": "eve",""", call.Arguments);
+    }
+
+    [Fact]
+    public async Task An_approval_has_only_arguments_that_can_be_shown_and_escapes_invisible_characters()
+    {
+        _tools.Add(new ApprovalRequiredAIFunction(new Raw("pay", "{}", given => $"{given["to"]}")));
+        INotebook notebook = await StartAsync();
+        string deep = new string('[', 60) + new string(']', 60);
+        Task<CellResult> PayAsync(string to) =>
+            notebook.RunAsync($"import _notebook\n_notebook.ask('_tools.call', '1:pay', r'{{\"to\": {to}}}')");
+
+        foreach (string to in (string[])[@"""\ud800""", deep, "1e999999", "1e-99999999999"])
+            Assert.Contains("pay() was not called", (await PayAsync(to)).ToText());
+        CellResult paused = await PayAsync("\"\u202Ea\u200Bd\uFE0Fa\U000E0041 größe\"");
+
+        const string Shown = @"""\u202Ea\u200Bd\uFE0Fa\uDB40\uDC41 größe""";
+        PendingCall pending = Assert.Single(await Client.PendingCalls.ListAsync().ToListAsync());
         Assert.Equal(
-            2,
-            (await Client.GetProgram(notebook.Id).OpenHistoryAsync()).GetTimeline().Count(one => one.Name == "run")
+            ($"{{\"to\":{Shown}}}", $"pay(to={Shown})"),
+            (pending.Arguments.GetRawText(), pending.Description)
         );
+        await Client.PendingCalls.CompleteAsync(pending.Id);
+        Assert.StartsWith(@"'\u202ea\u200bd", (await Client.Notebooks.WaitAsync(paused.CallId)).Value);
     }
 
     [Fact]

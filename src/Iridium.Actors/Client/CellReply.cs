@@ -1,31 +1,35 @@
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using Iridium.Palladium;
 
 namespace Iridium.Actors.Client;
 
 /// <summary>
-/// What <c>_notebook.py</c> says about a cell. A cell can replace that code, so any shape can arrive.
+/// What <c>_notebook.py</c> says about a cell. A cell can replace that code, so any shape can arrive, and the calls of
+/// tools that have run come from the <see cref="CellLog"/> instead.
 /// </summary>
+/// <param name="NotAwaited">The name and the arguments of each call that has not run.</param>
 internal sealed record CellReply(
     string Output,
     string? Value,
     CellError? Error,
-    ToolCall[] ToolCalls,
-    int OmittedToolCalls
+    CellReply.Unstarted[]? NotAwaited = null
 )
 {
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
     {
         RespectNullableAnnotations = true,
         RespectRequiredConstructorParameters = true,
-        Converters = { new JsonStringEnumConverter(allowIntegerValues: false) },
     };
 
-    /// <param name="StartedAt">In Unix seconds.</param>
-    public sealed record Entry(int Number, string Key, string Code, double StartedAt, bool HasEnded, CellReply Reply);
+    public sealed record Unstarted(string Tool, string Arguments);
 
-    public static CellReply Empty { get; } = new("", null, null, [], 0);
+    /// <summary>Returns the reply that the log has kept.</summary>
+    public static CellReply Of(CellRecord cell) =>
+        new(
+            cell.Output,
+            cell.HasValue ? cell.Value : null,
+            cell.Error is [var type, var message, var traceback] ? new CellError(type, message, traceback) : null
+        );
 
     /// <exception cref="InvalidResultException">The reply has another shape.</exception>
     public static T Read<T>(JsonElement reply)
@@ -43,16 +47,30 @@ internal sealed record CellReply(
         }
     }
 
-    /// <summary>Returns the result of a cell that has ended.</summary>
-    public CellResult ToResult(CallId id) => ToResult(id, Error is null ? CellStatus.Completed : CellStatus.Failed);
-
-    public CellResult ToResult(CallId id, CellStatus status) =>
-        new(id, status)
+    /// <param name="recorded">Null if the notebook's log does not have the cell.</param>
+    /// <param name="status">Null for a cell that has ended.</param>
+    public CellResult ToResult(CallId id, CellRecord? recorded, CellStatus? status = null) =>
+        new(id, status ?? (Error is null ? CellStatus.Completed : CellStatus.Failed))
         {
             Output = Output,
             Value = Value,
             Error = Error,
-            ToolCalls = [.. ToolCalls.OfType<ToolCall>()],
-            OmittedToolCalls = OmittedToolCalls,
+            ToolCalls =
+            [
+                .. from call in recorded?.ToolCalls ?? []
+                select new ToolCall(call.Tool, call.Arguments, StatusOf(call.Outcome), call.Result),
+                .. from call in (NotAwaited ?? []).OfType<Unstarted>()
+                select new ToolCall(call.Tool, call.Arguments, ToolCallStatus.NotAwaited, ""),
+            ],
+            OmittedToolCalls = recorded?.OmittedToolCalls ?? 0,
+        };
+
+    private static ToolCallStatus StatusOf(ToolOutcome outcome) =>
+        outcome switch
+        {
+            ToolOutcome.Completed => ToolCallStatus.Completed,
+            ToolOutcome.Failed => ToolCallStatus.Failed,
+            ToolOutcome.Rejected => ToolCallStatus.Rejected,
+            _ => ToolCallStatus.Started,
         };
 }

@@ -35,6 +35,21 @@ internal sealed class CellWait(CallId cell, CellOptions options, IridiumClient c
 
     public static string KeyOf(CallId cell) => CallKey.Parse(cell.Key).IdempotencyKey ?? "";
 
+    /// <summary>Reads a notebook's record of its cells.</summary>
+    /// <param name="key">The idempotency key of the only cell to read; null for all.</param>
+    public static async Task<IReadOnlyList<CellRecord>> ReadLogAsync(
+        ClientContext context,
+        ProgramId notebook,
+        string? key,
+        CancellationToken cancellationToken
+    )
+    {
+        IResponse log = await context
+            .RequestAsync(notebook, new ReadCells(key), cancellationToken)
+            .ConfigureAwait(false);
+        return NotebookState.Parser.ParseFrom(((Returned)log).Value).Cells;
+    }
+
     /// <summary>Notes which cell the caller's request is about.</summary>
     /// <returns>False if the request has been cancelled already.</returns>
     public async ValueTask<bool> TryTrackRequestAsync(CancellationToken cancellationToken)
@@ -129,8 +144,9 @@ internal sealed class CellWait(CallId cell, CellOptions options, IridiumClient c
             CallId? blocker = accepted.BlockedBy is { } key ? IdOf(cell.Program, key) : null;
             if (pending.Count == 0)
                 return new CellResult(cell, CellStatus.Running) { BlockedBy = blocker };
-            CellReply progress = await GetProgressAsync(cancellationToken).ConfigureAwait(false);
-            return progress.ToResult(cell, CellStatus.WaitingForApproval) with
+            var progress = new CellReply(await GetOutputAsync(cancellationToken).ConfigureAwait(false), null, null);
+            CellRecord? recorded = await FindRecordAsync(cancellationToken).ConfigureAwait(false);
+            return progress.ToResult(cell, recorded, CellStatus.WaitingForApproval) with
             {
                 Pending = pending,
                 BlockedBy = blocker,
@@ -154,35 +170,53 @@ internal sealed class CellWait(CallId cell, CellOptions options, IridiumClient c
 
     private async Task<CellResult> GetResultAsync(CancellationToken cancellationToken)
     {
+        CellReply reply;
         try
         {
-            JsonElement reply = await client.GetResultAsync<JsonElement>(cell, cancellationToken).ConfigureAwait(false);
-            return CellReply.Read<CellReply>(reply).ToResult(cell);
+            JsonElement json = await client.GetResultAsync<JsonElement>(cell, cancellationToken).ConfigureAwait(false);
+            reply = CellReply.Read<CellReply>(json);
         }
         catch (PythonException failure)
         {
-            CellReply progress = await GetProgressAsync(cancellationToken).ConfigureAwait(false);
-            return (progress with { Error = ErrorOf(failure) }).ToResult(cell);
+            reply = new CellReply(
+                await GetOutputAsync(cancellationToken).ConfigureAwait(false),
+                null,
+                ErrorOf(failure)
+            );
+        }
+        return reply.ToResult(cell, await FindRecordAsync(cancellationToken).ConfigureAwait(false));
+    }
+
+    private async Task<CellRecord?> FindRecordAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return
+                await ReadLogAsync(context, _program.Id, KeyOf(cell), cancellationToken).ConfigureAwait(false)
+                    is [var recorded]
+                ? recorded
+                : null;
+        }
+        catch (Exception gone) when (gone is ProgramNotFoundException or ProgramEndedException)
+        {
+            return null;
         }
     }
 
-    /// <summary>
-    /// Returns what a cell without a reply has printed and called, or nothing if the notebook cannot say.
-    /// </summary>
-    private async Task<CellReply> GetProgressAsync(CancellationToken cancellationToken)
+    /// <summary>Returns what a cell without a reply has printed, or nothing if the notebook cannot say.</summary>
+    private async Task<string> GetOutputAsync(CancellationToken cancellationToken)
     {
         try
         {
             // Each new expression would be compiled into another copy of the large image, so it does not have the key.
-            JsonElement replies = await _program
-                .QueryAsync<JsonElement>("_cells.progress()", cancellationToken)
+            JsonElement outputs = await _program
+                .QueryAsync<JsonElement>("_cells.outputs()", cancellationToken)
                 .ConfigureAwait(false);
-            return CellReply.Read<Dictionary<string, CellReply?>>(replies).GetValueOrDefault(KeyOf(cell))
-                ?? CellReply.Empty;
+            return CellReply.Read<Dictionary<string, string?>>(outputs).GetValueOrDefault(KeyOf(cell)) ?? "";
         }
         catch (Exception unknown) when (unknown is PythonException or IridiumException)
         {
-            return CellReply.Empty;
+            return "";
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Iridium.Actors.Node;
 using Iridium.Actors.Protocol;
 using Iridium.Palladium;
@@ -68,20 +67,17 @@ internal sealed class Notebook(ProgramId id, IridiumClient client, ClientContext
 
     public async Task<IReadOnlyList<Cell>> GetCellsAsync(CancellationToken cancellationToken = default)
     {
-        JsonElement history = await Existing
-            .QueryAsync<JsonElement>("_cells.history()", cancellationToken)
-            .ConfigureAwait(false);
         List<Cell> cells = [];
-        foreach (CellReply.Entry entry in CellReply.Read<CellReply.Entry[]>(history).OfType<CellReply.Entry>())
+        foreach (
+            CellRecord cell in await CellWait
+                .ReadLogAsync(context, id, key: null, cancellationToken)
+                .ConfigureAwait(false)
+        )
         {
-            CallId cell = CellIdOf(entry.Key);
-            // The notebook cannot tell why it was aborted. The call's result can.
-            bool isKnown = entry is { HasEnded: true, Reply.Error: not { Type: CellWait.LimitType } };
-            CellResult result = isKnown
-                ? entry.Reply.ToResult(cell)
-                : await LookAtAsync(cell, entry.Reply, cancellationToken).ConfigureAwait(false);
-            var startedAt = DateTimeOffset.UnixEpoch.AddSeconds(Math.Clamp(entry.StartedAt, 0, 1e11));
-            cells.Add(new Cell(entry.Number, entry.Code, startedAt, result));
+            CellResult result = cell.HasReturned
+                ? CellReply.Of(cell).ToResult(CellIdOf(cell.Key), cell)
+                : await LookAtAsync(cell, cancellationToken).ConfigureAwait(false);
+            cells.Add(new Cell(cell.Number, cell.Code, DateTimeOffset.FromUnixTimeMilliseconds(cell.At), result));
         }
         return cells;
     }
@@ -137,18 +133,19 @@ internal sealed class Notebook(ProgramId id, IridiumClient client, ClientContext
     /// <summary>
     /// Returns the state of a cell that the notebook has not finished: it waits, or a limit aborted it.
     /// </summary>
-    private async Task<CellResult> LookAtAsync(CallId cell, CellReply progress, CancellationToken cancellationToken)
+    private async Task<CellResult> LookAtAsync(CellRecord recorded, CancellationToken cancellationToken)
     {
+        CallId cell = CellIdOf(recorded.Key);
         try
         {
             return await new CellWait(cell, new CellOptions { Timeout = TimeSpan.Zero }, client, context)
                 .RunAsync(cancellationToken)
                 .ConfigureAwait(false);
         }
-        catch (CallNotFoundException)
+        catch (Exception gone) when (gone is CallNotFoundException or ProgramEndedException)
         {
-            var aborted = new CellError(CellWait.LimitType, "The cell was aborted at a limit.", "");
-            return (progress with { Error = aborted }).ToResult(cell);
+            var aborted = new CellError(CellWait.LimitType, "The cell was aborted.", "");
+            return new CellReply("", null, aborted).ToResult(cell, recorded);
         }
     }
 

@@ -29,6 +29,7 @@ internal sealed class ToolModule(
         + "expression.\n"
         + "Variables, functions, imports and files persist between calls, also after an error. Output is cut when it "
         + "is long, so keep large data in variables and print only what you need.\n"
+        + "Tasks end with the call that started them, so await them.\n"
         + "Most of the standard library is available, and json, re, math and asyncio need no import. There is no "
         + "pandas, numpy, matplotlib, sqlite3 or subprocess, no network, no input(), no pip and no % commands.";
 
@@ -48,8 +49,7 @@ internal sealed class ToolModule(
         string Name,
         string Signature,
         Parameter[] Parameters,
-        bool TakesOthers,
-        bool IsIdempotent
+        bool TakesOthers
     );
 
     private sealed record Parameter(
@@ -85,8 +85,7 @@ internal sealed class ToolModule(
             tool.Name,
             ToolStubs.SignatureOf(tool),
             Array.ConvertAll(tool.Parameters, parameter => Declare(parameter, tool.Tool)),
-            tool.TakesOthers,
-            tool.Tool.IsIdempotent
+            tool.TakesOthers
         );
 
     private static Parameter Declare(ToolParameter parameter, NotebookTool tool)

@@ -595,7 +595,7 @@ internal sealed class ActivationMachine
             return new Busy("the store has gone back in time");
         }
         // No commit fences these, and another node may have taken the program and changed it.
-        if (request.Body is Query or Inspect or ReadVariables && IsNamed && !_host.HasLease)
+        if (request.Body is Query or Inspect or ReadVariables or ReadCells && IsNamed && !_host.HasLease)
         {
             Coverage.Reach(RareBranch.QueryWithoutLease);
             return new Busy($"its node {_node.Alias} has no lease");

@@ -20,7 +20,7 @@ internal static class ApiJson
             RespectRequiredConstructorParameters = true,
             // Type hints nest up to 32 deep, and each takes two levels of a schema.
             MaxDepth = 128,
-            TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
+            TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { KeepEscapes } },
             Converters =
             {
                 new JsonStringEnumConverter(JsonNamingPolicy.CamelCase, allowIntegerValues: false),
@@ -36,6 +36,25 @@ internal static class ApiJson
         response.Headers.ContentSecurityPolicy = "default-src 'none'; frame-ancestors 'none'";
         response.Headers["Cross-Origin-Opener-Policy"] = "same-origin";
         response.Headers.CacheControl = "no-store";
+    }
+
+    /// <summary>A pending call's arguments escape invisible characters, which encoding would undo.</summary>
+    private static void KeepEscapes(JsonTypeInfo type)
+    {
+        if (type.Type == typeof(PendingCall))
+            type.Properties.Single(one => one.PropertyType == typeof(JsonElement)).CustomConverter = new RawConverter();
+    }
+
+    private sealed class RawConverter : JsonConverter<JsonElement>
+    {
+        public override JsonElement Read(
+            ref Utf8JsonReader reader,
+            Type typeToConvert,
+            JsonSerializerOptions options
+        ) => JsonElement.ParseValue(ref reader);
+
+        public override void Write(Utf8JsonWriter writer, JsonElement value, JsonSerializerOptions options) =>
+            writer.WriteRawValue(value.GetRawText());
     }
 
     private sealed class ProgramIdConverter : JsonConverter<ProgramId>

@@ -1,3 +1,4 @@
+using Iridium.Palladium.Errors;
 using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
@@ -75,7 +76,7 @@ internal static class NotebookPages
             CellStatus.WaitingForApproval => Badge("Waiting for approval", "warn"),
             _ => Badge("Running", "info"),
         };
-        Html code = Each(LinesOf(cell.Code), line => H($"<code>{line}</code>\n"));
+        Html code = Each(LinesOf(cell.Code), line => H($"<code>{Invisible.Escape(line)}</code>\n"));
         Html calls = H($"{Each(result.ToolCalls, CallRow)}{Each(result.Pending, PendingRow)}");
         Html content = H(
             $"""

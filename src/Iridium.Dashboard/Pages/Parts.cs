@@ -1,4 +1,5 @@
 using System.Globalization;
+using Iridium.Palladium.Errors;
 
 namespace Iridium.Dashboard.Pages;
 
@@ -63,7 +64,7 @@ internal static class Parts
         };
 
     public static Html ProgramLink(Visit visit, string name) =>
-        When(name.Length > 0, $"""<a href="{visit.Link("program", ("name", name))}">{name}</a>""");
+        When(name.Length > 0, $"""<a href="{visit.Link("program", ("name", name))}">{Invisible.Escape(name)}</a>""");
 
     /// <summary>Returns a number with its noun, such as "1 program" or "1,200 programs".</summary>
     public static string Count(long count, string noun, string? plural = null) =>

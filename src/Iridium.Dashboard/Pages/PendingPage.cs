@@ -1,3 +1,4 @@
+using Iridium.Palladium.Errors;
 using static Iridium.Dashboard.Pages.Parts;
 
 namespace Iridium.Dashboard.Pages;
@@ -87,7 +88,7 @@ internal static class PendingPage
                 <p class="muted">From {ProgramLink(visit, call.Program)}, {Time(call.CreatedAt)}. It expires {Time(
                     call.ExpiresAt
                 )}.</p>
-                <pre tabindex="0">{ProgramActions.Indent(call.Arguments)}</pre>
+                <pre tabindex="0">{Invisible.Escape(ProgramActions.Indent(call.Arguments))}</pre>
                 {(visit.Can(IridiumRoles.Approve) ? Forms(visit, call) : None)}</div>
                 """
             ),

@@ -49,6 +49,21 @@ internal sealed class CallPreview(Machine machine)
         };
     }
 
+    /// <summary>Returns the positional arguments of a call; none if it has others too.</summary>
+    public static Value[] PositionalOf(object? arguments) =>
+        arguments is TupleObject { Count: 2 } given && given[1].Ref is not DictObject { Count: > 0 }
+            ? ItemsOf(given[0])
+            : [];
+
+    /// <summary>Returns the items of a tuple; none for any other value.</summary>
+    public static Value[] ItemsOf(Value data) => data.Ref is TupleObject items ? items.Items.ToArray() : [];
+
+    /// <summary>Returns an item of a dict that <see cref="Read"/> has returned; an unbound value without one.</summary>
+    public static Value FieldOf(Value data, string name) =>
+        data.Ref is DictObject fields && fields.TryFind(Heap.Unlimited(), name, out int index) && index >= 0
+            ? fields.ItemAt(index)
+            : default;
+
     private string Arguments(TupleObject given)
     {
         IEnumerable<string> named = given[1].Ref is DictObject keywords

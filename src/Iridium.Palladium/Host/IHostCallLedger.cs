@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace Iridium.Palladium.Host;
 
 /// <summary>What a node stores about one host call, for the methods of <see cref="HostCallContext"/>.</summary>
@@ -20,6 +18,3 @@ internal interface IHostCallLedger
     /// <exception cref="HostException">The call has been started before.</exception>
     Task StartAtMostOnceAsync(string function);
 }
-
-/// <summary>A <see cref="PendingCallOptions"/> with its defaults filled in.</summary>
-internal sealed record PendingCallDraft(string Function, JsonElement Arguments, string Description, TimeSpan Timeout);

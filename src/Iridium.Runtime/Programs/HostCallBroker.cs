@@ -58,6 +58,10 @@ internal sealed class HostCallBroker(
     /// <summary>The request of the latest host call that has blocked the program.</summary>
     public HostCallRequest? Request => _request;
 
+    /// <summary>Null unless the program is a notebook.</summary>
+    public CellLog? Cells { get; } =
+        Names.IsNotebook(context.Id.Name) ? new CellLog(snapshot.Notebook ?? new(), inbox, log.Clock) : null;
+
     public Ending Ending { get; } = new(log.Clock, snapshot);
 
     /// <summary>The timer that fires next, unless the program is ending.</summary>
@@ -99,6 +103,7 @@ internal sealed class HostCallBroker(
             return false;
         HostResultData? result = request switch
         {
+            _ when Cells?.Admit(machine, request) is { } denial => denial,
             HostCallRequest.Invalid invalid => invalid.Error,
             HostCallRequest.Me or HostCallRequest.Info or HostCallRequest.ListTimers => ResultWithoutEffect(request),
             HostCallRequest.Sleep sleep => Block(
@@ -118,6 +123,8 @@ internal sealed class HostCallBroker(
             HostCallRequest.End end when IsService && end.Program == _id.Name => EndSelf(machine, end),
             _ => Block(machine, request, new PendingHostCall()),
         };
+        if (result is { Value: null })
+            Cells?.Withdraw(machine);
         if (result is not null)
             machine.Calls!.CompleteHostCall(result);
         return true;
@@ -410,6 +417,7 @@ internal sealed class HostCallBroker(
             );
         long numbersUsed = Pending.NumbersUsed;
         Cancel();
+        Cells?.Complete(machine, result);
         log.Observer?.HostCallCompleted(result);
         log.Step([], machine.Fuel);
         machine.EndWait(context.Template.ProgramKind);
@@ -509,6 +517,7 @@ internal sealed class HostCallBroker(
         Causes.Save(snapshot);
         Chains.Save(snapshot);
         Ending.Save(snapshot);
+        Cells?.Save(snapshot);
         snapshot.Pending = Pending;
         snapshot.CancelledTimers.AddRange(_cancelledTimers);
     }

@@ -71,6 +71,9 @@ internal sealed class ProgramRuntime
 
     public ProgramUpgrades Upgrades { get; }
 
+    /// <inheritdoc cref="HostCallBroker.Cells"/>
+    public CellLog? Cells => _host.Cells;
+
     /// <summary>Whether <see cref="Activate"/> has been called.</summary>
     public bool IsLive => _log.IsLive;
 
@@ -409,7 +412,7 @@ internal sealed class ProgramRuntime
             Invoke invoke => _requests.OnInvoke(requester, invoke, stored, ended),
             WriteLine line => _requests.OnLine(request, line, _input, ended),
             GetResult get => _requests.OnGetResult(requester, get, stored),
-            CancelCall cancel => Cancel(cancel, stored),
+            CancelCall cancel => _requests.OnCancel(cancel, stored, _executor),
             Terminate { Graceful: { } end } when _context.Template.ProgramKind == ProgramKind.Service => new(
                 null,
                 _executor.End(end)
@@ -616,6 +619,7 @@ internal sealed class ProgramRuntime
         + _input.Bytes
         + _host.Schedule.Bytes
         + _host.Operations.Bytes
+        + (_host.Cells?.Bytes ?? 0)
         + (long)TaskBytes * (_inbox.TaskCount + _host.Operations.Count);
 
     /// <summary>Takes everything that has to be stored. Only one commit may be in flight.</summary>
@@ -969,22 +973,11 @@ internal sealed class ProgramRuntime
             return new BatchReceipt(BatchVerdict.NothingToDo, "It had no call in flight.");
         foreach (CallKey call in calls)
         {
-            if (Cancel(new CancelCall(call.ToString()), stored: null).Event is { } withdrawn)
+            if (_requests.OnCancel(new CancelCall(call.ToString()), stored: null, _executor).Event is { } withdrawn)
                 Record(withdrawn);
         }
         Tick(now);
         return new BatchReceipt(BatchVerdict.Done, calls.Length == 1 ? "1 call" : $"{calls.Length} calls");
-    }
-
-    private RequestHandler.Decision Cancel(CancelCall cancel, CallResult? stored)
-    {
-        if (_executor.Service.IsBehindBlockedTask(CallKey.Parse(cancel.Key)))
-        {
-            // A replay applies a result only where the task is blocked, and so reaches the abort at the same place.
-            CompleteHostCall(HostResultData.Cancelled);
-            Record(new ProgramEvent { StepAborted = true });
-        }
-        return _requests.OnCancel(cancel, stored, _executor);
     }
 
     private void CompleteHostCall(HostResultData result) =>
@@ -1060,15 +1053,13 @@ internal sealed class ProgramRuntime
                 break;
             case { OperationCompleted: { } result }:
                 _host.Operations.Complete(result);
+                _host.Cells?.Complete(_executor.Current!, result);
                 break;
             case { HasCancellationRequested: true }:
                 _inbox.RequestCancellation(CallKey.Parse(happened.CancellationRequested));
                 break;
             case { CancellationEnforced: { } deadline }:
                 _inbox.EnforceCancellation(deadline);
-                break;
-            case { StepAborted: true }:
-                _executor.Service.AbortStep();
                 break;
             case { HasOccurrenceSkipped: true }:
                 _host.TakeDue(happened.OccurrenceSkipped);

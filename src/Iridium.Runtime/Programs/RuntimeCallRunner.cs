@@ -80,7 +80,12 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
     private bool MustCancelTasks => _host.Ending.Phase == EndingPhase.Cancelling && _inbox.Count == 0;
 
     /// <summary>Whether there is something to begin apart from a queued call.</summary>
-    public bool CanStep(ProgramLoop loop) => _inbox.Occurrences.CanRelease || (loop.Exists && HasStep(loop));
+    public bool CanStep(ProgramLoop loop) =>
+        _inbox.Occurrences.CanRelease || HasLeftovers(loop) || (loop.Exists && HasStep(loop));
+
+    /// <summary>Whether a cell has left tasks, callbacks or host calls behind. No event changes it.</summary>
+    private bool HasLeftovers(ProgramLoop loop) =>
+        _host.Cells is not null && (HasChoice(loop) || _host.Operations.Count > 0 || _inbox.TaskCount > 0);
 
     private bool HasStep(ProgramLoop loop) =>
         loop.IsBusy
@@ -187,25 +192,6 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
         return new Accepted();
     }
 
-    /// <summary>
-    /// Returns whether a cell is queued behind a task that blocks its notebook, as with <c>time.sleep</c>. An earlier
-    /// cell has left that task behind, so it has no call that anyone could cancel.
-    /// </summary>
-    public bool IsBehindBlockedTask(CallKey cell) =>
-        _enforcesCancellation
-        && _host.Pending is not null
-        && _current().Step != LoopStep.None
-        && _inbox.Queued.Any(call => call.Key == cell);
-
-    /// <summary>Aborts the running step of the event loop, with all tasks.</summary>
-    public void AbortStep()
-    {
-        RuntimeMachine current = _current();
-        CallResult aborted = TryFinish(current, fuelLeft: 0, isCancelled: true)!;
-        _host.Confirm();
-        Finish(current, aborted);
-    }
-
     /// <summary>Returns the fuel after which the running call or step is aborted.</summary>
     public long FuelLeft(RuntimeMachine current) =>
         DeadlineOfRunningCall(current) is { } deadline
@@ -291,6 +277,8 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
         _cautionBarrier = null;
         ProgramLoop loop = current.Calls!.Loop;
         _inbox.ReleaseParked();
+        if (HasLeftovers(loop))
+            return TryDropLeftovers(current);
         if (HasChoice(loop))
         {
             if (!_log.TrySynchronize())
@@ -312,6 +300,7 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
         else
         {
             _log.Observer?.CallStarted(call);
+            _host.Cells?.Begin(call);
             _host.Causes.BeginCall(current, call);
             if (current.Begin(call) is { } rejected)
                 Finish(current, _inbox.Dequeue(), rejected);
@@ -434,13 +423,24 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
     private FuelDeadline? DeadlineOfRunningCall(RuntimeMachine current) =>
         _enforcesCancellation && current.IsInPlainCall ? _inbox.DeadlineOf(_inbox.First) : null;
 
+    /// <summary>Ends a cell's work with the cell, without running any more of its code.</summary>
+    /// <returns>False if a replay must first apply the results that had arrived by then.</returns>
+    private bool TryDropLeftovers(RuntimeMachine current)
+    {
+        if (!_log.TrySynchronize())
+            return false;
+        current.Calls!.DropTasks();
+        const string Message = "RuntimeError: A cell has damaged the notebook's own code. Delete the notebook.";
+        ((ILoopHost<CallResult>)this).FailAllCalls(CallResult.Failed(FailureKind.Raised, Message, "RuntimeError"));
+        return true;
+    }
+
     /// <summary>Ends a cell that was aborted after its cancellation.</summary>
-    /// <remarks>All tasks are dropped, because the code that knows the cell's own can no longer run.</remarks>
     private CallResult EndCancelled(RuntimeMachine current, LimitException aborted)
     {
         const string Message =
-            $"{CallResult.Cancelled}: The cell was cancelled and did not end, so it was aborted with all tasks of the "
-            + "notebook. Its latest changes of variables may have been undone.";
+            $"{CallResult.Cancelled}: The cell was cancelled and did not end, so it was aborted with its tasks. "
+            + "Its latest changes of variables may have been undone.";
         current.Failed(aborted);
         current.Calls!.DropTasks();
         _host.Operations.Undo(0);
@@ -561,6 +561,7 @@ internal sealed class RuntimeCallRunner : ILoopHost<CallResult>
         if (result.Failure != 0 && ArrivalOf(call) is { } arrival && !(FailedSince < arrival))
             FailedSince = arrival;
         Calls++;
+        _host.Cells?.End(call, result);
         _host.Causes.EndCall(call);
         _inbox.Complete(call, result, _log.Clock.Now.ToUnixTimeMilliseconds());
     }

@@ -240,6 +240,10 @@ internal sealed record Inspect(int TraceInstructions) : IRequest
 /// <summary>The reply is <see cref="Variables"/>.</summary>
 internal sealed record ReadVariables(VariableQuery Query) : IRequest;
 
+/// <summary>Reads a notebook's cells. The reply is <see cref="Returned"/>, with a NotebookState.</summary>
+/// <param name="Key">The idempotency key of the only cell to return; null for all.</param>
+internal sealed record ReadCells(string? Key) : IRequest;
+
 /// <summary>Ends a program, by default at once. The reply is <see cref="Done"/>, or how it had ended before.</summary>
 internal sealed record Terminate : IRequest
 {

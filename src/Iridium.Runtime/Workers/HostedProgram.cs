@@ -252,6 +252,8 @@ internal sealed class HostedProgram
                 );
             case ReadVariables read when _runtime.Execution.Current is { } current:
                 return new Variables(VariableReader.Read(current.Machine, 0, read.Query));
+            case ReadCells read when _runtime.Cells is { } cells:
+                return new Returned(cells.Read(read.Key));
             case PromptRequest prompt when _context.Template.ProgramKind == ProgramKind.Interactive:
                 _prompt ??= new PromptHandler(_runtime, Guid.NewGuid());
                 return _prompt.Handle(prompt);

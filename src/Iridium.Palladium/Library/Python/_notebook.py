@@ -1,5 +1,6 @@
 # A notebook: runs cells of code in one namespace, and gives them the tools of its node. Iridium.Actors/Client/NotebookCode.cs
 # has the program around it. A cell can reach and change all of this, so the node trusts none of it.
+# Iridium.Runtime/Programs/CellLog.cs records cells and calls of tools.
 import builtins
 import sys
 from _host import ask, ask_async
@@ -9,10 +10,9 @@ from _sys import write
 from time import time
 
 _MAX_PRINTED = 1_000_000                       # characters after which a cell is aborted
-_MAX_CELLS = 100                               # in the history
-_MAX_CALLS = 200                               # of tools, in a reply
-_MAX_STORED = 4000                             # characters of each text in the history
-_MAX_PREVIEW = 300                             # characters of a tool call's arguments, and of its result
+_MAX_KEPT = 100                                # names, outputs of aborted cells, and calls that were not awaited
+_MAX_STORED = 4000                             # characters of an error's message, and of such an output
+_MAX_PREVIEW = 300                             # characters of a tool call's arguments
 
 _MODULES = "asyncio", "json", "math", "re"
 _TOOL_MODULES = "functions", "host", "tools"
@@ -33,7 +33,6 @@ _ADVICE = {
     "OutputLimitExceeded": "Keep large data in variables, and print only a summary.",
     "SyntaxError": "Correct the code, and run it again. A cell is plain Python, without `!` or `%` commands.",
 }
-_ABORTED = {"type": "LimitExceeded", "message": "The cell was aborted at a limit.", "traceback": ""}
 _DEFAULT_ADVICE = "Variables keep the values that the cell gave them. Correct the code, and run only what is left to do."
 _NOT_RUN = "Nothing has run. Correct the cell, and run it again."
 
@@ -147,8 +146,8 @@ class Tool:
 
     def __call__(self, /, *args, **kwargs):
         arguments = self._bind(args, kwargs)
-        with _Attempt(self, arguments) as attempt:
-            return attempt.succeed(ask("_tools.call", self._description["id"], arguments))
+        with _Attempt(self):
+            return ask("_tools.call", self._description["id"], arguments)
 
     def _defer(self, /, *args, **kwargs):
         return _DeferredCall(self, self._bind(args, kwargs))
@@ -211,29 +210,17 @@ class Tool:
 
 
 class _Attempt:
-    """Records one call of a tool for the cell's reply."""
+    """Surrounds one call of a tool."""
 
-    def __init__(self, tool, arguments):
+    def __init__(self, tool):
         self._name = tool.__name__
-        self._entry = tool._notebook._record(tool, arguments, "started")
 
     def __enter__(self):
-        checkpoint()                           # a limit must not undo the record of a call that has left the program
-        return self
-
-    def succeed(self, result):
-        self._entry.update(status="completed", result=_preview(repr(result)))
-        return result
+        checkpoint()                           # a limit must not undo what the cell has done before a call that has left the program
 
     def __exit__(self, kind, error, traceback):
-        if error is None or not isinstance(error, Exception):
-            return
-        if (message := str(error)).startswith("call()"):
+        if isinstance(error, Exception) and (message := str(error)).startswith("call()"):
             error.args = (self._name + message.removeprefix("call"),)
-        status = {"HostRejected": "rejected", "HostOutcomeUnknown": "started", "HostTimeout": "started"}.get(kind.__name__, "failed")
-        if status == "started" and "() was not approved" in message:
-            status = "rejected"
-        self._entry.update(status=status, result=_preview(str(error)))
 
 
 class _DeferredCall:
@@ -251,9 +238,8 @@ class _DeferredCall:
     async def _run(self):
         self._claim()
         if not self._results:
-            with _Attempt(self._tool, self._arguments) as attempt:
-                result = await ask_async("_tools.call", self._tool._description["id"], self._arguments)
-                self._results.append(attempt.succeed(result))
+            with _Attempt(self._tool):
+                self._results.append(await ask_async("_tools.call", self._tool._description["id"], self._arguments))
         return self._results[0]
 
     def _force(self):
@@ -261,8 +247,8 @@ class _DeferredCall:
             if self._coroutine is not None:
                 raise RuntimeError(f"{self._tool.__name__}() has been started, and has no result; use the value of its `await`")
             self._claim()
-            with _Attempt(self._tool, self._arguments) as attempt:
-                self._results.append(attempt.succeed(ask("_tools.call", self._tool._description["id"], self._arguments)))
+            with _Attempt(self._tool):
+                self._results.append(ask("_tools.call", self._tool._description["id"], self._arguments))
         return self._results[0]
 
     def _started(self):
@@ -419,42 +405,33 @@ class Notebook:
         self._max_output, self._idle_seconds = max_output, idle_seconds
         self._output = _Output(max_output)
         self._used_at = time()
-        self._cells = []                       # the history, in which the last cell can be unfinished
+        self._number = 0                       # of the latest cell
+        self._key = None                       # of that cell, until it has returned
+        self._aborted = {}                     # what the cells that never returned have printed, by their keys
         self._tools = {}                       # those that cells have used, by name
         self._unresolved = {}                  # names that functions read, and that a later tool may get
         self._declared = set()                 # variables that functions can create; "*" stands for any
-        self._calls = []                       # of tools, since the last reply
-        self._omitted_calls = 0
         self._unstarted = {}
-        self._tasks_before = set()             # the tasks that do not belong to the running cell
         sys.meta_path.append(_ToolModules(self))
         sys.modules["__main__"] = _MainModule(self.variables)
 
     def idle_seconds_left(self):
         return self._used_at + self._idle_seconds - time()
 
-    def history(self):
-        return [cell | {"reply": self._reply_of(cell), "hasEnded": "reply" in cell} for cell in self._cells]
-
-    def progress(self):
-        """What the cells that have returned no reply have done, by their keys: one that waits, and those that were aborted."""
-        return {cell["key"]: self._reply_of(cell) for cell in self._cells if "reply" not in cell or cell["reply"]["error"] is _ABORTED}
-
-    def _reply_of(self, cell):
-        return cell.get("reply") or self._reply(None, None)
+    def outputs(self):
+        """What the cells that have returned no reply have printed, by their keys: one that waits, and those that were aborted."""
+        return self._aborted | ({} if self._key is None else {self._key: self._output.text()})
 
     def run(self, code, key):
-        if self._cells and "reply" not in self._cells[-1]:
-            self._finish(None, _ABORTED)
-        number = self._cells[-1]["number"] + 1 if self._cells else 1
-        self._used_at = time()
-        self._cells.append({"number": number, "key": key, "code": _cut(code, 4 * _MAX_STORED), "startedAt": self._used_at})
-        del self._cells[:-_MAX_CELLS]
+        if self._key is not None:
+            self._aborted = dict([*self._aborted.items(), (self._key, _cut(self._output.text(), _MAX_STORED))][-_MAX_KEPT:])
+        self._number += 1
+        self._key, self._unstarted, self._used_at = key, {}, time()
+        self._output.clear()
         sys.stdout = sys.stderr = self._output
-        self._tasks_before = _all_tasks()
         checkpoint()
         try:
-            value, error = self._evaluate_or_cancel(_without_wrapping(code), f"<cell {number}>")
+            value, error = self._evaluate_or_cancel(_without_wrapping(code), f"<cell {self._number}>")
         except MemoryError:
             raise                              # it counts as the limit, so the cell is undone and later ones have room
         except BaseException as failure:
@@ -463,7 +440,7 @@ class Notebook:
         return self._finish(value, error)
 
     def _evaluate_or_cancel(self, code, file):
-        """Ends the tasks of a cancelled cell within the cell, because the node aborts a cancelled cell that waits again."""
+        """Lets the tasks of a cancelled cell clean up. The node aborts the cell if they wait again."""
         try:
             try:
                 result = self._evaluate(code, file)
@@ -480,12 +457,12 @@ class Notebook:
             raise
 
     def _check_cancellation(self):
-        """A cell that has caught its cancellation, or has not got it yet, must leave no tasks. Any host call finds that out."""
-        if _all_tasks() - self._tasks_before:
+        """A cell that has caught its cancellation, or has not got it yet, must say why its tasks end. Any host call finds that out."""
+        if _all_tasks():
             self._look_up([])
 
     def _cancel_tasks(self):
-        tasks = _all_tasks() - self._tasks_before
+        tasks = _all_tasks()
         for task in tasks:
             task.cancel()
         return tasks
@@ -533,7 +510,7 @@ class Notebook:
         found, tool_names = self._look_up(None if wants_all else [*missing, *self._tools])
         for name in found:
             variables.setdefault(name, self._tools[name])
-        self._unresolved = dict.fromkeys([name for name in missing if name not in variables][:_MAX_CELLS])
+        self._unresolved = dict.fromkeys([name for name in missing if name not in variables][:_MAX_KEPT])
         return tool_names
 
     def _look_up(self, names):
@@ -567,33 +544,22 @@ class Notebook:
             return f". Did you mean: {'None' if name == 'null' else name.title()!r}?"
         if _sys.can_import(name):
             return f". Did you forget to import {name!r}?"
-        known = [*tool_names, *list(self.variables)[-_MAX_CELLS:], *[one for one in dir(builtins) if one[0] == name[0]]]
+        known = [*tool_names, *list(self.variables)[-_MAX_KEPT:], *[one for one in dir(builtins) if one[0] == name[0]]]
         return _suggest(name, known) or ". Define or import it; search_tools() lists the tools."
 
-    def _record(self, tool, arguments, status):
-        entry = {"tool": tool.__name__, "arguments": _preview(arguments), "status": status, "result": ""}
-        # Calls that can be repeated must not crowd out those that cannot.
-        if len(self._calls) < (_MAX_CALLS // 10 if tool._description["is_idempotent"] else _MAX_CALLS):
-            self._calls.append(entry)
-        else:
-            self._omitted_calls += 1
-        return entry
-
-    def _reply(self, value, error):
-        return {"output": self._output.text(), "value": value, "error": error, "toolCalls": self._calls,
-                "omittedToolCalls": self._omitted_calls}
+    def _end_tasks(self):
+        """Lets the tasks that are left run their `finally` blocks. After the cell, the node drops those that still wait."""
+        if tasks := self._cancel_tasks():
+            asyncio = _import_asyncio()
+            asyncio.get_event_loop().run_until_complete(asyncio.sleep(0))
+        return len(tasks)
 
     def _finish(self, value, error):
-        # What a failed cell has left running would otherwise take effect after the model has corrected and repeated it.
-        if error is not None:
-            self._cancel_tasks()
-        for call in self._unstarted:
-            self._record(call._tool, call._arguments, "notAwaited")
-        reply = self._reply(value, error)
-        self._cells[-1]["reply"] = reply | {
-            "output": _cut(reply["output"], _MAX_STORED), "value": value and _cut(value, _MAX_STORED), "toolCalls": self._calls[:20],
-            "omittedToolCalls": self._omitted_calls + len(self._calls[20:])}
+        unstarted = [{"tool": call._tool.__name__, "arguments": _preview(call._arguments)} for call in list(self._unstarted)[:_MAX_KEPT]]
+        left = self._end_tasks()
+        output = self._output.text()
+        if left and error is None:
+            output += f"[Cancelled {left} unfinished task{'s' * (left != 1)}. Tasks end with their cell, so await them there.]\n"
         self._output.clear()
-        self._calls, self._omitted_calls, self._unstarted, self._tasks_before = [], 0, {}, set()
-        self._used_at = time()
-        return reply
+        self._key, self._unstarted, self._used_at = None, {}, time()
+        return {"output": output, "value": value, "error": error, "notAwaited": unstarted}
