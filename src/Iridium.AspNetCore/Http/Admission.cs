@@ -16,6 +16,9 @@ namespace Iridium.AspNetCore.Http;
 /// </remarks>
 internal sealed class Admission(IServiceProvider services)
 {
+    /// <summary>An estimate of the time that a rejection takes, most of it after its ticket has ended.</summary>
+    private static readonly TimeSpan CostOfRejection = TimeSpan.FromMilliseconds(1);
+
     public IridiumApiOptions Options { get; } =
         services.GetRequiredService<IOptions<IridiumApiOptions>>().Value.Validate();
 
@@ -51,6 +54,9 @@ internal sealed class Admission(IServiceProvider services)
         catch (ApiProblem rejected) when (rejected.Limit is { } limit)
         {
             account.CountRejection(limit);
+            // A client that retries at once would otherwise keep the node busy for free.
+            budget.Spend(account, CostOfRejection);
+            await Task.Delay(account.Time.Delay, budget.Time, context.RequestAborted);
             throw;
         }
         finally

@@ -32,9 +32,6 @@ internal sealed class EndpointServer(WebApplication application) : IAsyncDisposa
     /// </summary>
     private const int ReadBufferBytes = 32 << 10;
 
-    /// <summary>A client whose connection finds the kernel's queue full tries again only after a second.</summary>
-    private const int Backlog = 4096;
-
     private static readonly TimeSpan HeadersTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>How long requests in flight may take to complete when the node stops.</summary>
@@ -126,7 +123,6 @@ internal sealed class EndpointServer(WebApplication application) : IAsyncDisposa
         {
             options.CreateBoundListenSocket = address => address.Equals(http.LocalEndPoint) ? http : remote!;
             options.MaxReadBufferSize = ReadBufferBytes;
-            options.Backlog = Backlog;
         });
         builder.Services.Configure<KestrelServerOptions>(options =>
         {
