@@ -24,10 +24,22 @@ public sealed record Grants
     }
 
     /// <summary>
-    /// The hosts that the module <c>http</c> may reach, written as in <see cref="HttpOptions.AllowedHosts"/>. The
-    /// default, <see langword="null"/>, is that setting for a tenant, and the tenant's hosts for a deployment.
+    /// The public hosts that <c>iridium.http</c> may reach, written as in <see cref="HttpOptions.AllowedHosts"/>.
+    /// The default, <see langword="null"/>, is that setting for a tenant, and the tenant's hosts for a deployment.
     /// </summary>
     public IReadOnlyList<string>? HttpHosts
+    {
+        get;
+        init => field = value?.ToArray();
+    }
+
+    /// <summary>
+    /// The hosts with private addresses that <c>iridium.http</c> may reach: names, addresses or ranges, such as
+    /// <c>crm.internal</c>, <c>10.1.2.3:8080</c> or <c>10.0.0.0/8</c>. Without a port, each covers all ports. The
+    /// default, <see langword="null"/>, is none for a tenant. For a deployment it is those of the tenant, or if it has
+    /// <see cref="HttpHosts"/>, those of them that it names there.
+    /// </summary>
+    public IReadOnlyList<string>? PrivateHosts
     {
         get;
         init => field = value?.ToArray();
@@ -48,6 +60,7 @@ public sealed record Grants
         other is not null
         && AreEqual(HostModules, other.HostModules)
         && AreEqual(HttpHosts, other.HttpHosts)
+        && AreEqual(PrivateHosts, other.PrivateHosts)
         && (CallPrograms, StartPrograms, EndPrograms) == (other.CallPrograms, other.StartPrograms, other.EndPrograms);
 
     /// <inheritdoc/>
@@ -69,6 +82,7 @@ public sealed record Grants
             {
                 HostModules = [],
                 HttpHosts = [],
+                PrivateHosts = [],
                 CallPrograms = false,
                 StartPrograms = false,
                 EndPrograms = false,
@@ -84,6 +98,7 @@ public sealed record Grants
     {
         Validate(HostModules, IsModule, "host-modules", "a module's name, such as billing or crm.orders", parameter);
         Validate(HttpHosts, HostPattern.IsValid, "http-hosts", HostPattern.Examples, parameter);
+        Validate(PrivateHosts, HostPattern.IsValidPrivate, "private-hosts", HostPattern.PrivateExamples, parameter);
     }
 
     private static void Validate(

@@ -4,8 +4,8 @@ namespace Iridium.Actors;
 /// Manages one tenant's secrets: credentials that its programs can use in HTTPS requests, but never read.
 /// </summary>
 /// <remarks>
-/// A program writes <c>iridium.secret(name)</c> into a header, and the node replaces that placeholder when it sends the
-/// request. No method returns a value. Every operation needs the store, and throws
+/// A program only names a secret, as in <c>http.get(url, secret="stripe")</c>, and the node puts it into the request as
+/// its <see cref="SecretUse"/> says. No method returns a value. Every operation needs the store, and throws
 /// <see cref="StoreUnavailableException"/> without it.
 /// </remarks>
 public interface IIridiumSecrets
@@ -13,18 +13,16 @@ public interface IIridiumSecrets
     /// <summary>Stores a secret, or replaces the one of that name. The next request on any node uses it.</summary>
     /// <param name="name">1 to 64 of <c>A-Z a-z 0-9 . _ -</c>.</param>
     /// <param name="value">8 to 8,192 printable ASCII characters.</param>
-    /// <param name="host">
-    /// The only host that it is sent to, such as <c>api.stripe.com</c> or <c>example.com:8443</c>. The tenant's grants
-    /// must allow that host too.
-    /// </param>
-    /// <param name="header">The only header that it is sent in, such as <c>Authorization</c>.</param>
+    /// <param name="use">Where it is sent.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="ArgumentException">An argument is invalid.</exception>
     /// <exception cref="SecretRejectedException">
     /// The node has no <see cref="SecretOptions.Keys"/>, or the tenant runs in a shared worker.
     /// </exception>
-    /// <exception cref="QuotaExceededException">The tenant has 1,000 secrets, or stores too much.</exception>
-    Task SetAsync(string name, string value, string host, string header, CancellationToken cancellationToken = default);
+    /// <exception cref="QuotaExceededException">
+    /// The tenant has 1,000 secrets, or 100 for that host, or stores too much.
+    /// </exception>
+    Task SetAsync(string name, string value, SecretUse use, CancellationToken cancellationToken = default);
 
     /// <summary>Lists the secrets without their values, ordered by name.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -38,11 +36,10 @@ public interface IIridiumSecrets
 }
 
 /// <summary>A secret, without its value.</summary>
-/// <param name="Name">The name that programs pass to <c>iridium.secret</c>.</param>
-/// <param name="Host">The only host that it is sent to.</param>
-/// <param name="Header">The only header that it is sent in.</param>
+/// <param name="Name">The name that programs pass as <c>secret=</c>.</param>
+/// <param name="Use">Where it is sent.</param>
 /// <param name="UpdatedAt">When its value was last set.</param>
-public sealed record SecretDescription(string Name, string Host, string Header, DateTimeOffset UpdatedAt);
+public sealed record SecretDescription(string Name, SecretUse Use, DateTimeOffset UpdatedAt);
 
 /// <summary>The result of <see cref="IIridiumTenants.RotateSecretsAsync"/>.</summary>
 /// <param name="Rotated">The secrets that were encrypted again.</param>

@@ -433,27 +433,67 @@ public sealed class ModuleOptions
     /// <summary>Whether programs can import <c>kv</c>: values that the programs of a tenant share.</summary>
     public bool Kv { get; set; }
 
-    /// <summary>The module <c>http</c>.</summary>
+    /// <summary>The module <c>iridium.http</c>.</summary>
     public HttpOptions Http { get; set; } = new();
 }
 
-/// <summary>What programs may request with the module <c>http</c>. Private addresses are never contacted.</summary>
+/// <summary>What programs may request with <c>iridium.http</c>, and how the node sends it.</summary>
 public sealed class HttpOptions
 {
     /// <summary>
-    /// The allowed hosts, separated by spaces: <c>api.example.com</c> for the default ports, <c>example.com:8443</c>
-    /// for one port, <c>*.example.com</c> for all subdomains. A tenant's
-    /// <see cref="Grants.HttpHosts"/> replace them. A tenant without any allowed host does not have the module.
+    /// The allowed public hosts, separated by spaces: <c>api.example.com</c> for the default ports,
+    /// <c>example.com:8443</c> for one port, <c>*.example.com</c> for all subdomains, <c>*</c> for every public host
+    /// and port. A tenant's <see cref="Grants.HttpHosts"/> replace them. A private address needs
+    /// <see cref="Grants.PrivateHosts"/>.
     /// </summary>
     public string AllowedHosts { get; set; } = "";
+
+    /// <summary>
+    /// The proxy for all requests, such as <c>http://user:password@proxy:3128</c>; empty for none. The node looks each
+    /// host up itself, and asks the proxy for a tunnel (<c>CONNECT</c>) to the address that it has checked.
+    /// </summary>
+    [Proxy]
+    public string Proxy { get; set; } = "";
+
+    /// <summary>
+    /// The hosts that are reached without the proxy, separated by spaces, and written as in
+    /// <see cref="Grants.PrivateHosts"/>. This grants nothing.
+    /// </summary>
+    [PrivateHosts]
+    public string ProxyBypass { get; set; } = "";
 
     /// <summary>The size of a request's or response's body, in bytes.</summary>
     [Range(1, int.MaxValue)]
     public int MaxBytes { get; set; } = 1_000_000;
 
-    /// <summary>How long a program waits for a whole response, including redirects.</summary>
+    /// <summary>How long a request without a <c>timeout</c> of its own can take, including redirects.</summary>
     [PositiveDuration]
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(10);
+}
+
+/// <summary>Requires the form of <see cref="HttpOptions.Proxy"/>, whose value no message shows.</summary>
+[AttributeUsage(AttributeTargets.Property)]
+internal sealed class ProxyAttribute : ValidationAttribute
+{
+    public ProxyAttribute() => ErrorMessage = "empty, or a URL without a path, such as http://proxy.internal:3128";
+
+    public override bool IsValid(object? value) =>
+        value is ""
+        || (
+            Uri.TryCreate(value as string, UriKind.Absolute, out Uri? url)
+            && url is { Scheme: "http" or "https", PathAndQuery: "/" }
+        );
+}
+
+/// <summary>Requires the form of <see cref="HttpOptions.ProxyBypass"/>.</summary>
+[AttributeUsage(AttributeTargets.Property)]
+internal sealed class PrivateHostsAttribute : ValidationAttribute
+{
+    public PrivateHostsAttribute() => ErrorMessage = $"items separated by spaces, each {HostPattern.PrivateExamples}";
+
+    public override bool IsValid(object? value) =>
+        value is string hosts
+        && hosts.Split(' ', StringSplitOptions.RemoveEmptyEntries).All(HostPattern.IsValidPrivate);
 }
 
 /// <summary>Requires the form of <see cref="SecretOptions.Keys"/>. No message shows such a setting's value.</summary>

@@ -36,6 +36,7 @@ public static class IridiumEndpointExtensions
             throw new InvalidOperationException(
                 "MapIridiumApi() needs Iridium's services. Call builder.Services.AddIridium() first."
             );
+        ServerPorts.CloseToPrograms(services);
 
         var pipeline = new RequestPipeline(services);
         var table = new RouteTable(services);

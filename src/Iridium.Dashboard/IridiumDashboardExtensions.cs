@@ -37,6 +37,7 @@ public static class IridiumDashboardExtensions
             throw new InvalidOperationException(
                 "MapIridiumDashboard() needs Iridium's services. Call builder.Services.AddIridium() first."
             );
+        ServerPorts.CloseToPrograms(services);
 
         options ??= new IridiumDashboardOptions();
         if (options.FindProblem() is { } problem)

@@ -41,6 +41,7 @@ public static class IridiumMcpExtensions
             throw new InvalidOperationException(
                 "MapIridiumMcp() needs Iridium's services. Call builder.Services.AddIridium() first."
             );
+        ServerPorts.CloseToPrograms(services);
         IridiumMcpOptions valid = (options ?? new IridiumMcpOptions()).Validate(nameof(options));
         // The SDK is loaded by the first request, so that the host starts as fast as without it.
         var endpoint = new Lazy<HttpEndpoint>(() => new HttpEndpoint(services, valid));

@@ -86,6 +86,17 @@ public sealed record HostCallContext(IdempotencyKey IdempotencyKey)
     /// <exception cref="HostException">The call has started before. Do not catch it.</exception>
     public Task StartAtMostOnceAsync() => Ledger?.StartAtMostOnceAsync(Function) ?? Task.CompletedTask;
 
+    /// <summary>Does work that the program causes, and reports its time to <see cref="Meter"/>.</summary>
+    internal T Charge<T>(Func<T> work)
+    {
+        if (Meter is not var (clock, charge))
+            return work();
+        long began = clock.GetTimestamp();
+        T result = work();
+        charge(clock.GetElapsedTime(began));
+        return result;
+    }
+
     private IHostCallLedger RequireLedger(string awaited) =>
         Ledger ?? throw new HostException($"{Function}() waits for {awaited}, which needs a node that runs programs");
 

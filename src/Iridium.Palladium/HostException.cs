@@ -18,6 +18,9 @@ public sealed class HostException(string message, Exception? cause = null) : Exc
     internal RetryPolicy? Retry { get; init; }
 
     /// <summary>Returns an exception that the program sees as a <c>PermissionError</c>.</summary>
-    internal static HostException Denied(string message) =>
-        new(message) { Class = Vm.Values.Classes.ByName["PermissionError"] };
+    internal static HostException Denied(string message) => As("PermissionError", message);
+
+    /// <summary>Returns an exception that the program sees as a built-in one, such as <c>ValueError</c>.</summary>
+    internal static HostException As(string type, string message) =>
+        new(message) { Class = Vm.Values.Classes.ByName[type] };
 }

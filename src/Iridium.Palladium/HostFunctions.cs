@@ -27,6 +27,9 @@ public sealed class HostFunctions
     /// <summary>The module by which a node's notebooks reach their tools. It has no stub, and is not listed.</summary>
     internal const string ToolsModule = "_tools";
 
+    /// <summary>The module by which <c>iridium.http</c> reaches the node. It is hidden in the same way.</summary>
+    internal const string HttpModule = "_http";
+
     private readonly SortedDictionary<string, HostFunction> _functions = new(StringComparer.Ordinal);
     private readonly Dictionary<string, HostClass> _classes = [];
 
@@ -183,7 +186,7 @@ public sealed class HostFunctions
     /// names.
     /// </summary>
     internal ImmutableArray<string> Names =>
-        [.. _served.Where(one => one.Value.Module != ToolsModule).Select(one => one.Key).Order(StringComparer.Ordinal)];
+        [.. _served.Where(one => !IsHidden(one.Value.Module)).Select(one => one.Key).Order(StringComparer.Ordinal)];
 
     /// <summary>Returns the text of one module's stub.</summary>
     internal string Describe(string module) => Find(module)?.Text ?? "";
@@ -193,7 +196,13 @@ public sealed class HostFunctions
     {
         IEnumerable<PythonModule> own = Modules().Select(name => Find(name)!);
         return AllowsPrograms
-            ? [.. own, new(ProgramsModule.Stub, "iridium/__init__.pyi"), new(TestingModule.Stub, "iridium/testing.pyi")]
+            ?
+            [
+                .. own,
+                new(ProgramsModule.Stub, "iridium/__init__.pyi"),
+                new(HttpLibrary.Stub, "iridium/http.pyi"),
+                new(TestingModule.Stub, "iridium/testing.pyi"),
+            ]
             : own;
     }
 
@@ -339,6 +348,9 @@ public sealed class HostFunctions
         }
     }
 
+    /// <summary>Whether a module is one that only the library calls.</summary>
+    internal static bool IsHidden(string module) => module is ToolsModule or HttpModule;
+
     private static bool IsName(string text) =>
         Words.Keyword(text) is null
         && text.Length > 0
@@ -351,7 +363,7 @@ public sealed class HostFunctions
         var modules = new SortedSet<string>(StringComparer.Ordinal);
         if (_classes.Count > 0)
             modules.Add(MainModule);
-        foreach (HostFunction function in _functions.Values.Where(function => function.Module != ToolsModule))
+        foreach (HostFunction function in _functions.Values.Where(function => !IsHidden(function.Module)))
             for (
                 string module = function.Module;
                 module.Length > 0;

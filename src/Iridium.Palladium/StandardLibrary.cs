@@ -100,7 +100,9 @@ public sealed class StandardLibrary : ILibrary
         name.Length < MaxNameLength && UnsupportedApis.HasAttribute(target, name) ? UnsupportedApis.Note : null;
 
     string? ILibrary.NoteOnModule(ProgramFiles files, string name) =>
-        name.Length < MaxNameLength && NativeFiles.HasExtension(files, name) ? NativeFiles.Note : null;
+        name is "requests" or "httpx" ? "; " + MissingModules.HttpClients
+        : name.Length < MaxNameLength && NativeFiles.HasExtension(files, name) ? NativeFiles.Note
+        : null;
 
     string? ILibrary.NoteOnKeyword(string qualifiedName, string keyword) =>
         qualifiedName.Length + keyword.Length < MaxNameLength && UnsupportedApis.HasKeyword(qualifiedName, keyword)

@@ -4,51 +4,81 @@ using Iridium.Palladium;
 
 namespace Iridium.Actors.HostModules;
 
-/// <summary>Reads and decrypts a secret for one request.</summary>
+/// <summary>A decrypted secret. It is not a record, so that no <c>ToString</c> shows its value.</summary>
+internal sealed class OpenSecret(StoredSecret stored, string value)
+{
+    public string Tenant => stored.Tenant;
+
+    public string Name => stored.Name;
+
+    public SecretUse Use => field ??= stored.Describe().Use;
+
+    public byte[] Ciphertext => stored.Ciphertext;
+
+    public string Value => value;
+}
+
+/// <summary>Reads and decrypts the secrets that one call of a program needs.</summary>
 /// <remarks>Nothing is cached, so a secret that has been replaced or deleted is never sent again.</remarks>
-internal sealed class SecretSource(NodeAccessor accessor, SecretOptions options)
+internal sealed class SecretSource(NodeServices node, HostCallContext call, CancellationToken cancellationToken)
 {
     /// <exception cref="HostException">The tenant cannot use such a secret. The message is for its program.</exception>
-    public async Task<OpenSecret> OpenAsync(HostCallContext call, string name, CancellationToken cancellationToken)
+    public async Task<OpenSecret> OpenAsync(string name)
     {
-        string tenant = call.Tenant;
-        NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
-        if ((await node.Tenants.GetAsync(tenant).ConfigureAwait(false)).SharesWorker)
-            throw HostException.Denied(SecretTable.SharedWorker(tenant).Message);
+        if (!Names.IsLabel(name))
+            throw HostException.As(
+                "ValueError",
+                "secret= takes a secret's name, which is 1 to 64 of A-Z a-z 0-9 . _ -"
+            );
+        if ((await node.Tenants.GetAsync(call.Tenant).ConfigureAwait(false)).SharesWorker)
+            throw HostException.Denied(SecretTable.SharedWorker(call.Tenant).Message);
         if (call.IsFromSharedWorker)
             throw HostException.Denied(
                 "this program still runs in the shared worker that its tenant had earlier, where it cannot use "
-                    + "secrets; "
-                    + "end it, and start it again"
+                    + "secrets; end it, and start it again"
             );
-        StoredSecret stored = await FindAsync(node.Session, tenant, name, cancellationToken).ConfigureAwait(false)
+        if (!node.Session.IsConfigured)
+            throw new HostException($"the secret '{name}' cannot be read, because this node has no store");
+        StoredSecret stored = await ReadAsync(secrets => secrets.FindAsync(call.Tenant, name)).ConfigureAwait(false)
             ?? throw new HostException(
                 $"there is no secret '{name}'; store it with `iridium secrets set {name} --host HOST --header HEADER`"
             );
-        string value = new SecretKeys(options).Decrypt(stored)
-            ?? throw new HostException(
-                $"the secret '{name}' cannot be decrypted with this node's iridium.secrets.keys; an operator must add "
-                    + "its key, or the secret must be set again"
-            );
-        return new OpenSecret(stored.Description, value);
+        return Decrypt(stored, new SecretKeys(node.Options.Secrets));
     }
 
-    /// <summary>Waits out an outage of the store, for as long as the program waits for its host call.</summary>
-    private static async Task<StoredSecret?> FindAsync(
-        StoreSession session,
-        string tenant,
-        string name,
-        CancellationToken cancellationToken
-    )
+    /// <summary>Returns the tenant's secrets for a URL's host, on any port. That host may have seen them all.</summary>
+    /// <exception cref="HostException">One cannot be decrypted, so a response cannot be searched for it.</exception>
+    public async Task<OpenSecret[]> OpenAllAsync(Uri url)
     {
-        if (!session.IsConfigured)
-            throw new HostException($"the secret '{name}' cannot be read, because this node has no store");
+        if (!node.Session.IsConfigured)
+            return [];
+        IReadOnlyList<StoredSecret> stored = await ReadAsync(secrets =>
+                secrets.ListOfHostAsync(call.Tenant, HostPattern.NameOf(url))
+            )
+            .ConfigureAwait(false);
+        var keys = new SecretKeys(node.Options.Secrets);
+        return [.. stored.Select(secret => Decrypt(secret, keys))];
+    }
+
+    private static OpenSecret Decrypt(StoredSecret stored, SecretKeys keys) =>
+        new(
+            stored,
+            keys.Decrypt(stored)
+                ?? throw new HostException(
+                    $"the secret '{stored.Name}' cannot be decrypted with this node's iridium.secrets.keys; an "
+                        + "operator must add its key, or the secret must be set again or deleted"
+                )
+        );
+
+    /// <summary>Waits out an outage of the store, for as long as the program waits for its host call.</summary>
+    private async Task<T> ReadAsync<T>(Func<SecretTable, Task<T>> read)
+    {
         while (true)
         {
             try
             {
-                IProgramStore store = await session.GetAsync().ConfigureAwait(false);
-                return await store.Secrets.FindAsync(tenant, name).ConfigureAwait(false);
+                IProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
+                return await read(store.Secrets).ConfigureAwait(false);
             }
             catch (StoreUnavailableException)
             {

@@ -49,10 +49,11 @@ public static class IridiumHostingExtensions
             ServiceDescriptor.Singleton<IValidateOptions<IridiumOptions>, IridiumOptionsValidator>()
         );
         services.TryAddSingleton(provider => new NodeAccessor(OptionsOf(provider), NodeEnvironment.Default));
+        services.TryAddSingleton(_ => new NodePorts());
         services.TryAddSingleton(provider => new HttpModule(
             OptionsOf(provider).Modules.Http,
-            new SecretSource(provider.GetRequiredService<NodeAccessor>(), OptionsOf(provider).Secrets),
-            provider.GetService<HttpModule.Network>() ?? HttpModule.Network.Public
+            provider.GetRequiredService<NodeAccessor>(),
+            provider.GetService<HttpNetwork>() ?? new HttpNetwork()
         ));
         services.TryAddSingleton(provider => new ClientContext(
             provider.GetRequiredService<NodeAccessor>(),
@@ -245,9 +246,7 @@ public static class IridiumHostingExtensions
         provider.GetRequiredService<ToolModule>().AddTo(host);
         if (options.Modules.Kv)
             KvModule.AddTo(host, provider.GetRequiredService<NodeAccessor>());
-        HttpModule http = provider.GetRequiredService<HttpModule>();
-        if (!http.DefaultHosts.IsEmpty)
-            http.AddTo(host);
+        provider.GetRequiredService<HttpModule>().AddTo(host);
         foreach (HostRegistration registration in provider.GetServices<HostRegistration>())
             registration.Add(host, provider);
         return host;

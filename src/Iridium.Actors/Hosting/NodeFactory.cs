@@ -3,7 +3,6 @@ using Akka.Actor;
 using Iridium.Actors.Client;
 using Iridium.Actors.Cluster;
 using Iridium.Actors.Delivery;
-using Iridium.Actors.HostModules;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
@@ -77,6 +76,9 @@ internal sealed class NodeFactory(
     public NodeServices Start(ActorSystem system, ClusterBinding cluster)
     {
         Membership membership = cluster.Membership;
+        services
+            .GetRequiredService<NodePorts>()
+            .PublishTo(ports => membership.UpdateProfile(profile => profile with { Ports = ports }));
         NodeEnvironment environment = accessor.Environment;
         long id = membership.View.Self.Profile.Id;
         long budget = options.Node.EffectiveMemoryBudgetBytes;
@@ -101,7 +103,6 @@ internal sealed class NodeFactory(
         var hosts = new TenantHosts(
             host,
             [.. services.GetServices<ITenantHostFunctions>()],
-            services.GetRequiredService<HttpModule>().AddTo,
             options.Limits.EffectiveHostCallTimeout,
             logger
         );

@@ -38,7 +38,7 @@ internal sealed record Setting(string Path, object Owner, PropertyInfo Property)
         };
 
     /// <summary>Returns what an error message may show of an invalid value.</summary>
-    public object Show(object? value) => Rule is SecretKeysAttribute ? "not valid" : value ?? "null";
+    public object Show(object? value) => Rule is SecretKeysAttribute or ProxyAttribute ? "not valid" : value ?? "null";
 
     private ValidationAttribute? Rule => Property.GetCustomAttribute<ValidationAttribute>();
 

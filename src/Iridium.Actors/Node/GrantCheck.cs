@@ -1,3 +1,4 @@
+using System.Net;
 using Iridium.Palladium;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
@@ -31,6 +32,9 @@ internal sealed class GrantCheck(string tenant, Grants ofTenant, Grants ofDeploy
                 : "only a notebook has tools",
             not HostCallRequest.End when Names.IsNotebook(self) => OnlyTools,
             HostCallRequest.End end when end.Program != self && Names.IsNotebook(self) => OnlyTools,
+            HostCallRequest.HostFunction http when ModuleOf(http.Name) == HostFunctions.HttpModule => DenyModule(
+                "http"
+            ),
             HostCallRequest.HostFunction function => DenyModule(ModuleOf(function.Name)),
             HostCallRequest.Start start => Names.FindInternalUse(start.Name) ?? DenyStart(),
             HostCallRequest.End end when end.Program != self => Names.FindInternalUse(end.Program) ?? DenyEnd(),
@@ -58,12 +62,7 @@ internal sealed class GrantCheck(string tenant, Grants ofTenant, Grants ofDeploy
             : Deny(grants => Includes(grants.HostModules, module), $"use the module {Shorten(module)}", "host-modules");
     }
 
-    /// <summary>Explains why a tenant without any allowed host does not have the module <c>http</c>.</summary>
-    public string DenyHttp() =>
-        $"programs of tenant {tenant} may not reach any host (the tenant's grant http-hosts); an operator can allow it "
-        + $"with `iridium tenants grants {tenant} http-hosts=...`";
-
-    /// <summary>Checks one request of the module <c>http</c>, or one redirect.</summary>
+    /// <summary>Checks one HTTP request to a public address, or one redirect.</summary>
     /// <param name="defaultHosts">The hosts of a tenant whose grants name none.</param>
     public string? DenyHost(Uri url, IReadOnlyList<string> defaultHosts)
     {
@@ -73,6 +72,23 @@ internal sealed class GrantCheck(string tenant, Grants ofTenant, Grants ofDeploy
                 + $"has no grant http-hosts; an operator can allow it with `iridium tenants grants {tenant} "
                 + $"http-hosts=...`";
         return Deny(grants => grants.HttpHosts is null || Reaches(grants.HttpHosts, url), action, "http-hosts");
+    }
+
+    /// <summary>Checks one HTTP request to a private address, or one redirect.</summary>
+    /// <param name="address">Null before the host has been looked up, to ask whether any address could pass.</param>
+    public string? DenyPrivateHost(Uri url, IPAddress? address)
+    {
+        bool Covers(IReadOnlyList<string>? patterns) =>
+            patterns?.Any(pattern => HostPattern.MatchesPrivate(pattern, url, address)) == true;
+        // A deployment that has been confined to some hosts must not gain the private ones of its tenant.
+        bool isInHttpHosts =
+            ofDeployment.HttpHosts is not { } hosts || Reaches(hosts.Where(one => one != HostPattern.Any), url);
+        return Deny(
+            Covers(ofTenant.PrivateHosts),
+            ofDeployment.PrivateHosts is null ? isInHttpHosts : Covers(ofDeployment.PrivateHosts),
+            $"reach {Shorten(url.IdnHost)}:{url.Port}, which has a private address",
+            "private-hosts"
+        );
     }
 
     /// <summary>
@@ -85,17 +101,20 @@ internal sealed class GrantCheck(string tenant, Grants ofTenant, Grants ofDeploy
         granted is null
         || granted.Any(name => module == name || module.StartsWith($"{name}.", StringComparison.Ordinal));
 
-    private static bool Reaches(IReadOnlyList<string> patterns, Uri url) =>
+    private static bool Reaches(IEnumerable<string> patterns, Uri url) =>
         patterns.Any(pattern => HostPattern.Matches(pattern, url));
 
     private static string Shorten(string text) => Excerpt.Of(text, MaxShownLength, ellipsis: "");
 
-    private string? Deny(Func<Grants, bool> allows, string action, string grant)
+    private string? Deny(Func<Grants, bool> allows, string action, string grant) =>
+        Deny(allows(ofTenant), allows(ofDeployment), action, grant);
+
+    private string? Deny(bool tenantAllows, bool deploymentAllows, string action, string grant)
     {
-        if (!allows(ofTenant))
+        if (!tenantAllows)
             return $"programs of tenant {tenant} may not {action} (the tenant's grant {grant}); an operator can allow "
                 + $"it with `iridium tenants grants {tenant} {grant}=...`";
-        if (!allows(ofDeployment))
+        if (!deploymentAllows)
             return $"programs of this deployment may not {action} (the deployment's grant {grant}); allow it with "
                 + $"`iridium deploy --grant {grant}=...`";
         return null;

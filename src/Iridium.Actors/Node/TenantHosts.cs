@@ -10,44 +10,32 @@ namespace Iridium.Actors.Node;
 /// thread-safe.
 /// </summary>
 /// <param name="ofNode">The functions that every tenant has.</param>
-/// <param name="addHttp">
-/// Adds the module <c>http</c>, for a tenant that is granted hosts on a node that allows none.
-/// </param>
 internal sealed class TenantHosts(
     HostFunctions ofNode,
     IReadOnlyList<ITenantHostFunctions> suppliers,
-    Action<HostFunctions> addHttp,
     TimeSpan timeout,
     ILogger logger
 )
 {
-    private const string Http = "http";
-
     private const long MaxAgeMilliseconds = 5 * TimeSpan.MillisecondsPerMinute;
 
     private const long RetryMilliseconds = 3000;
 
-    private readonly bool _lacksHttp = !ofNode.Modules().Contains(Http);
-
     /// <summary>Returns the functions that a tenant's host calls can name. The caller checks the grants.</summary>
     public ValueTask<HostFunctions> GetAsync(Tenant tenant)
     {
-        bool needsHttp = _lacksHttp && tenant.Grants.HttpHosts is { Count: > 0 };
-        if (suppliers.Count == 0 && !needsHttp)
+        if (suppliers.Count == 0)
             return new(ofNode);
         Supplied supplied = tenant.Supplied;
         lock (supplied.Lock)
         {
-            if (supplied.Functions is null || supplied.HasHttp != needsHttp)
-            {
-                supplied.HasHttp = needsHttp;
-                supplied.Functions = Task.Run(() => LoadAsync(tenant, needsHttp));
-            }
+            if (supplied.Functions is null)
+                supplied.Functions = Task.Run(() => LoadAsync(tenant));
             else if (supplied.Functions.IsCompleted && tenant.Environment.Milliseconds >= supplied.ExpiresAt)
             {
                 // Calls continue with the functions that the tenant has, and never wait for a routine refresh.
                 supplied.ExpiresAt = long.MaxValue;
-                _ = RefreshAsync(tenant, supplied.Functions, needsHttp);
+                _ = RefreshAsync(tenant, supplied.Functions);
             }
             return new(supplied.Functions);
         }
@@ -62,8 +50,6 @@ internal sealed class TenantHosts(
         var check = new GrantCheck(tenant.Name, tenant.Grants, ofDeployment);
         SortedSet<string> modules = all.Modules();
         Dictionary<string, string?> denials = modules.ToDictionary(module => module, check.DenyModule);
-        if (!modules.Contains(Http))
-            denials[Http] = check.DenyHttp();
         if (!modules.Contains("kv"))
             denials["kv"] = "it is off on this node; an operator can turn it on with iridium.modules.kv";
         denials[ProgramGrantCheck.Call] = check.DenyCall();
@@ -79,16 +65,16 @@ internal sealed class TenantHosts(
         if (functions.All(name => ofNode.Function(name) is not null))
             return functions;
         HostFunctions all = await GetAsync(tenant).ConfigureAwait(false);
-        // A program whose grant of hosts has been taken away still runs, and its requests fail.
+        // A version that uses the former module http still runs and can be upgraded. Only its requests fail.
         return functions.Where(name =>
             ofNode.Function(name) is not null
-            || (all.Function(name) is null && !name.StartsWith($"{Http}.", StringComparison.Ordinal))
+            || (all.Function(name) is null && !name.StartsWith("http.", StringComparison.Ordinal))
         );
     }
 
-    private async Task RefreshAsync(Tenant tenant, Task<HostFunctions> stale, bool needsHttp)
+    private async Task RefreshAsync(Tenant tenant, Task<HostFunctions> stale)
     {
-        Task<HostFunctions> fresh = Task.Run(() => LoadAsync(tenant, needsHttp));
+        Task<HostFunctions> fresh = Task.Run(() => LoadAsync(tenant));
         await fresh.ConfigureAwait(false);
         lock (tenant.Supplied.Lock)
         {
@@ -97,9 +83,9 @@ internal sealed class TenantHosts(
         }
     }
 
-    private async Task<HostFunctions> LoadAsync(Tenant tenant, bool needsHttp)
+    private async Task<HostFunctions> LoadAsync(Tenant tenant)
     {
-        HostFunctions host = Copy(needsHttp);
+        HostFunctions host = ofNode.Copy();
         using var patience = new CancellationTokenSource(timeout, tenant.Environment.Time);
         try
         {
@@ -116,16 +102,8 @@ internal sealed class TenantHosts(
         {
             logger.OperationFailed(failure, $"Supplying the host functions of tenant {tenant.Name}");
             tenant.Supplied.ExpiresAt = tenant.Environment.Milliseconds + RetryMilliseconds;
-            return tenant.Supplied.Latest ?? Copy(needsHttp);
+            return tenant.Supplied.Latest ?? ofNode.Copy();
         }
-    }
-
-    private HostFunctions Copy(bool needsHttp)
-    {
-        HostFunctions host = ofNode.Copy();
-        if (needsHttp)
-            addHttp(host);
-        return host;
     }
 
     /// <summary>One tenant's functions on this node.</summary>
@@ -138,8 +116,6 @@ internal sealed class TenantHosts(
 
         /// <summary>The result of the latest load that has succeeded.</summary>
         public HostFunctions? Latest { get; set; }
-
-        public bool HasHttp { get; set; }
 
         /// <summary>When to load them again, in milliseconds of the node's monotonic clock.</summary>
         public long ExpiresAt { get; set; }

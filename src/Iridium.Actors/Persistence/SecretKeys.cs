@@ -5,13 +5,21 @@ using System.Text;
 namespace Iridium.Actors.Persistence;
 
 /// <summary>A secret as the store keeps it.</summary>
-/// <param name="KeyId">Identifies the key that has encrypted it.</param>
-/// <param name="Ciphertext">The nonce, the tag and the encrypted value.</param>
-internal sealed record StoredSecret(string Tenant, SecretDescription Description, long KeyId, byte[] Ciphertext);
+/// <param name="Use">What <see cref="SecretUse.FromStored"/> reads. Its column is named <c>header</c>.</param>
+internal sealed record StoredSecret(string Tenant, string Name, string Host, string Use, DateTimeOffset UpdatedAt)
+{
+    /// <summary>Identifies the key that has encrypted it.</summary>
+    public long KeyId { get; init; }
+
+    /// <summary>The nonce, the tag and the encrypted value.</summary>
+    public byte[] Ciphertext { get; init; } = [];
+
+    public SecretDescription Describe() => new(Name, SecretUse.FromStored(Host, Use), UpdatedAt);
+}
 
 /// <summary>Encrypts and decrypts secrets with AES-256-GCM and the keys of the node's configuration.</summary>
 /// <remarks>
-/// The tenant, name, host and header are authenticated with the value. So someone who can write to the database cannot
+/// The tenant, name, host and use are authenticated with the value. So someone who can write to the database cannot
 /// move a secret to another tenant, or have it sent elsewhere.
 /// </remarks>
 internal sealed class SecretKeys(SecretOptions options)
@@ -39,7 +47,7 @@ internal sealed class SecretKeys(SecretOptions options)
                     + "and give it to all nodes as iridium.secrets.keys (IRIDIUM_SECRET_KEYS)."
             );
 
-    public StoredSecret Encrypt(string tenant, SecretDescription description, string value)
+    public StoredSecret Encrypt(StoredSecret secret, string value)
     {
         byte[] plain = Encoding.UTF8.GetBytes(value);
         byte[] stored = new byte[NonceBytes + TagBytes + plain.Length];
@@ -51,9 +59,9 @@ internal sealed class SecretKeys(SecretOptions options)
             plain,
             stored.AsSpan(NonceBytes + TagBytes),
             stored.AsSpan(NonceBytes, TagBytes),
-            BindingOf(tenant, description)
+            BindingOf(secret)
         );
-        return new StoredSecret(tenant, description, CurrentId, stored);
+        return secret with { KeyId = CurrentId, Ciphertext = stored };
     }
 
     /// <returns>Null if the node lacks the secret's key, or its row has been changed.</returns>
@@ -72,7 +80,7 @@ internal sealed class SecretKeys(SecretOptions options)
                 stored[(NonceBytes + TagBytes)..],
                 stored.Slice(NonceBytes, TagBytes),
                 plain,
-                BindingOf(secret.Tenant, secret.Description)
+                BindingOf(secret)
             );
             return Encoding.UTF8.GetString(plain);
         }
@@ -84,7 +92,7 @@ internal sealed class SecretKeys(SecretOptions options)
 
     private static long IdOf(byte[] key) => BinaryPrimitives.ReadInt64LittleEndian(HMACSHA256.HashData(key, "id"u8));
 
-    /// <remarks>None of the parts can contain a space.</remarks>
-    private static byte[] BindingOf(string tenant, SecretDescription secret) =>
-        Encoding.UTF8.GetBytes($"{tenant} {secret.Name} {secret.Host} {secret.Header}");
+    /// <remarks>Only the last part can contain a space.</remarks>
+    private static byte[] BindingOf(StoredSecret secret) =>
+        Encoding.UTF8.GetBytes($"{secret.Tenant} {secret.Name} {secret.Host} {secret.Use}");
 }

@@ -11,7 +11,13 @@ internal sealed class SecretTable(SqlDatabase database)
 {
     private const int MaxSecrets = 1000;
 
+    /// <summary>Each response of a host is searched for all of its secrets.</summary>
+    private const int MaxSecretsOfHost = 100;
+
     private const int PageSize = 200;
+
+    /// <summary>Matches a host on any port. <c>$2</c> is its name in lower case, with a colon.</summary>
+    private const string IsOfHost = "substr(lower(s.host) || ':', 1, length($2)) = $2";
 
     private const string Select = """
         SELECT t.name, s.name, s.host, s.header, s.updated_at, s.key_id, s.ciphertext
@@ -51,7 +57,7 @@ internal sealed class SecretTable(SqlDatabase database)
             SqlStatement replaced = transaction.Add(
                 "DELETE FROM iridium_secret WHERE tenant = $1 AND name = $2",
                 tenant,
-                secret.Description.Name
+                secret.Name
             );
             transaction.Add(
                 """
@@ -59,12 +65,19 @@ internal sealed class SecretTable(SqlDatabase database)
                 VALUES ($1, $2, $3, $4, $5, $6, $7)
                 """,
                 tenant,
-                secret.Description.Name,
-                secret.Description.Host,
-                secret.Description.Header,
-                secret.Description.UpdatedAt,
+                secret.Name,
+                secret.Host,
+                secret.Use,
+                secret.UpdatedAt,
                 secret.KeyId,
                 secret.Ciphertext
+            );
+            SqlStatement ofHost = transaction.Add(
+                $"SELECT s.name FROM iridium_secret s WHERE s.tenant = $1 AND {IsOfHost} AND s.name <> $3",
+                _ => true,
+                tenant,
+                $"{secret.Host.Split(':')[0].ToLowerInvariant()}:",
+                secret.Name
             );
             long count = await CountAsync(transaction, tenant).ConfigureAwait(false);
             if (shared.Count > 0)
@@ -75,6 +88,14 @@ internal sealed class SecretTable(SqlDatabase database)
                 )
                 {
                     Limit = nameof(MaxSecrets),
+                };
+            if (ofHost.Count >= MaxSecretsOfHost)
+                throw new QuotaExceededException(
+                    $"Tenant {secret.Tenant} has {MaxSecretsOfHost} other secrets for that host, which is the limit. "
+                        + "Delete one first."
+                )
+                {
+                    Limit = nameof(MaxSecretsOfHost),
                 };
             // A credential that has leaked must be replaceable even when the tenant is over its limit.
             if (replaced.Changes == 0)
@@ -87,11 +108,15 @@ internal sealed class SecretTable(SqlDatabase database)
     public Task<StoredSecret?> FindAsync(string tenant, string name) =>
         database.FindAsync($"{Select} WHERE t.name = $1 AND s.name = $2", Read, tenant, name);
 
+    /// <param name="host">A name in lower case, without a port.</param>
+    public Task<IReadOnlyList<StoredSecret>> ListOfHostAsync(string tenant, string host) =>
+        database.QueryAsync($"{Select} WHERE t.name = $1 AND {IsOfHost}", Read, tenant, $"{host}:");
+
     public Task<IReadOnlyList<SecretDescription>> ListAsync(string tenant) =>
         database.QueryAsync(
             $"SELECT name, host, header, updated_at FROM iridium_secret WHERE tenant = {TenantTable.IdByName} "
                 + $"ORDER BY name",
-            ReadDescription,
+            row => new StoredSecret(tenant, row.Text(), row.Text(), row.Text(), row.Time()).Describe(),
             tenant
         );
 
@@ -129,7 +154,7 @@ internal sealed class SecretTable(SqlDatabase database)
             foreach (StoredSecret old in page)
             {
                 if (keys.Decrypt(old) is { } value)
-                    changes.Add((old, keys.Encrypt(old.Tenant, old.Description, value)));
+                    changes.Add((old, keys.Encrypt(old, value)));
             }
             List<SqlStatement> updates = await database
                 .WriteAsync("secret", transaction =>
@@ -138,7 +163,7 @@ internal sealed class SecretTable(SqlDatabase database)
                 .ConfigureAwait(false);
             rotated += updates.Sum(update => update.Changes);
             unreadable += page.Count - changes.Count;
-            after = (page[^1].Tenant, page[^1].Description.Name);
+            after = (page[^1].Tenant, page[^1].Name);
         }
     }
 
@@ -150,7 +175,7 @@ internal sealed class SecretTable(SqlDatabase database)
             WHERE tenant = {TenantTable.IdByName} AND name = $2 AND ciphertext = $3
             """,
             old.Tenant,
-            old.Description.Name,
+            old.Name,
             old.Ciphertext,
             rotated.KeyId,
             rotated.Ciphertext
@@ -162,7 +187,10 @@ internal sealed class SecretTable(SqlDatabase database)
         return (await transaction.QueryAsync(Count, row => row.Long(), tenant).ConfigureAwait(false))[0];
     }
 
-    private static StoredSecret Read(SqlRow row) => new(row.Text(), ReadDescription(row), row.Long(), row.Bytes());
-
-    private static SecretDescription ReadDescription(SqlRow row) => new(row.Text(), row.Text(), row.Text(), row.Time());
+    private static StoredSecret Read(SqlRow row) =>
+        new(row.Text(), row.Text(), row.Text(), row.Text(), row.Time())
+        {
+            KeyId = row.Long(),
+            Ciphertext = row.Bytes(),
+        };
 }

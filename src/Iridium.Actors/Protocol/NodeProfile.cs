@@ -22,5 +22,8 @@ internal sealed record NodeProfile(long Id, string Alias, ImmutableArray<string>
     /// <summary>Whether it holds a lease on that store and is not draining.</summary>
     public bool AcceptsNamedPrograms { get; init; }
 
+    /// <summary>Its <see cref="NodePorts"/>.</summary>
+    public ImmutableArray<int> Ports { get; init; } = [];
+
     public bool HasClusterStore => StoreId is not null && StoreId == ClusterStoreId;
 }

@@ -1,3 +1,5 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
 
@@ -10,7 +12,74 @@ internal sealed class SecretRequest
 
     public required string Host { get; init; }
 
-    public required string Header { get; init; }
+    public IReadOnlyList<string>? Paths { get; init; }
+
+    public string? Header { get; init; }
+
+    public string? Template { get; init; }
+
+    [JsonConverter(typeof(BasicConverter))]
+    public string? Basic { get; init; }
+
+    public string? Query { get; init; }
+
+    [JsonPropertyName("oauth")]
+    public OAuthClient? OAuth { get; init; }
+
+    /// <summary>Also reads <c>{"username": "ada"}</c>, and <c>true</c> for a value that has the user name.</summary>
+    private sealed class BasicConverter : JsonConverter<string>
+    {
+        public override string? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
+        {
+            JsonElement user = JsonElement.ParseValue(ref reader);
+            if (
+                user.ValueKind == JsonValueKind.Object
+                && user.EnumerateObject().Take(2).ToArray() is [{ Name: "username" } only]
+            )
+                user = only.Value;
+            return user.ValueKind switch
+            {
+                JsonValueKind.String => user.GetString(),
+                JsonValueKind.True => "{value}",
+                _ => throw new JsonException(),
+            };
+        }
+
+        public override void Write(Utf8JsonWriter writer, string value, JsonSerializerOptions options) =>
+            writer.WriteStringValue(value);
+    }
+}
+
+/// <summary>An item of the list of secrets: what set it, without the value.</summary>
+internal sealed record SecretSummary(
+    string Name,
+    string Host,
+    IReadOnlyList<string>? Paths,
+    string? Header,
+    string? Template,
+    string? Basic,
+    string? Query,
+    [property: JsonPropertyName("oauth")] OAuthClient? OAuth,
+    string Place,
+    DateTimeOffset UpdatedAt
+)
+{
+    public static SecretSummary Of(SecretDescription secret)
+    {
+        (string name, SecretUse use, DateTimeOffset updatedAt) = secret;
+        return new(
+            name,
+            use.Host,
+            use.Paths,
+            use.Header,
+            use.Template,
+            use.Basic,
+            use.Query,
+            use.OAuth,
+            use.Place,
+            updatedAt
+        );
+    }
 }
 
 /// <summary>Sets, lists and deletes a tenant's secrets. No route returns a value.</summary>
@@ -38,7 +107,7 @@ internal sealed class SecretRoutes(IServiceProvider services)
                 "PUT",
                 Secret,
                 IridiumRoles.Deploy,
-                "Stores a secret that programs can send in one header to one host, or replaces it.",
+                "Stores or replaces a secret, which is sent to one host, in one of header, basic, query and oauth.",
                 ApiHandler.NoContent(SetAsync) with
                 {
                     Body = typeof(SecretRequest),
@@ -67,23 +136,29 @@ internal sealed class SecretRoutes(IServiceProvider services)
             },
         ];
 
-    private static async Task<Page<SecretDescription>> ListAsync(ApiRequest request)
+    private static async Task<Page<SecretSummary>> ListAsync(ApiRequest request)
     {
         IReadOnlyList<SecretDescription> secrets = await request.Client.Secrets.ListAsync(request.Cancellation);
-        return await Page.SkipAndTakeAsync(request, secrets.ToAsyncEnumerable(), secret => secret.Name);
+        return await Page.SkipAndTakeAsync(request, secrets.Select(SecretSummary.Of).ToAsyncEnumerable(), secret =>
+            secret.Name
+        );
     }
 
     private static async Task SetAsync(ApiRequest request)
     {
         SecretRequest secret = await request.ReadAsync<SecretRequest>(MaxBodyBytes, "MaxSecretBodyBytes");
-        await request.Client.Secrets.SetAsync(
-            request.Segment("name"),
-            secret.Value,
-            secret.Host,
-            secret.Header,
-            request.Cancellation
-        );
-        request.AuditDetail = $"for the header {secret.Header} of {secret.Host}";
+        var use = new SecretUse
+        {
+            Host = secret.Host,
+            Paths = secret.Paths,
+            Header = secret.Header,
+            Template = secret.Template,
+            Basic = secret.Basic,
+            Query = secret.Query,
+            OAuth = secret.OAuth,
+        };
+        await request.Client.Secrets.SetAsync(request.Segment("name"), secret.Value, use, request.Cancellation);
+        request.AuditDetail = $"for {use.Host} ({use.Place})";
     }
 
     private static async Task DeleteAsync(ApiRequest request)

@@ -157,6 +157,7 @@ internal static class TenantPage
             $"""
             <dl class="facts">{Fact("Host modules", grants.HostModules is { } modules ? Names(modules) : "All")}
               {Fact("HTTP hosts", grants.HttpHosts is { } hosts ? Names(hosts) : "The default")}
+              {Fact("Private hosts", Names(grants.PrivateHosts ?? []))}
               {Fact("Call programs", Answer(grants.CallPrograms))}{Fact("Start programs", Answer(grants.StartPrograms))}
               {Fact("End programs", Answer(grants.EndPrograms))}</dl>
             """
@@ -167,11 +168,12 @@ internal static class TenantPage
     {
         Html rows = Each(secrets, secret => H(
                 $"""
-                <tr><td><code>{secret.Name}</code></td><td>{secret.Host}</td>
-                  <td class="wide">{secret.Header}</td><td class="wide">{Time(secret.UpdatedAt)}</td></tr>
+                <tr><td><code>{secret.Name}</code></td>
+                  <td>{secret.Use.Host} {string.Join(", ", secret.Use.Paths ?? [])}</td>
+                  <td class="wide">{secret.Use.Place}</td><td class="wide">{Time(secret.UpdatedAt)}</td></tr>
                 """
             ));
-        return Table(rows, H($"There are no secrets."), "Name", "Sent to", "~In the header", "~Changed");
+        return Table(rows, H($"There are no secrets."), "Name", "Sent to", "~Place", "~Changed");
     }
 
     private static Html Workers(Visit visit, TenantDescription tenant)

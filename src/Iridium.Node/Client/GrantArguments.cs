@@ -7,7 +7,7 @@ namespace Iridium.Node.Client;
 /// <summary>Grants as the command line writes them: <c>host-modules=kv,billing</c>, <c>end-programs=no</c>.</summary>
 internal static class GrantArguments
 {
-    private static readonly string[] Lists = ["host-modules", "http-hosts"];
+    private static readonly string[] Lists = ["host-modules", "http-hosts", "private-hosts"];
 
     private static readonly string[] Switches = ["call-programs", "start-programs", "end-programs"];
 

@@ -11,20 +11,27 @@ internal static class SecretCommands
 {
     public static Command Create(ClientCommands commands)
     {
-        var name = new Argument<string>("name") { Description = "The name that programs pass to secret()" };
+        var name = new Argument<string>("name") { Description = "The name that programs pass as secret=" };
         var host = new Option<string>("--host")
         {
             Description = "The only host that it is sent to, such as api.stripe.com",
             Required = true,
             HelpName = "host",
         };
-        var header = new Option<string>("--header")
+        var paths = new Option<string[]>("--path")
         {
-            Description = "The only header that it is sent in, such as Authorization",
-            Required = true,
-            HelpName = "header",
+            Description = "Send it only to this path and those below it, such as /v1/refunds; can be repeated",
+            HelpName = "path",
         };
+        Option<string> header = Text("--header", "header", "Send it in this header, such as Authorization");
         header.CompletionSources.Add("Authorization", "X-Api-Key");
+        Option<string> template = Text("--template", "text", "The whole header, such as 'Bearer {value}'");
+        Option<string> basic = Text("--basic", "user", "Send it as this user's password, in Basic authentication");
+        Option<string> query = Text("--query", "parameter", "Send it in this query parameter, such as api_key");
+        Option<string> tokenUrl = Text("--oauth-token-url", "url", "Exchange it here for an OAuth access token");
+        Option<string> clientId = Text("--oauth-client-id", "id", "The OAuth client whose secret it is");
+        Option<string> scope = Text("--oauth-scope", "scopes", "The OAuth scopes, separated by spaces");
+        Option<string> audience = Text("--oauth-audience", "audience", "The OAuth audience, if the server needs one");
         var file = new Option<string>("--from-file")
         {
             Description = "Read the value from this file instead of standard input",
@@ -37,15 +44,28 @@ internal static class SecretCommands
             commands.Define(
                 "set",
                 "Store a secret, whose value is read from standard input",
-                [name, host, header, file],
+                [name, host, paths, header, template, basic, query, tokenUrl, clientId, scope, audience, file],
                 async (words, session) =>
                 {
+                    var oauth = new JsonObject
+                    {
+                        ["tokenUrl"] = words.GetValue(tokenUrl),
+                        ["clientId"] = words.GetValue(clientId),
+                        ["scope"] = words.GetValue(scope),
+                        ["audience"] = words.GetValue(audience),
+                    };
                     var body = new JsonObject
                     {
-                        ["value"] = await ReadValueAsync(words.GetValue(file), session),
                         ["host"] = words.GetValue(host),
+                        ["paths"] = words.GetValue(paths) is [_, ..] given ? new JsonArray([.. given]) : null,
                         ["header"] = words.GetValue(header),
+                        ["template"] = words.GetValue(template),
+                        ["basic"] = words.GetValue(basic),
+                        ["query"] = words.GetValue(query),
+                        ["oauth"] = oauth.Any(field => field.Value is not null) ? oauth : null,
                     };
+                    RequireOnePlace(body);
+                    body["value"] = await ReadValueAsync(words.GetValue(file), session);
                     await session.Api.SendAsync(HttpMethod.Put, PathOf(words), body.ToJsonString());
                     session.Confirm($"Stored the secret {words.GetValue(name)} for https://{words.GetValue(host)}.");
                 }
@@ -60,6 +80,23 @@ internal static class SecretCommands
                 RotateAsync(session)
             ),
         };
+    }
+
+    private static Option<string> Text(string name, string helpName, string description) =>
+        new(name) { Description = description, HelpName = helpName };
+
+    /// <summary>The node checks this too, but only after the user has typed the value.</summary>
+    private static void RequireOnePlace(JsonObject body)
+    {
+        bool isOne = ((string[])["header", "basic", "query", "oauth"]).Count(place => body[place] is not null) == 1;
+        if (!isOne || (body["oauth"] is { } oauth && (oauth["tokenUrl"] is null || oauth["clientId"] is null)))
+            throw new UserErrorException(
+                new(
+                    "a secret needs exactly one place in the request",
+                    "iridium secrets set",
+                    "pass one of --header, --basic, --query, and --oauth-token-url with --oauth-client-id"
+                )
+            );
     }
 
     /// <remarks>The value is never an argument, which other users and the shell's history would see.</remarks>
@@ -105,7 +142,10 @@ internal static class SecretCommands
             "There are no secrets. `iridium secrets set NAME --host HOST --header HEADER` stores one.",
             ("NAME", row => row.Text("name")),
             ("HOST", row => row.Text("host")),
-            ("HEADER", row => row.Text("header")),
+            ("PATHS", row =>
+                row.Field("paths").ValueKind == JsonValueKind.Array ? string.Join(',', row.Items("paths")) : "all"
+            ),
+            ("PLACE", row => row.Text("place")),
             ("UPDATED", row => ClientSession.Format(row.Time("updatedAt")))
         );
 

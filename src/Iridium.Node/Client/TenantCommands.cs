@@ -24,8 +24,8 @@ internal static partial class TenantCommands
         var grants = new Argument<string[]>("grants")
         {
             Description =
-                "Grants to change, such as host-modules=kv,billing, http-hosts=none, http-hosts=default or "
-                + "end-programs=no; without any, they are shown",
+                "Grants to change, such as host-modules=kv,billing, http-hosts=*, http-hosts=default, "
+                + "private-hosts=10.0.0.0/8, private-hosts=none or end-programs=no; without any, they are shown",
             Arity = ArgumentArity.ZeroOrMore,
         };
         grants.CompletionSources.Add(GrantArguments.Completions);

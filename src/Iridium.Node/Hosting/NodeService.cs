@@ -304,6 +304,7 @@ internal sealed class NodeService(
         if (note is not null)
             resources.Notes.Add(note);
         var address = (IPEndPoint)socket.LocalEndPoint!;
+        services.GetRequiredService<NodePorts>().Add(address.Port);
         if (at.Endpoint.Port == 0)
             resources.Notes.Add($"{Capitalize(what)} is at {address}.");
         return socket;

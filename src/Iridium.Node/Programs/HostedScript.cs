@@ -37,7 +37,13 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
     private readonly TaskCompletionSource _outputLost = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _fuel;
 
-    public static bool IsNeededFor(Vm.Image.VerifiedImage image) => Palladium.PythonListing.Imports(image, "iridium");
+    /// <remarks>Many packages import <c>urllib.request</c> and never use it, so that counts only with hosts.</remarks>
+    public static bool IsNeededFor(Vm.Image.VerifiedImage image, Config? config) =>
+        Palladium.PythonListing.Imports(image, "iridium")
+        || (
+            config?.GetString("iridium.modules.http.allowed-hosts") is { Length: > 0 }
+            && Palladium.PythonListing.Imports(image, "iridium.http")
+        );
 
     /// <exception cref="IOException">The output cannot be written.</exception>
     public async Task<HostedOutcome> RunAsync(ProgramImage image, SpawnOptions options, CancellationToken interrupted)

@@ -84,7 +84,7 @@ public sealed class RunCommand(
         Limits limits = options.ToLimits();
         if (LoadedProgram.Load(path, errors, limits, Dependencies) is not { } file)
             return ExitCode.NotAProgram;
-        if (HostedScript.IsNeededFor(file.Image))
+        if (HostedScript.IsNeededFor(file.Image, Config))
             return RunHosted(path, file.Image, arguments, interrupted);
         limits = limits with { InstructionFuel = Math.Min(limits.InstructionFuel, Fuel ?? long.MaxValue) };
         var machine = Machine.Create(file.Image, limits, NewId());

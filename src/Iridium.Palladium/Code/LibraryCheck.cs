@@ -455,6 +455,8 @@ internal sealed class LibraryCheck
         bool hasUnknownMembers = module is "builtins" or ProgramCompiler.MainModule || _own.Deferred.Contains(module);
         if (hasUnknownMembers || ModuleMembers.Contains(name) || IsAvailable($"{module}.{name}"))
             return true;
+        if (module == ProgramsModule.Module.Name && name == ProgramsModule.RetiredFunction)
+            return false;
         if (_find(module) is not { } source)
             return StandardLibrary.Instance.Modules[module].ContainsKey(name);
         // The module's __getattr__ provides only this one name.

@@ -12,12 +12,20 @@ namespace Iridium.Palladium.Code;
 /// </summary>
 internal static class LibrarySources
 {
+    /// <summary>The one native module that has a submodule in Python.</summary>
+    public const string NativePackage = "iridium";
+
     private const string ModuleFolder = "Python/";
     private const string PreludeFolder = "Prelude/";
 
     private static readonly Assembly Assembly = typeof(LibrarySources).Assembly;
     private static readonly string[] Resources = Assembly.GetManifestResourceNames();
-    private static readonly HashSet<string> Packages = [.. Resources.SelectMany(ReachableCode.PackagesAround)];
+
+    /// <summary>The package <c>iridium</c> is native, and an empty source would hide it.</summary>
+    private static readonly HashSet<string> Packages =
+    [
+        .. Resources.SelectMany(ReachableCode.PackagesAround).Where(name => name != ModuleFolder + NativePackage),
+    ];
     private static readonly HashSet<string> ModulesAndPackages = [.. Resources, .. Packages];
     private static readonly ConcurrentDictionary<string, SourceModule?> Known = new();
 

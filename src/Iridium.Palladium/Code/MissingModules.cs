@@ -5,7 +5,10 @@ namespace Iridium.Palladium.Code;
 /// <summary>Hints for modules that are not available.</summary>
 internal static class MissingModules
 {
-    private const string Network = "the network is not available to programs; use a host function to fetch data";
+    private const string Network =
+        "programs have no sockets; send HTTP requests with iridium.http, or use a host function";
+    public const string HttpClients =
+        "use iridium.http, which has the same shape: `from iridium import http`, and then http.get(url)";
     private const string Files = "it is not available; use open, pathlib, shutil or zipfile";
     private const string Processes = "processes are not available to programs; use a host function to start one";
     private const string Threads =
@@ -16,7 +19,7 @@ internal static class MissingModules
     private const string Host = "this host provides no host functions";
     private const string Programs = "this host does not allow programs to call each other";
     private const string Submodule =
-        "iridium has no module but testing; a module of the host is imported by its own name";
+        "iridium has no modules but http and testing; a module of the host is imported by its own name";
     private const string SearchPath =
         "changing sys.path is not supported: modules are resolved relative to the main file, "
         + "and for tests also in its parent folders; lib/util.py is `import lib.util`";
@@ -29,7 +32,10 @@ internal static class MissingModules
         (Host, "host"),
         (Programs, "iridium iridium.testing"),
         (Network, "http ssl smtplib imaplib ftplib socketserver xmlrpc poplib select selectors"),
-        (Network, "urllib.request urllib.error urllib.response"),
+        (Network, "urllib.response http.client"),
+        (HttpClients, "requests httpx"),
+        (Instead("use iridium.http: `from iridium import http`"), "aiohttp urllib3 http.get http.post http.request"),
+        (Instead("name the secret in the request: `http.get(url, secret=\"stripe\")`"), "iridium.secret"),
         (Files, "fileinput mmap tarfile shelve dbm argparse.FileType logging.handlers"),
         (Processes, "subprocess multiprocessing pty webbrowser"),
         (Threads, "sched"),
@@ -63,12 +69,13 @@ internal static class MissingModules
         + "email.base64mime email.charset email.contentmanager email.encoders email.errors email.feedparser "
         + "email.generator email.header email.headerregistry email.iterators email.message email.mime email.parser "
         + "email.policy email.quoprimime encodings ensurepip faulthandler fcntl filecmp fileinput ftplib genericpath "
-        + "getopt getpass grp http imaplib importlib.readers importlib.simple json.scanner json.tool logging.config "
+        + "getopt getpass grp http.client http.cookiejar http.cookies http.server imaplib importlib.readers "
+        + "importlib.simple json.scanner json.tool logging.config "
         + "logging.handlers lzma mailbox marshal mmap modulefinder multiprocessing netrc ntpath opcode optparse pdb "
         + "pickletools plistlib poplib posix profile pstats pty pwd py_compile pyclbr pydoc pyexpat quopri "
         + "re._constants re._parser readline resource rlcompleter runpy sched select selectors shelve signal site "
         + "smtplib socketserver sqlite3 sre_constants sre_parse ssl stringprep subprocess symtable sysconfig syslog "
-        + "tabnanny tarfile termios tkinter trace tracemalloc tty turtle urllib.error urllib.request "
+        + "tabnanny tarfile termios tkinter trace tracemalloc tty turtle "
         + "urllib.response urllib.robotparser venv wave webbrowser wsgiref xml.dom xml.etree.cElementTree "
         + "xml.etree.ElementInclude xml.etree.ElementPath xml.sax.expatreader xml.sax.handler xmlrpc zipapp "
         + "zipimport"
@@ -127,6 +134,7 @@ internal static class MissingModules
             "os" or "os.path" => OperatingSystem,
             "sys" or "gc" => Internals,
             "socket" => Network,
+            "urllib.request" => Instead("use urlopen, or iridium.http; the node handles redirects, proxies and TLS"),
             "threading" or "_thread" => Threads,
             "pathlib.Path" or "pathlib.PosixPath" => OperatingSystem,
             "pytest" => Instead("use raises, warns, approx, fixture, mark, param, fail, skip and xfail"),

@@ -350,6 +350,8 @@ internal sealed class ProgramCompiler
     /// <summary>Whether a name in a package refers only to a submodule.</summary>
     private bool IsSubmodule(string package, string name)
     {
+        if (package == LibrarySources.NativePackage)
+            return _modules.GetValueOrDefault($"{package}.{name}") is not null;
         if (
             _modules.GetValueOrDefault($"{package}.{name}") is null
             || _modules.GetValueOrDefault(package) is not { } around

@@ -224,7 +224,10 @@ internal sealed class SourceModule
     /// </summary>
     public string[] PartsUsedOf(ImportedModule package)
     {
-        if (IsLibrary || LibrarySources.Find(package.Module) is not { IsPackage: true })
+        bool isPackage =
+            package.Module == LibrarySources.NativePackage
+            || LibrarySources.KindOf(package.Module).HasFlag(Vm.Values.ModuleKind.Package);
+        if (IsLibrary || !isPackage)
             return [];
         if (_parts.TryGetValue(package.Module, out string[]? known))
             return known;

@@ -117,7 +117,7 @@ internal sealed class HostCalls(
         CancellationToken cancellationToken
     )
     {
-        var start = Charged(context, () =>
+        var start = context.Charge(() =>
             Prepare(functions, request.Name, () => Decode(request), context, mayBlock: false)
         );
         Task<object?> call = start(cancellationToken);
@@ -125,20 +125,10 @@ internal sealed class HostCalls(
         // The program's fuel pays when it receives the result, which a replay does too, and not for this copy.
         if (call is { IsCompletedSuccessfully: true, Result: CallData data })
             return new HostResultData(data.Bytes, "", "");
-        HostResultData converted = Charged(context, () =>
+        HostResultData converted = context.Charge(() =>
             DataOf(ReplyFrom(call, result => functions.Reader.Read(new Heap(new Meter(heapBytes)), result), out _))
         );
         return converted with { Retry = (call.Exception?.InnerException as HostException)?.Retry };
-    }
-
-    private static T Charged<T>(HostCallContext context, Func<T> convert)
-    {
-        if (context.Meter is not var (clock, charge))
-            return convert();
-        long began = clock.GetTimestamp();
-        T converted = convert();
-        charge(clock.GetElapsedTime(began));
-        return converted;
     }
 
     /// <summary>Converts the result of a callback as if the function had returned it.</summary>
@@ -229,12 +219,10 @@ internal sealed class HostCalls(
         var target = (HostObject?)(
             request.Target is null ? null : DataReader.ToHostValue(request.Target, isPublic: true).Ref
         );
-        // Without a signature, nobody knows what a position meant. Only Iridium's own tool functions never change
-        // theirs.
-        bool isOfTools =
-            target is null && request.Name.StartsWith($"{HostFunctions.ToolsModule}.", StringComparison.Ordinal);
+        // Without a signature, nobody knows what a position meant. Only Iridium's own functions never change theirs.
+        bool isOwn = target is null && HostFunctions.IsHidden(request.Name.Split('.', 2)[0]);
         TupleObject positional = request.IsArranged ? arguments : (TupleObject)arguments[0].Ref!;
-        if (request.Signature is null && positional.Count > 0 && !isOfTools)
+        if (request.Signature is null && positional.Count > 0 && !isOwn)
             throw new HostException(
                 $"{Shorten(request.Name)}() was not called: this version has no record of its parameters. Import its "
                     + "host module or pass the arguments by keyword, and deploy again"
@@ -304,7 +292,7 @@ internal sealed class HostCalls(
             }
             (TupleObject values, bool isArranged, HostObject? target, string? signature) = read();
             HostFunction function = (target is null ? functions?.Function(name) : functions?.Method(target, name))
-                ?? throw new HostException($"this host has no function {name}()");
+                ?? throw new HostException(DescribeMissing(name));
             HostBinding binding = function.Bind(signature);
             ReadOnlySpan<Value> given = isArranged
                 ? binding.Arrange(values.Items, named: null)
@@ -331,6 +319,15 @@ internal sealed class HostCalls(
                 );
         }
     }
+
+    private static string DescribeMissing(string function) =>
+        function switch
+        {
+            HttpLibrary.SendFunction => HttpLibrary.NoNode,
+            "http.get" or "http.request" => $"{function}() was not called: iridium.http has replaced the module http. "
+                + "Write `from iridium import http` in the script, and deploy it again",
+            _ => $"this host has no function {function}()",
+        };
 
     /// <summary>Returns the duration of a sleep request; null for any other request.</summary>
     public static TimeSpan? SleepOf(HostRequest request) =>

@@ -211,7 +211,7 @@ internal sealed class QueryCompiler
         {
             IsSubmodule = (package, name) =>
                 _found.Exists(one => one.Name == $"{package}.{name}")
-                && LibrarySources.Find(package)!.Names.Binding[name].All(statement => statement.Imports.Count > 0),
+                && LibrarySources.Find(package)?.Names.Binding[name].All(one => one.Imports.Count > 0) != false,
             IsInternal = name => LibrarySources.IsInternal(name, LibrarySources.Find),
         };
 

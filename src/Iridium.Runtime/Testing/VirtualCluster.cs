@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Runtime.Programs;
 using Iridium.Runtime.Protocol;
 using Iridium.Vm.Execution;
@@ -118,6 +119,9 @@ internal sealed class VirtualCluster(
             case HostCallRequest.Watch watch when watch.Program is not null || _programs.ContainsKey(caller):
                 _watches.Add((watch.Program ?? caller, watch));
                 done(HostResultData.None);
+                break;
+            case HostCallRequest.HostFunction { Name: HttpLibrary.SendFunction }:
+                done(HostResultData.Error("HostError", HttpLibrary.NoNode));
                 break;
             default:
                 done(

@@ -1,13 +1,34 @@
 using System.Net;
-using System.Net.Sockets;
-using System.Text;
 using Iridium.Actors.HostModules;
 using Iridium.Palladium;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Iridium.Actors.Tests;
 
-public sealed class HttpModuleTests
+public sealed class HttpModuleTests : IAsyncLifetime
 {
+    private const string Source = """
+        from iridium import http
+        def get(url, options={}):
+            try:
+                return str(http.request(**{"method": "GET", "url": url, **options}).status_code)
+            except Exception as error:
+                return f"{type(error).__name__}: {error}"
+        """;
+
+    private readonly TestStore _store = new();
+    private WebServer _server = null!;
+
+    private string Plain => $"http://api.test:{_server.PlainPort}";
+
+    public async Task InitializeAsync() => _server = await WebServer.StartAsync();
+
+    public async Task DisposeAsync()
+    {
+        await _server.DisposeAsync();
+        _store.Dispose();
+    }
+
     [Theory]
     [InlineData("127.0.0.1", true)]
     [InlineData("10.1.2.3", true)]
@@ -33,154 +54,268 @@ public sealed class HttpModuleTests
         Assert.Equal(isPrivate, PrivateAddress.Is(IPAddress.Parse(address)));
 
     [Fact]
-    public async Task Requests_and_redirects_stay_within_the_limits()
+    public async Task Requests_have_the_shape_of_requests_and_of_urllib()
     {
-        using var server = new Server();
-        using var elsewhere = new Server();
-        string allowed = $"127.0.0.1:{server.Port} localhost:{server.Port} 127.0.0.2:{server.Port}";
-        // In this test, only 127.0.0.2 counts as private.
-        var host = new HostFunctions();
-        new HttpModule(
-            new HttpOptions
-            {
-                AllowedHosts = allowed,
-                MaxBytes = 1000,
-                Timeout = TimeSpan.FromSeconds(20),
-            },
-            secrets: null,
-            new HttpModule.Network(address => $"{address}" == "127.0.0.2")
-        ).AddTo(host);
-        PythonProgram program = await PythonScript
-            .Compile(
-                """
-                import http
+        await using TestNode node = await StartAsync(WebServer.PublicNetwork, http => http.AllowedHosts = "*");
+        IProgramHandle app = await node.DeployAsync(
+            "app",
+            """
+            import asyncio, json
+            from urllib.error import HTTPError, URLError
+            from urllib.request import Request, urlopen
+            from iridium import call, http
 
-                def get(url):
-                    response = http.get(url, {"X-Shop": "tea"})
-                    return f"{response.status} {response.headers['x-result']} {response.text}"
+            def blocking(url):
+                response = http.post(url + "/echo?a=1", json={"é": 7}, params={"b": [2, "x y"], "c": None}, headers={"X-Shop": "tea"})
+                yield response.raise_for_status().json(), response.headers["x-SEEN"], response.headers["set-cookie"], len(response.headers["x-key"]) > 0
+                yield http.put(url + "/echo", bytes(range(256))).content == bytes(range(256))
+                yield http.patch(url + "/echo", data={"a": "b c"}).text, http.head(url + "/echo").headers["x-seen"]
+                yield http.post(url + "/echo", "é".encode("latin-1"), headers={"content-type": "text/plain; charset=latin-1"}).text
+                for status in 303, 307:
+                    response = http.post(url + "/to", b"body", params={"url": "/echo", "status": status})
+                    yield response.headers["x-seen"], response.text, response.url == url + "/echo"
+                yield http.get(url + "/to", allow_redirects=False).status_code
+                try:
+                    http.delete(url + "/missing").raise_for_status()
+                except http.HTTPError as error:
+                    yield str(error).replace(url, ""), error.response.text
+                with urlopen(Request(url + "/echo", b'[1]', {"X-Shop": "jam"}), timeout=60) as opened:
+                    yield json.load(opened), opened.status, opened.headers["x-seen"], opened.headers.get_all("Set-Cookie"), opened.headers.get_content_type()
+                for other in url + "/missing", "https://unknown.example":
+                    try:
+                        urlopen(other)
+                    except HTTPError as error:
+                        yield str(error), error.read()
+                    except URLError as error:
+                        yield str(error)
 
-                def send(name, value): return http.request("put", ADDRESS, "body", {name: value}).text
-                """.Replace("ADDRESS", $"'http://127.0.0.1:{server.Port}/echo'"),
-                host: host
-            )
-            .StartAsync();
+            def run(url): return "\n".join(map(ascii, blocking(url)))
 
-        Assert.StartsWith("200 yes GET /echo", await Get("/echo"));
-        Assert.Contains("X-Shop: tea", await Get("/echo"));
-        Assert.StartsWith("404 yes", await Get("/nothing"));
-        Assert.StartsWith("200 yes GET /echo", await Get($"/to?http://localhost:{server.Port}/echo"));
-        string sent = await program.CallAsync<string>("send", "Content-Type", "text/tea");
-        Assert.StartsWith("PUT /echo", sent);
-        Assert.Contains("Content-Type: text/tea", sent);
-        Assert.Contains("Idempotency-Key: ", sent);
-
-        Assert.Contains("exceeds 1000 bytes", await ErrorOf("/long"));
-        Assert.Contains(
-            $"may not reach 127.0.0.1:{elsewhere.Port}",
-            await ErrorOf($"/to?http://127.0.0.1:{elsewhere.Port}/echo")
+            async def beside(url):
+                waiting = asyncio.create_task(call(http.get, url + "/silence", timeout=600))
+                responses = await asyncio.gather(call(http.get, url + "/missing"), asyncio.to_thread(urlopen, url))
+                return waiting.cancel(), responses[0].status_code, responses[1].status
+            """
         );
-        Assert.Contains("127.0.0.2 has a private address", await ErrorOf($"/to?http://127.0.0.2:{server.Port}/echo"));
-        Assert.Contains(
-            "is not a URL",
-            (
-                await Assert.ThrowsAsync<UncaughtException>(() =>
-                    program.CallAsync<string>("get", "file:///etc/passwd")
-                )
-            ).Message
-        );
-        Assert.Contains(
-            "is set by the host",
-            (
-                await Assert.ThrowsAsync<UncaughtException>(() => program.CallAsync<string>("send", "host", "inside"))
-            ).Message
-        );
-        Assert.Contains(
-            "contains a line break",
-            (
-                await Assert.ThrowsAsync<UncaughtException>(() =>
-                    program.CallAsync<string>("send", "X-A", "b\r\nHost: inside")
-                )
-            ).Message
-        );
-        Assert.Equal(0, elsewhere.Connections);
 
-        Task<string> Get(string path) => program.CallAsync<string>("get", $"http://127.0.0.1:{server.Port}{path}");
-        async Task<string> ErrorOf(string path) =>
-            (await Assert.ThrowsAsync<UncaughtException>(() => Get(path))).Message;
+        Assert.Equal(
+            """
+            ({'\xe9': 7}, 'POST /echo?a=1&b=2&b=x+y tea', 'a=1, b=2', True)
+            True
+            ('a=b+c', 'HEAD /echo')
+            '\xe9'
+            ('GET /echo', '', True)
+            ('POST /echo', 'body', True)
+            302
+            ('404 Client Error: Not Found for url: /missing', 'no such order')
+            ([1], 200, 'POST /echo jam', ['a=1', 'b=2'], 'application/x-www-form-urlencoded')
+            ('HTTP Error 404: Not Found', b'no such order')
+            '<urlopen error the host unknown.example was not found>'
+            """.ReplaceLineEndings("\n"),
+            await app.Call<string>("run", _server.Url)
+        );
+        Assert.Equal((true, 404, 200), await app.Call<(bool, int, int)>("beside", _server.Url));
     }
 
     [Fact]
-    public async Task A_silent_server_times_out()
+    public async Task A_request_that_is_invalid_or_exceeds_a_limit_says_why()
     {
-        using var server = new Server();
-        var host = new HostFunctions();
-        new HttpModule(
-            new HttpOptions { AllowedHosts = $"127.0.0.1:{server.Port}", Timeout = TimeSpan.FromMilliseconds(200) },
-            secrets: null,
-            new HttpModule.Network(_ => false)
-        ).AddTo(host);
-        PythonProgram program = await PythonScript
-            .Compile("import http\ndef get(url): return http.get(url).status", host: host)
-            .StartAsync();
-        var late = await Assert.ThrowsAsync<UncaughtException>(() =>
-            program.CallAsync<int>("get", $"http://127.0.0.1:{server.Port}/silence")
+        await using TestNode node = await StartAsync(WebServer.PublicNetwork, http =>
+            (http.AllowedHosts, http.MaxBytes) = ("*", 1000)
         );
-        Assert.Contains("did not respond within 0.2 s", late.Message);
+        IProgramHandle app = await node.DeployAsync("app", Source);
+        string url = _server.Url;
+        (string Url, object Options, string Expected)[] cases =
+        [
+            ("file:///etc/passwd", new { }, "ValueError: 'file:///etc/passwd' is not a URL"),
+            ("https://a:b@api.test", new { }, "ValueError: a URL cannot have a user"),
+            (url, new { Method = "connect" }, "ValueError: 'CONNECT' is not an HTTP method"),
+            (url, new { Headers = new { Host = "inside" } }, "ValueError: the header host is set by the node"),
+            (url, new { Headers = new { A = "b\r\nHost: inside" } }, "ValueError: the header a contains a line break"),
+            (url, new { Data = new string('x', 1001) }, "RequestException: the request body exceeds 1000 bytes"),
+            ($"{url}/zeros", new { }, "RequestException: the response from api.test exceeds 1000 bytes"),
+            ($"{url}/to", new { }, "RequestException: the request was redirected more than 10 times"),
+            ($"{url}/to?url={Plain}", new { }, "302"),
+            ($"{url}/silence", new { Timeout = 0.05 }, "Timeout: api.test did not respond within 0.05 s"),
+            ($"https://wrong.test:{_server.Port}", new { }, "ConnectionError: the request to wrong.test failed: TLS"),
+        ];
+
+        foreach ((string target, object options, string expected) in cases)
+            Assert.StartsWith(expected, await app.Call<string>("get", target, options));
     }
 
-    /// <summary>Responds once per connection: with the request, a redirect, an oversized body, or not at all.</summary>
-    private sealed class Server : IDisposable
+    [Fact]
+    public async Task Hosts_are_checked_for_each_request_and_redirect_although_a_connection_is_open()
     {
-        private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+        await using TestNode node = await StartAsync(WebServer.PublicNetwork);
+        IProgramHandle open = await node.DeployAsync("app", Source, tenant: "globex");
+        IProgramHandle limited = await node.DeployAsync("app", Source, tenant: "acme");
+        Assert.Contains("has no grant http-hosts", await limited.Call<string>("get", _server.Url));
+        await node.Tenants.SetGrantsAsync("globex", new Grants { HttpHosts = ["*"] });
+        await node.Tenants.SetGrantsAsync("acme", new Grants { HttpHosts = [_server.Host] });
+        string other = $"https://other.test:{_server.Port}/";
 
-        public Server()
-        {
-            _listener.Start();
-            _ = Accept();
-        }
+        Assert.Equal(
+            "200",
+            await open.Call<string>("get", $"{_server.Url}/to?url={other}", new { Auth = new[] { "a", "b" } })
+        );
+        foreach (string url in (string[])[other, $"{_server.Url}/to?url={other}"])
+            Assert.Contains("(the tenant's grant http-hosts)", await limited.Call<string>("get", url));
 
-        public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
-
-        public int Connections { get; private set; }
-
-        public void Dispose() => _listener.Dispose();
-
-        private async Task Accept()
-        {
-            try
-            {
-                for (; ; Connections++)
-                    _ = Respond(await _listener.AcceptTcpClientAsync());
-            }
-            catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
-            {
-                // The test has disposed the listener.
-            }
-        }
-
-        private static async Task Respond(TcpClient client)
-        {
-            using TcpClient own = client;
-            var reader = new StreamReader(client.GetStream(), Encoding.Latin1);
-            var request = new StringBuilder();
-            while (await reader.ReadLineAsync() is { Length: > 0 } line)
-                request.Append(line).Append('\n');
-            string path = request.ToString().Split(' ')[1];
-            if (path == "/silence")
-                await reader.ReadToEndAsync();
-            string text = path == "/long" ? new string('x', 1001) : $"{request}";
-            string status =
-                path.StartsWith("/to?") ? $"302 Found\r\nLocation: {path[4..]}"
-                : path == "/nothing" ? "404 Not Found"
-                : "200 OK";
-            await client
-                .GetStream()
-                .WriteAsync(
-                    Encoding.Latin1.GetBytes(
-                        $"HTTP/1.1 {status}\r\nX-Result: yes\r\nConnection: close\r\n"
-                            + $"Content-Length: {text.Length}\r\n\r\n{text}"
-                    )
-                );
-        }
+        Assert.Equal("other.test /", Assert.Single(_server.Requests, one => one.StartsWith("other.test")));
+        await node.Tenants.SetGrantsAsync("globex", new Grants { HttpHosts = ["*"], HostModules = ["kv"] });
+        Assert.Contains("may not use the module http", await open.Call<string>("get", _server.Url));
     }
+
+    [Fact]
+    public async Task A_private_address_needs_the_grant_of_the_tenant_and_of_the_deployment()
+    {
+        await using TestNode node = await StartAsync(WebServer.Network, http => http.AllowedHosts = "*");
+        IProgramHandle app = await node.DeployAsync("app", Source, tenant: "acme");
+        (string[] Granted, bool IsAllowed)[] cases =
+        [
+            (["127.0.0.0/8"], true),
+            ([], false),
+            (["api.test"], true),
+            ([$"127.0.0.1:{_server.Port}"], true),
+            (["10.0.0.0/8", "::1", "other.test", "127.0.0.1:1", "api.test:1"], false),
+            (["*.test"], true),
+        ];
+        foreach ((string[] granted, bool isAllowed) in cases)
+        {
+            await node.Tenants.SetGrantsAsync("acme", new Grants { PrivateHosts = granted });
+            Assert.Contains(
+                isAllowed ? "200" : "the tenant's grant private-hosts",
+                await app.Call<string>("get", _server.Url)
+            );
+        }
+
+        (Grants Own, bool IsAllowed)[] deployments =
+        [
+            (new() { HttpHosts = ["*"] }, false),
+            (new() { HttpHosts = [_server.Host] }, true),
+            (new() { HttpHosts = [] }, false),
+            (new() { HttpHosts = [], PrivateHosts = ["127.0.0.1"] }, true),
+            (new() { PrivateHosts = [] }, false),
+        ];
+        foreach ((int index, (Grants own, bool isAllowed)) in deployments.Index())
+        {
+            IIridiumClient client = node.Client.ForTenant("acme");
+            await client.DeployAsync(
+                $"own{index}",
+                TestNode.Source(Source, "app.py"),
+                new DeployOptions { Grants = own }
+            );
+            Assert.Contains(
+                isAllowed ? "200" : "the deployment's grant",
+                await client.GetProgram($"own{index}").Call<string>("get", _server.Url)
+            );
+        }
+        Assert.Equal(6, _server.Requests.Count);
+    }
+
+    [Fact]
+    public async Task No_grant_opens_a_port_of_any_node_or_a_metadata_service()
+    {
+        HttpNetwork network = WebServer.Network with
+        {
+            Resolve = (host, stop) =>
+                host == "metadata.test"
+                    ? Task.FromResult<IPAddress[]>([IPAddress.Parse("::ffff:169.254.169.254")])
+                    : WebServer.Network.Resolve(host, stop),
+        };
+        await using TestNode node = await StartAsync(network, alias: "one");
+        await using TestNode peer = await StartAsync(network, alias: "two");
+        await TestNode.JoinAsync(node, peer);
+        await node.Tenants.SetGrantsAsync(
+            "acme",
+            new Grants { HttpHosts = ["*"], PrivateHosts = ["0.0.0.0/0", "::/0", "*.test"] }
+        );
+        IProgramHandle app = await node.DeployAsync("app", Source, tenant: "acme");
+        node.Get<NodePorts>().Add(_server.Port);
+        peer.Get<NodePorts>().Add(_server.MirrorPort);
+        await TestNode.Until(() =>
+            new[] { node, peer }.All(one =>
+                one.Services.Membership.View.Nodes.Sum(member => member.Profile.Ports.Length) == 2
+            )
+        );
+        string[] closed =
+        [
+            .. new[] { _server.Port, _server.MirrorPort, node.Port, peer.Port }.Select(port => $"api.test:{port}"),
+            .. "127.1 127.0.0.2 2130706433 [::1] [::ffff:7f00:1]".Split(' ').Select(host => $"{host}:{_server.Port}"),
+            .. "metadata.test 169.254.169.254 0xa9fea9fe [fd00:ec2::254] [64:ff9b::a9fe:a9fe] 168.63.129.16".Split(' '),
+            $"0.0.0.0:{_server.PlainPort}",
+        ];
+
+        foreach (
+            string url in closed.SelectMany(host => (string[])[$"http://{host}/", $"{Plain}/to?url=http://{host}/"])
+        )
+            Assert.StartsWith("PermissionError: programs may never reach", await app.Call<string>("get", url));
+    }
+
+    [TinyProxy.Fact]
+    public async Task A_proxy_gets_only_the_addresses_that_the_node_has_checked()
+    {
+        using TinyProxy proxy = await TinyProxy.StartAsync();
+        await using (TestNode node = await StartBehindAsync("node:hunter2"))
+        {
+            IProgramHandle app = await node.DeployAsync("app", Source);
+            node.Get<NodePorts>().Add(_server.MirrorPort);
+            Assert.Equal("200", await app.Call<string>("get", $"http://direct.test:{_server.PlainPort}"));
+            Assert.Empty(proxy.Targets);
+            Assert.Equal("200", await app.Call<string>("get", $"{Plain}/to?url={_server.Url}"));
+            foreach (string host in (string[])["169.254.169.254", "127.0.0.2", $"api.test:{_server.MirrorPort}"])
+                Assert.StartsWith("PermissionError", await app.Call<string>("get", $"{Plain}/to?url=http://{host}"));
+            Assert.Equal([$"127.0.0.1:{_server.PlainPort}", $"127.0.0.1:{_server.Port}"], proxy.Targets.Distinct());
+            Assert.Contains("api.test /", _server.Requests);
+        }
+        await using TestNode stranger = await StartBehindAsync("node:wrong");
+        Assert.Matches(
+            "ConnectionError: .* has answered CONNECT with 40[17]$",
+            await stranger.Client.GetProgram("app").Call<string>("get", _server.Url)
+        );
+
+        Task<TestNode> StartBehindAsync(string user) =>
+            StartAsync(WebServer.PublicNetwork, http =>
+                (http.AllowedHosts, http.Proxy, http.ProxyBypass) = (
+                    "*",
+                    $"http://{user}@127.0.0.1:{proxy.Port}",
+                    "direct.test"
+                )
+            );
+    }
+
+    [Fact]
+    public async Task A_version_with_the_former_module_runs_until_it_sends_a_request()
+    {
+        await using TestNode node = await StartAsync(WebServer.PublicNetwork, http => http.AllowedHosts = "*");
+        const string Former =
+            "import http\nn = 0\ndef add():\n    global n\n    n += 1\n    return n\ndef get(url): http.get(url)";
+        var stub = new PythonModule("def get(url: str, headers: dict | None = None): ...", "http.pyi");
+        await node.Client.DeployAsync(
+            "app",
+            new ProgramSource(Former, "app.py") { Modules = new Dictionary<string, PythonModule> { ["http"] = stub } }
+        );
+        IProgramHandle app = node.Client.GetProgram("app");
+
+        Assert.Equal(1, await app.Call<int>("add"));
+        var failure = await Assert.ThrowsAsync<UncaughtException>(() => app.Call("get", _server.Url));
+        Assert.Contains("iridium.http has replaced the module http", failure.Message);
+    }
+
+    private Task<TestNode> StartAsync(
+        HttpNetwork network,
+        Action<HttpOptions>? configure = null,
+        string? alias = null
+    ) =>
+        TestNode.StartAsync(
+            _store.Location,
+            alias,
+            configure: options =>
+            {
+                options.Modules.Http.Timeout = TestNode.Patience;
+                configure?.Invoke(options.Modules.Http);
+            },
+            build: iridium => iridium.Services.AddSingleton(network)
+        );
 }

@@ -143,23 +143,6 @@ public sealed class GrantTests : IDisposable
     }
 
     [Fact]
-    public async Task A_grant_of_hosts_gives_a_tenant_the_module_http_on_a_node_that_allows_none()
-    {
-        using var server = new EchoServer();
-        await using TestNode node = await TestNode.StartAsync(_store.Location, build: EchoServer.Trust);
-        const string Fetcher = "import http\ndef get(url): return http.get(url).status";
-        var invalid = await Assert.ThrowsAsync<InvalidScriptException>(() =>
-            node.DeployAsync("app", Fetcher, tenant: "acme")
-        );
-        Assert.Contains("grant http-hosts", Assert.Single(invalid.Errors).Message);
-
-        await node.Tenants.SetGrantsAsync("acme", new Grants { HttpHosts = [server.Host] });
-
-        IProgramHandle app = await node.DeployAsync("app", Fetcher, tenant: "acme");
-        Assert.Equal(200, await app.Call<int>("get", $"https://{server.Host}/"));
-    }
-
-    [Fact]
     public async Task Modules_are_supplied_for_one_tenant_reloaded_and_kept_if_that_fails()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>

@@ -1,62 +1,148 @@
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json;
+using Iridium.Actors.HostModules;
 using Iridium.Actors.Tests.Workers;
 using Iridium.Palladium;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.Actors.Tests.Tenants;
 
-/// <summary>Secrets, and the hosts that a tenant's requests may reach.</summary>
-public sealed class SecretTests : IDisposable
+public sealed class SecretTests : IAsyncLifetime
 {
-    private const string Value = "sk_live/0123456789+abcdef";
+    private const string Value = "sk_live/9fQ2xT7mWb+41ZcPe";
+
+    private const string Withheld = "is withheld: it contains a part of a secret";
 
     private const string Source = """
-        import http
-        from iridium import secret
+        import asyncio
+        from iridium import call, http
         seen = []
-        def get(url):
-            return http.get(url).status
-        def fetch(url, header="Authorization", name="stripe", method="GET", more=None):
-            response = http.request(method, url, None, {header: f"Bearer {secret(name)}", **(more or {})})
-            seen.append(f"{response.status} {response.headers} {response.text}")
-            return seen[-1]
-        def post(url): http.request("POST", url, secret("stripe"))
+        def fetch(url, secret="stripe", method="GET", headers=None):
+            seen.append(http.request(method, url, secret=secret, headers=headers))
+            return seen[-1].status_code
+        async def fetch_many(url):
+            return [one.status_code for one in await asyncio.gather(*[call(http.get, url, secret="stripe") for _ in range(5)])]
         """;
 
     private readonly string _key = NewKey();
     private readonly TestStore _store = new();
-    private readonly EchoServer _server = new();
-    private readonly EchoServer _other = new();
+    private readonly FakeTimeProvider _time = new();
+    private WebServer _server = null!;
 
-    private string Url => $"https://{_server.Host}";
+    private string Url => _server.Url;
 
-    public void Dispose()
+    private SecretUse Bearer =>
+        new()
+        {
+            Host = _server.Host,
+            Header = "Authorization",
+            Template = "Bearer {value}",
+        };
+
+    public async Task InitializeAsync() => _server = await WebServer.StartAsync();
+
+    public async Task DisposeAsync()
     {
-        _server.Dispose();
-        _other.Dispose();
+        await _server.DisposeAsync();
         _store.Dispose();
     }
 
     [Fact]
-    public async Task A_secret_reaches_its_host_and_nothing_else()
+    public async Task A_secret_replaces_what_a_program_puts_in_its_place_and_no_quote_of_it_comes_back()
     {
         await using TestNode node = await StartAsync(_key);
         IProgramHandle app = await DeployWithSecretAsync(node);
+        string Basic(string text) => $"Basic {Convert.ToBase64String(Encoding.ASCII.GetBytes(text))}";
+        (SecretUse Use, string Sent)[] places =
+        [
+            (new() { Host = _server.Host, Basic = "ada" }, $"a=1&KEY=x {Basic($"ada:{Value}")}"),
+            (new() { Host = _server.Host, Basic = "{value}" }, $"a=1&KEY=x {Basic($"{Value}:")}"),
+            (new() { Host = _server.Host, Query = "key" }, $"a=1&key={Uri.EscapeDataString(Value)} own"),
+            (Bearer, $"a=1&KEY=x Bearer {Value}"),
+        ];
 
-        string response = await app.Call<string>("fetch", $"{Url}/charge");
-        string redirect = await app.Call<string>("fetch", $"{Url}/to?https://{_other.Host}/steal");
-        string broken = await FailureAsync(app, "HostError", "fetch", $"{Url}/broken");
+        foreach ((SecretUse use, string sent) in places)
+        {
+            await SetAsync(node, "acme", use);
+            Assert.Equal(
+                200,
+                await app.Call<int>("fetch", $"{Url}/?a=1&KEY=x", "stripe", "GET", new { Authorization = "own" })
+            );
+            Assert.Equal($"api.test /?{sent}", _server.Requests.Last());
+            Assert.EndsWith(Withheld, await FailureAsync(app, "RequestException", "fetch", $"{Url}/quote"));
+        }
 
-        Assert.Equal($"/charge Bearer {Value}", _server.Requests.First());
-        Assert.Contains("'x-echo': 'Bearer <iridium-secret:stripe>'", response);
-        Assert.Contains(" Bearer <iridium-secret:stripe> Bearer%20<iridium-secret:stripe> ", response);
-        Assert.DoesNotContain(Convert.ToBase64String(Encoding.ASCII.GetBytes($"Bearer {Value}"))[12..24], response);
-        Assert.StartsWith("302", redirect);
-        Assert.Contains("Bearer <iridium-secret:stripe>", broken);
-        Assert.Empty(_other.Requests);
-        Assert.NotEmpty(_store.Search("<iridium-secret:stripe>"));
-        Assert.Empty(_store.Search("0123456789"));
-        Assert.DoesNotContain(node.Log, line => line.Contains("0123456789"));
+        Assert.EndsWith(Withheld, await FailureAsync(app, "RequestException", "fetch", $"{Url}/header"));
+        string log = $"http://API.test.:{_server.PlainPort}/log";
+        Assert.EndsWith(Withheld, await FailureAsync(app, "RequestException", "fetch", log, null));
+        Assert.Contains(
+            "Content-Encoding",
+            await FailureAsync(app, "RequestException", "fetch", $"{log}?as=zstd", null)
+        );
+        await SetAsync(node, "acme", new() { Host = $"api.test:{_server.MirrorPort}", Header = "Authorization" });
+        Assert.EndsWith(
+            "is not valid HTTP",
+            await FailureAsync(app, "ConnectionError", "fetch", $"https://api.test:{_server.MirrorPort}")
+        );
+        Assert.NotEmpty(_store.Search(Withheld));
+        Assert.Empty(_store.Search("9fQ2xT7mWb"));
+        Assert.DoesNotContain(node.Log, line => line.Contains("9fQ2xT7mWb"));
+    }
+
+    [Fact]
+    public async Task A_secret_stays_within_its_paths_and_its_host_through_redirects()
+    {
+        await using TestNode node = await StartAsync(_key);
+        IProgramHandle app = await DeployWithSecretAsync(node);
+        await SetAsync(
+            node,
+            "acme",
+            new()
+            {
+                Host = _server.Host,
+                Paths = ["/v1/refunds"],
+                Header = "Authorization",
+            }
+        );
+        string[] outside =
+        [
+            "",
+            "s",
+            "/../keys",
+            "/%2e%2e/keys",
+            "/..%2Fkeys",
+            "/a%5C..%5C..%5Ckeys",
+            "\\..\\keys",
+            "/..;/keys",
+            "/%252e%252e/keys",
+            "/.%09./keys",
+            "/%c0%ae%c0%ae/keys",
+            "%2Fa",
+        ];
+        foreach (string rest in outside)
+            Assert.Contains(
+                "only to the paths /v1/refunds",
+                await FailureAsync(app, "PermissionError", "fetch", rest == "" ? Url : $"{Url}/v1/refunds{rest}")
+            );
+        Assert.Empty(_server.Requests);
+        string back = Uri.EscapeDataString($"https://other.test:{_server.Port}/to?url={Url}/v1/refunds/back");
+
+        foreach (string rest in (string[])["", "/a%2Fb", "/to?url=7", "/to?url=/v1/keys", $"/to?url={back}"])
+            await app.Call("fetch", $"{Url}/v1/refunds{rest}");
+
+        Assert.Equal(
+            [
+                $"api.test /v1/refunds {Value}",
+                $"api.test /v1/refunds/a%2Fb {Value}",
+                $"api.test /v1/refunds/7 {Value}",
+                "api.test /v1/keys",
+                $"other.test /to?url={Url}/v1/refunds/back",
+                "api.test /v1/refunds/back",
+            ],
+            _server.Requests.Where(one => !one.Contains("/refunds/to?"))
+        );
     }
 
     [Fact]
@@ -65,40 +151,133 @@ public sealed class SecretTests : IDisposable
         await using TestNode node = await StartAsync(_key);
         IProgramHandle app = await DeployWithSecretAsync(node);
         IProgramHandle neighbor = await node.DeployAsync("app", Source, tenant: "globex");
-        var range = new Dictionary<string, string> { ["range"] = "bytes=0-9" };
+        string other = $"other.test:{_server.Port}";
+        var rewrite = new Dictionary<string, string> { ["x-original-url"] = "/keys" };
 
+        foreach (string url in (string[])[$"https://{other}/", $"http://{_server.Host}/", "https://api.test/"])
+            Assert.Contains($"only to {Url}", await FailureAsync(app, "PermissionError", "fetch", url));
+        Assert.Contains("TRACE", await FailureAsync(app, "PermissionError", "fetch", Url, "stripe", "trace"));
         Assert.Contains(
-            $"only to {Url}",
-            await FailureAsync(app, "PermissionError", "fetch", $"https://{_other.Host}/")
+            "Range",
+            await FailureAsync(app, "PermissionError", "fetch", Url, null, "GET", new { Range = "bytes=0-6" })
         );
         Assert.Contains(
-            $"only to {Url}",
-            await FailureAsync(app, "PermissionError", "fetch", $"http://{_server.Host}/")
+            "X-Original-URL",
+            await FailureAsync(app, "PermissionError", "fetch", Url, "stripe", "GET", rewrite)
         );
-        Assert.Contains(
-            "only in the header Authorization",
-            await FailureAsync(app, "PermissionError", "fetch", Url, "X-Echo")
-        );
-        Assert.Contains("not in a URL or a body", await FailureAsync(app, "PermissionError", "post", Url));
-        Assert.Contains(
-            "TRACE",
-            await FailureAsync(app, "PermissionError", "fetch", Url, "Authorization", "stripe", "trace")
-        );
-        Assert.Contains(
-            "the header range",
-            await FailureAsync(app, "PermissionError", "fetch", Url, "Authorization", "stripe", "GET", range)
-        );
-        Assert.Contains("there is no secret 'stripe'", await FailureAsync(neighbor, "HostError", "fetch", Url));
-        _store.Execute($"UPDATE iridium_secret SET host = '{_other.Host}'");
+        Assert.Contains("there is no secret 'stripe'", await FailureAsync(neighbor, "RequestException", "fetch", Url));
+        _store.Execute("UPDATE iridium_secret SET header = REPLACE(header, 'api.test', 'other.test')");
         Assert.Contains(
             "cannot be decrypted",
-            await FailureAsync(app, "HostError", "fetch", $"https://{_other.Host}/")
+            await FailureAsync(app, "RequestException", "fetch", $"https://{other}/")
         );
         Assert.True(await node.Client.ForTenant("acme").Secrets.DeleteAsync("stripe"));
-        Assert.Contains("there is no secret 'stripe'", await FailureAsync(app, "HostError", "fetch", Url));
+        Assert.Contains("there is no secret 'stripe'", await FailureAsync(app, "RequestException", "fetch", Url));
 
-        Assert.Empty(_server.Requests.Concat(_other.Requests));
+        Assert.Empty(_server.Requests);
     }
+
+    [Fact]
+    public async Task The_node_keeps_an_OAuth_token_until_it_expires_or_is_refused()
+    {
+        await _server.DisposeAsync();
+        _server = await WebServer.StartAsync(hasOAuth: true);
+        await using TestNode node = await StartAsync(_key);
+        IProgramHandle app = await DeployWithSecretAsync(node);
+        string url = $"{Url}/protected";
+        await SetClientAsync(WebServer.ClientSecret, $"auth.test:{_server.Port}");
+
+        Assert.Equal(Enumerable.Repeat(200, 5), await app.Call<List<int>>("fetch_many", url));
+        _time.Advance(TimeSpan.FromMinutes(8));
+        Assert.Equal(200, await app.Call<int>("fetch", url));
+        string first = Assert.Single(_server.Tokens).Key;
+        _server.Tokens[first] = false;
+        Assert.Equal(200, await app.Call<int>("fetch", url));
+        _time.Advance(TimeSpan.FromMinutes(10));
+        Assert.Equal(200, await app.Call<int>("fetch", url));
+
+        Assert.Equal(3, _server.Tokens.Count);
+        Assert.EndsWith(Withheld, await FailureAsync(app, "RequestException", "fetch", $"{Url}/quote"));
+        Assert.EndsWith(Withheld, await FailureAsync(app, "RequestException", "fetch", $"{Url}/log", null));
+        await SetClientAsync(Value, $"auth.test:{_server.Port}");
+        Assert.Contains("answered 401 invalid_client;", await FailureAsync(app, "RequestException", "fetch", url));
+        await SetClientAsync(WebServer.ClientSecret, "10.0.0.1");
+        Assert.Contains("grant private-hosts", await FailureAsync(app, "PermissionError", "fetch", url));
+        Assert.All([.. _server.Tokens.Keys, WebServer.ClientSecret, Value], text =>
+            Assert.Empty(_store.Search(text[^12..]))
+        );
+
+        Task SetClientAsync(string value, string host)
+        {
+            var client = new OAuthClient
+            {
+                TokenUrl = $"https://{host}/token",
+                ClientId = WebServer.ClientId,
+                Scope = "refunds",
+            };
+            return node
+                .Client.ForTenant("acme")
+                .Secrets.SetAsync("stripe", value, new() { Host = _server.Host, OAuth = client });
+        }
+    }
+
+    [Fact]
+    public async Task A_secret_of_an_earlier_build_is_the_whole_of_its_header()
+    {
+        await using TestNode node = await StartAsync(_key);
+        IProgramHandle app = await DeployWithSecretAsync(node);
+        // A nonce, a tag and the value, authenticated with "tenant name host header".
+        byte[] row = new byte[12 + 16 + Value.Length];
+        using var cipher = new AesGcm(Convert.FromBase64String(_key), 16);
+        byte[] binding = Encoding.UTF8.GetBytes($"acme stripe {_server.Host} Authorization");
+        cipher.Encrypt(row.AsSpan(0, 12), Encoding.UTF8.GetBytes(Value), row.AsSpan(28), row.AsSpan(12, 16), binding);
+        _store.Execute("UPDATE iridium_secret SET header = 'Authorization', ciphertext = @bytes", row);
+
+        await app.Call("fetch", Url);
+
+        Assert.Equal($"api.test / {Value}", Assert.Single(_server.Requests));
+        Assert.Equal(
+            "header Authorization",
+            Assert.Single(await node.Client.ForTenant("acme").Secrets.ListAsync()).Use.Place
+        );
+    }
+
+    [Fact]
+    public async Task A_host_has_a_limited_number_of_secrets_on_all_its_ports()
+    {
+        await using TestNode node = await StartAsync(_key);
+        Task Set(string name, string host) =>
+            node.Client.Secrets.SetAsync(name, Value, new() { Host = host, Query = "key" });
+        await Task.WhenAll(Enumerable.Range(1, 100).Select(port => Set($"s{port}", $"A.test:{port}")));
+
+        await Assert.ThrowsAsync<QuotaExceededException>(() => Set("more", "a.test"));
+        await Set("s1", "a.test");
+        await Set("more", "a.test2");
+    }
+
+    [Theory]
+    [InlineData("""{"Host": "*", "Header": "A"}""", "one host")]
+    [InlineData("""{"Host": "a"}""", "exactly one place")]
+    [InlineData("""{"Host": "a", "Header": "A", "Query": "a"}""", "exactly one place")]
+    [InlineData("""{"Host": "a", "Header": "Host"}""", "one that programs can set")]
+    [InlineData("""{"Host": "a", "Header": "A", "Template": "Bearer"}""", "contains {value}")]
+    [InlineData("""{"Host": "a", "Header": "A", "Template": "{value}\r\nB: c"}""", "contains {value}")]
+    [InlineData("""{"Host": "a", "Query": "a", "Template": "{value}"}""", "needs a header")]
+    [InlineData("""{"Host": "a", "Basic": "a:b"}""", "without a colon")]
+    [InlineData("""{"Host": "a", "Query": "a", "Paths": []}""", "paths")]
+    [InlineData("""{"Host": "a", "Query": "a", "Paths": ["v1"]}""", "paths")]
+    [InlineData("""{"Host": "a", "Query": "a", "Paths": ["/v1/../a"]}""", "paths")]
+    [InlineData("""{"Host": "a", "Query": "a", "Paths": [null]}""", "paths")]
+    [InlineData("""{"Host": "a", "oauth": {"TokenUrl": "http://a", "ClientId": "a"}}""", "https://")]
+    public void An_invalid_use_is_rejected(string use, string expected) =>
+        Assert.Contains(
+            expected,
+            Assert
+                .Throws<ArgumentException>(() =>
+                    SecretRules.Validate(Value, JsonSerializer.Deserialize<SecretUse>(use)!)
+                )
+                .Message
+        );
 
     [Fact]
     public async Task A_tenant_has_either_secrets_or_a_shared_worker_and_its_deletion_removes_them()
@@ -138,7 +317,7 @@ public sealed class SecretTests : IDisposable
 
         await using TestNode node = await StartAsync(newKey);
         await node.Client.ForTenant("acme").GetProgram("app").Call("fetch", Url);
-        Assert.Equal($"/ Bearer {Value}", Assert.Single(_server.Requests));
+        Assert.Equal($"api.test / Bearer {Value}", Assert.Single(_server.Requests));
     }
 
     [Fact]
@@ -169,26 +348,6 @@ public sealed class SecretTests : IDisposable
         Assert.DoesNotContain(_key, invalid.ToString());
     }
 
-    [Fact]
-    public async Task Hosts_are_checked_for_each_request_and_redirect_although_a_connection_is_open()
-    {
-        await using TestNode node = await StartAsync(_key);
-        IProgramHandle allowed = await node.DeployAsync("app", Source, tenant: "globex");
-        IProgramHandle limited = await node.DeployAsync("app", Source, tenant: "acme");
-        await node.Tenants.SetGrantsAsync("acme", new Grants { HttpHosts = [_server.Host] });
-        string elsewhere = $"https://{_other.Host}/";
-        Assert.Equal(200, await allowed.Call<int>("get", $"{Url}/to?{elsewhere}"));
-
-        foreach (string url in (string[])[elsewhere, $"{Url}/to?{elsewhere}"])
-            Assert.Contains(
-                $"may not reach {_other.Host} (the tenant's grant http-hosts)",
-                await FailureAsync(limited, "PermissionError", "get", url)
-            );
-
-        Assert.Equal(200, await limited.Call<int>("get", Url));
-        Assert.Single(_other.Requests);
-    }
-
     private static string NewKey() => Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
 
     private static async Task<string> FailureAsync(
@@ -209,14 +368,14 @@ public sealed class SecretTests : IDisposable
             configure: options =>
             {
                 options.Secrets.Keys = keys;
-                options.Modules.Http.AllowedHosts = $"{_server.Host} {_other.Host}";
+                options.Modules.Http.AllowedHosts = "*";
                 options.Modules.Http.Timeout = TestNode.Patience;
             },
-            build: EchoServer.Trust
+            build: iridium => iridium.Services.AddSingleton(WebServer.PublicNetwork with { Time = _time })
         );
 
-    private Task SetAsync(TestNode node, string tenant) =>
-        node.Client.ForTenant(tenant).Secrets.SetAsync("stripe", Value, _server.Host, "Authorization");
+    private Task SetAsync(TestNode node, string tenant, SecretUse? use = null) =>
+        node.Client.ForTenant(tenant).Secrets.SetAsync("stripe", Value, use ?? Bearer);
 
     private async Task<IProgramHandle> DeployWithSecretAsync(TestNode node)
     {

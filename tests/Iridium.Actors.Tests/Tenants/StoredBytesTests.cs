@@ -90,7 +90,12 @@ public sealed class StoredBytesTests : IDisposable
                 await client.Jobs.WaitAsync((await client.Jobs.StartAsync(batch)).Id).WaitAsync(TestNode.Patience);
             },
             _ => node.Get<IIridiumTokens>().CreateAsync("token", IridiumRoles.Call, Tenant),
-            index => client.Secrets.SetAsync($"s{index}", new string('s', 8000), "example.com", "Authorization"),
+            index =>
+                client.Secrets.SetAsync(
+                    $"s{index}",
+                    new string('s', 8000),
+                    new() { Host = $"h{index}.com", Header = "Authorization" }
+                ),
         ];
         await node.Tenants.SetLimitsAsync(Tenant, new TenantLimits());
         string[] billed = [.. _store.Tables().Except(Unbilled)];

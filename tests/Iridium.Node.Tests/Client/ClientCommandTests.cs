@@ -198,7 +198,7 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
             await node.RunAsync("tenants", "grants", "strict", "host-modules=kv,crm.orders", "end-programs=no")
         ).Succeeded();
         Assert.Equal(
-            "host-modules=kv,crm.orders\nhttp-hosts=none\ncall-programs=yes\nstart-programs=yes\nend-programs=no",
+            "host-modules=kv,crm.orders\nhttp-hosts=none\nprivate-hosts=default\ncall-programs=yes\nstart-programs=yes\nend-programs=no",
             (await node.RunAsync("tenants", "grants", "strict", "http-hosts=none")).Succeeded()
         );
         Assert.Contains(

@@ -1,3 +1,5 @@
+using Iridium.Node.Options;
+
 namespace Iridium.Node.Tests.Client;
 
 public sealed class SecretCommandTests : IAsyncLifetime
@@ -23,6 +25,10 @@ public sealed class SecretCommandTests : IAsyncLifetime
             "acme",
             "--header",
             "Authorization",
+            "--template",
+            "Bearer {value}",
+            "--path",
+            "/v1/refunds",
             "--from-file",
             _node.Folder.File("key", "sk_live_123\n"),
         ];
@@ -31,13 +37,17 @@ public sealed class SecretCommandTests : IAsyncLifetime
             "without a scheme",
             (await _node.RunAsync([.. set, "--host", "https://api.stripe.com"])).Failed()
         );
+        Assert.Contains(
+            "exactly one place",
+            (await _node.RunAsync([.. set, "--host", "a.com", "--basic", "ada"])).Failed(ExitCode.Usage)
+        );
         Assert.Equal(
             "Stored the secret stripe for https://api.stripe.com.",
             (await _node.RunAsync([.. set, "--host", "api.stripe.com"])).Succeeded()
         );
 
         Assert.Matches(
-            @"stripe +api\.stripe\.com +Authorization ",
+            @"stripe +api\.stripe\.com +/v1/refunds +header Authorization: Bearer \{value\} ",
             (await _node.RunAsync("secrets", "list", "--tenant", "acme")).Succeeded()
         );
         Assert.DoesNotContain(
@@ -54,6 +64,21 @@ public sealed class SecretCommandTests : IAsyncLifetime
         Assert.Contains(
             "There is no secret 'stripe'",
             (await _node.RunAsync("secrets", "delete", "stripe", "--tenant", "acme")).Failed()
+        );
+
+        string[] oauth = ["--oauth-token-url", "https://a.com/token", "--oauth-client-id", "shop", "--host", "a.com"];
+        (await _node.RunAsync(["secrets", "set", "crm", .. oauth, .. set[^2..]])).Succeeded();
+        Assert.Contains("oauth shop at https://a.com/token", (await _node.RunAsync("secrets", "list")).Succeeded());
+
+        (await _node.RunAsync("tenants", "grants", "acme", "private-hosts=127.0.0.0/8")).Succeeded();
+        string script = _node.Folder.File(
+            "probe.py",
+            "from iridium import http\ndef get(url): http.get('http://' + url)"
+        );
+        (await _node.RunAsync("deploy", script, "--tenant", "acme")).Succeeded();
+        Assert.Contains(
+            "may never reach",
+            (await _node.RunAsync("call", "probe", "get", $"\"{_node.Address}\"", "--tenant", "acme")).Failed()
         );
     }
 }

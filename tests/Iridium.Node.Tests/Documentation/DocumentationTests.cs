@@ -125,7 +125,6 @@ public sealed class DocumentationTests
     private static PythonModule? FindModule(string name, CodeBlock[] blocks) =>
         blocks.LastOrDefault(block => Path.GetFileNameWithoutExtension(block.File) == name) is { } named
             ? new PythonModule(named.Text, named.File)
-        : name == "http" ? new PythonModule("def get(url, headers=None): ...", "http.pyi")
         : new[] { $"{Samples}/{name}.py", $"{BillingScripts}/{name}.pyi" }
             .Select(file => Path.Combine(Page.Root, file))
             .FirstOrDefault(File.Exists)

@@ -18,7 +18,7 @@ namespace Iridium.Node.Tests.Documentation;
 internal static partial class References
 {
     [GeneratedRegex(
-        """^(?<indent> *)(?<header>(?:async def|def|class) (?<name>\w+)(?:.*,\n)*.*):(?: \.\.\.\n|\n *"{3}(?<text>(?s:.*?))"{3}\n(?<fields>(?: +\w+: \w+\n)*))""",
+        """^(?<indent> *)(?<header>(?:async def|def|class) (?<name>\w+)(?:.*,\n)*.*):(?: \.\.\.\n|\n *"{3}(?<text>(?s:.*?))"{3}\n(?<fields>(?: +\w+: .+\n)*))""",
         RegexOptions.Multiline
     )]
     private static partial Regex Declaration { get; }
@@ -32,22 +32,29 @@ internal static partial class References
                 .Where(stub => stub.File.StartsWith("iridium/", StringComparison.Ordinal))
         )
         {
-            string module = stub.File.EndsWith("testing.pyi", StringComparison.Ordinal) ? "testing." : "",
+            string module = Path.GetFileNameWithoutExtension(stub.File) is not "__init__" and var name
+                    ? $"{name}."
+                    : "",
                 owner = "";
             foreach (
-                IGrouping<string, Match> overloads in Declaration
+                IGrouping<(string Name, int Class), Match> overloads in Declaration
                     .Matches(stub.Text)
-                    .GroupBy(declaration => declaration.Groups["name"].Value)
+                    .GroupBy(one =>
+                        (
+                            one.Groups["name"].Value,
+                            stub.Text.LastIndexOf("\nclass ", one.Index, StringComparison.Ordinal)
+                        )
+                    )
             )
             {
                 GroupCollection last = overloads.Last().Groups;
-                Assert.True(last["text"].Success, $"{overloads.Key} has no docstring in {stub.File}.");
+                Assert.True(last["text"].Success, $"{overloads.Key.Name} has no docstring in {stub.File}.");
                 bool isMember = last["indent"].Length > 0;
                 if (!isMember)
-                    owner = overloads.Key;
+                    owner = overloads.Key.Name;
                 string headers = string.Concat(overloads.Select(overload => $"{overload.Groups["header"]}\n"));
                 page.Append(
-                    $"### {module}{(isMember ? $"{owner}." : "")}{overloads.Key}\n\n```pyi\n"
+                    $"### {module}{(isMember ? $"{owner}." : "")}{overloads.Key.Name}\n\n```pyi\n"
                         + $"{headers}{last["fields"]}```\n\n"
                 );
                 page.Append($"{Regex.Replace(last["text"].Value, "(?m)^ +", "").Trim()}\n\n");

@@ -306,7 +306,7 @@ public sealed class RunCommandTests : IDisposable
     public void Only_an_import_of_iridium_starts_an_actor_system(string text, bool expected) =>
         Assert.Equal(
             expected,
-            HostedScript.IsNeededFor(LoadedProgram.Load(_folder.File("p.py", text), _errors)!.Image)
+            HostedScript.IsNeededFor(LoadedProgram.Load(_folder.File("p.py", text), _errors)!.Image, config: null)
         );
 
     [Theory]

@@ -33,7 +33,7 @@ public sealed class GuardTests
         ),
         ["tools"] = new(
             """
-            import os, subprocess, urllib.request, urllib.parse
+            import os, subprocess, urllib.robotparser, urllib.parse
             from multiprocessing import Pool
             from threading import Lock, Thread
             def quote(text): return Lock() and urllib.parse.quote(text)

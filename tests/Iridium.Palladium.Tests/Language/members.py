@@ -44,6 +44,8 @@ SAMPLES = {
     "gzip.GzipFile": "gzip.GzipFile(fileobj=io.BytesIO())",
     "hashlib.HASH": "hashlib.sha256()",
     "hmac.HMAC": "hmac.new(b'a', b'a', 'md5')",
+    "http.HTTPMethod": "http.HTTPMethod.GET",
+    "http.HTTPStatus": "http.HTTPStatus.OK",
     "inspect.BoundArguments": "inspect.Signature().bind()",
     "inspect.Parameter": "inspect.Parameter('a', inspect.Parameter.KEYWORD_ONLY)",
     "inspect.Signature": "inspect.signature(lambda: 0)",
@@ -67,6 +69,7 @@ SAMPLES = {
     "types.MappingProxyType": "types.MappingProxyType({})",
     "urllib.parse.ParseResult": "urllib.parse.urlparse('a')",
     "urllib.parse.SplitResult": "urllib.parse.urlsplit('a')",
+    "urllib.request.Request": "urllib.request.Request('http://a')",
     "uuid.UUID": "uuid.uuid4()",
     "xml.etree.ElementTree.Element": "xml.etree.ElementTree.Element('a')",
     "zoneinfo.ZoneInfo": "zoneinfo.ZoneInfo('UTC')",
@@ -83,7 +86,8 @@ KEYWORDS = {
 
 # Calling these would touch the machine, and Iridium will never have them.
 NEVER = re.compile(r"File|Watcher|Transport|Protocol$|Server|Stream[RW]|Policy|\w+EventLoop|^os\.[^egp]|TestProgram|^shutil|^tempfile|^zipfile|^glob|^importlib.resources|^ast\.[^l]"
-                   r"|^socket|^gc|^doctest|^locale|^pkgutil|^concurrent|^importlib.(abc|machinery|metadata)|^timeit|^pickle\.[PU]|^tokenize")
+                   r"|^socket|^gc|^doctest|^locale|^pkgutil|^concurrent|^importlib.(abc|machinery|metadata)|^timeit|^pickle\.[PU]|^tokenize"
+                   r"|^urllib\.request\.(?!Request|urlopen)|^urllib\.error")
 
 
 def keywords(function):

@@ -13,6 +13,7 @@ internal static class HostCallModule
             Name,
             new MemberTable
             {
+                { "HostError", ProgramsModule.HostError },
                 {
                     "imported",
                     "name, /",

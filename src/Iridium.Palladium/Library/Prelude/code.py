@@ -105,7 +105,7 @@ def import_submodule(package, name):
     module = getattr(package, "__name__", "<unknown module name>")
     if module == "builtins" and name in ("ExceptionGroup", "BaseExceptionGroup"):
         return undefined_name(name)
-    if hasattr(package, "__path__"):
+    if hasattr(package, "__path__") or module == "iridium":
         import _imports
         try:
             return _imports.load(f"{module}.{name}")

@@ -143,6 +143,8 @@ async def to_thread(func, /, *args, **kwargs):
         return await _loop.sleep(*args)
     _raise_if_cancelled()
     number = start(func, args, kwargs, False)
+    if number is None and hasattr(type(func), "_call_in_task"):
+        return await func._call_in_task(*args, **kwargs)
     if number is None:
         return func(*args, **kwargs)           # there are no threads, so the program's own functions run here
     return await result_of(number, _Reply(number) if type(func).__name__ == "ProgramFunction" else None)

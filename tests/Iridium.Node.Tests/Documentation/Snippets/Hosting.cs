@@ -193,7 +193,14 @@ internal static class Hosting
         // end-snippet
 
         // begin-snippet: tenant-secret
-        await iridium.ForTenant("acme").Secrets.SetAsync("stripe", stripeKey, "api.stripe.com", "Authorization");
+        var use = new SecretUse
+        {
+            Host = "api.stripe.com",
+            Paths = ["/v1/refunds"],
+            Header = "Authorization",
+            Template = "Bearer {value}",
+        };
+        await iridium.ForTenant("acme").Secrets.SetAsync("stripe", stripeKey, use);
         // end-snippet
     }
 

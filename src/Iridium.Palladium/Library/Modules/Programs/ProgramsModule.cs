@@ -12,11 +12,11 @@ internal static class ProgramsModule
     /// <summary>The prefix of the host requests that this module makes.</summary>
     public const string Prefix = "iridium.";
 
-    /// <summary>A secret's name between these two is its placeholder, which only a node replaces.</summary>
-    public const string SecretPrefix = "<iridium-secret:";
-
-    /// <inheritdoc cref="SecretPrefix"/>
-    public const string SecretSuffix = ">";
+    /// <summary>
+    /// A function that new code cannot import. The snapshots and journals of earlier versions refer to it, so it keeps
+    /// its result, which now means nothing to a node.
+    /// </summary>
+    public const string RetiredFunction = "secret";
 
     private const int MaxSecretNameLength = 64;
 
@@ -39,7 +39,7 @@ internal static class ProgramsModule
         from datetime import datetime, timedelta, tzinfo
         from typing import Any, Literal, ParamSpec, TypeVar, overload
 
-        from . import testing as testing
+        from . import http as http, testing as testing
 
         _Module = TypeVar("_Module")
         _Parameters = ParamSpec("_Parameters")
@@ -118,12 +118,6 @@ internal static class ProgramsModule
             """Sets labels by which this program can be listed, such as `label(customer="ada")`. `None` removes one.
 
             They are stored in the same commit as the call. A program can have 16, each of up to 200 characters.
-            """
-        def secret(name: str, /) -> str:
-            """Returns a placeholder for one of the tenant's secrets, to use in a header of an `http` request.
-
-            The node fills it in, only in the secret's own header and for its own host:
-            `{"Authorization": f"Bearer {secret('stripe')}"}`.
             """
         def migration(function: Callable[[dict[str, Any]], Any], /) -> Callable[[dict[str, Any]], Any]:
             """Marks a top-level function that each existing instance runs once, during an upgrade.
@@ -217,7 +211,7 @@ internal static class ProgramsModule
                 { "find", "name, /", static (ref call) => Ask(ref call, "find", call.String(0)) },
                 { "instance", "deployment, key=''", Instance },
                 { "label", "**labels", ProgramLabels.Set },
-                { "secret", "name, /", Secret },
+                { RetiredFunction, "name, /", Secret },
                 { "migration", "function, /", MarkMigration },
                 { "upgrading", "", static (ref call) => call.Machine.IsUpgrading },
                 { "me", "", static (ref call) => Ask(ref call, "me") },
@@ -349,7 +343,7 @@ internal static class ProgramsModule
             name.Length is > 0 and <= MaxSecretNameLength
             && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '-');
         return isName
-            ? call.NewString(SecretPrefix + name + SecretSuffix)
+            ? call.NewString("<iridium-secret:" + name + ">")
             : call.Raise(ErrorKind.ValueError, "a secret's name is 1 to 64 of A-Z a-z 0-9 . _ -");
     }
 

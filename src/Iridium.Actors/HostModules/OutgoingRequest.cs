@@ -1,0 +1,144 @@
+using System.Buffers;
+using System.Collections.Immutable;
+using Iridium.Palladium;
+using Iridium.Palladium.Errors;
+using Headers = System.Collections.Immutable.ImmutableList<(string Name, string Value)>;
+
+namespace Iridium.Actors.HostModules;
+
+/// <summary>One valid HTTP request. It is not a record, so that no <c>ToString</c> shows a secret in it.</summary>
+/// <param name="url">An absolute URL, whose path is normalized. It is sent exactly as it has been checked.</param>
+internal sealed class OutgoingRequest(HttpMethod method, Uri url, Headers headers, byte[] body)
+{
+    private const int MaxUrlLength = 16_384;
+
+    private const int MaxHeaders = 100;
+
+    private const int MaxHeaderCharacters = 65_536;
+
+    /// <summary>These headers control routing and framing, so programs cannot set them.</summary>
+    private static readonly ImmutableHashSet<string> ReservedHeaders = ImmutableHashSet.Create(
+        StringComparer.OrdinalIgnoreCase,
+        "Host",
+        "Expect",
+        "Transfer-Encoding",
+        "TE",
+        "Trailer",
+        "Upgrade"
+    );
+
+    /// <summary>Scripts often set these, but the node's own values are the only right ones.</summary>
+    private static readonly ImmutableHashSet<string> IgnoredHeaders = ImmutableHashSet.Create(
+        StringComparer.OrdinalIgnoreCase,
+        "Accept-Encoding",
+        "Connection",
+        "Content-Length"
+    );
+
+    /// <summary>The characters of a method, and of a header's name (RFC 9110, section 5.6.2).</summary>
+    private static readonly SearchValues<char> Token = SearchValues.Create(
+        "!#$%&'*+-.^_`|~0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+    );
+
+    public HttpMethod Method => method;
+
+    public Uri Url => url;
+
+    public Headers Headers => headers;
+
+    public byte[] Body => body;
+
+    /// <summary>Checks what a program has asked for.</summary>
+    /// <exception cref="HostException">It is not a valid request.</exception>
+    public static OutgoingRequest Parse(string method, string url, Dictionary<string, string> headers, byte[] body)
+    {
+        // CONNECT would make a tunnel of any proxy that the program can reach.
+        if (!IsToken(method) || method.Equals("CONNECT", StringComparison.OrdinalIgnoreCase))
+            throw Invalid($"'{Excerpt.Of(method)}' is not an HTTP method such as POST");
+        if (url.Length > MaxUrlLength)
+            throw Invalid($"a URL can have {MaxUrlLength:N0} characters; send the rest in the body");
+        if (!Uri.TryCreate(url, UriKind.Absolute, out Uri? target) || !IsHttp(target))
+            throw Invalid($"'{Excerpt.Of(url)}' is not a URL that starts with https:// or http://");
+        if (target.UserInfo.Length > 0)
+            throw Invalid("a URL cannot have a user or a password; pass secret= or auth= instead");
+        if (headers.Count > MaxHeaders || headers.Sum(one => one.Key.Length + one.Value.Length) > MaxHeaderCharacters)
+            throw Invalid($"a request can have {MaxHeaders} headers, with {MaxHeaderCharacters:N0} characters in all");
+        foreach ((string name, string value) in headers)
+        {
+            if (!IsToken(name))
+                throw Invalid($"'{Excerpt.Of(name)}' is not a valid header name");
+            if (ReservedHeaders.Contains(name))
+                throw Invalid($"the header {name} is set by the node");
+            if (!IsPrintable(value))
+                throw Invalid($"the header {name} contains a line break, or a character that is not printable ASCII");
+        }
+        var given = headers.Where(one => !IgnoredHeaders.Contains(one.Key)).Select(one => (one.Key, one.Value));
+        return new OutgoingRequest(HttpMethod.Parse(method), target, [.. given], body);
+    }
+
+    public static bool IsHttp(Uri url)
+    {
+        try
+        {
+            return url.Scheme is "http" or "https" && url.IdnHost.Length > 0;
+        }
+        // The host has no ASCII form.
+        catch (UriFormatException)
+        {
+            return false;
+        }
+    }
+
+    public static bool CanSet(string header) =>
+        IsToken(header) && !ReservedHeaders.Contains(header) && !IgnoredHeaders.Contains(header);
+
+    public static bool IsPrintable(string text) => !text.AsSpan().ContainsAnyExceptInRange(' ', '~');
+
+    public bool Has(string header) => headers.Exists(one => Is(one.Name, header));
+
+    /// <summary>Returns the request with a header in place of any of that name.</summary>
+    public OutgoingRequest With(string header, string value) =>
+        new(method, url, headers.RemoveAll(one => Is(one.Name, header)).Add((header, value)), body);
+
+    public OutgoingRequest WithDefault(string header, string value) => Has(header) ? this : With(header, value);
+
+    /// <summary>Returns the request that a response asks for; null for none, or for one without TLS.</summary>
+    public OutgoingRequest? Follow(HttpReply response)
+    {
+        int status = response.Status;
+        if (status is not (301 or 302 or 303 or 307 or 308) || response.Header("Location") is not { } location)
+            return null;
+        if (!Uri.TryCreate(url, location, out Uri? next) || !IsHttp(next))
+            return null;
+        if (next.Scheme != Uri.UriSchemeHttps && next.Scheme != url.Scheme)
+            return null;
+        bool isSameOrigin = (next.Scheme, next.IdnHost, next.Port) == (url.Scheme, url.IdnHost, url.Port);
+        Headers kept = isSameOrigin
+            ? headers
+            : headers.RemoveAll(one => Is(one.Name, "Authorization") || Is(one.Name, "Cookie"));
+        bool becomesGet = status == 303 ? method != HttpMethod.Head : status < 303 && method == HttpMethod.Post;
+        return becomesGet
+            ? new OutgoingRequest(HttpMethod.Get, next, kept.RemoveAll(one => DescribesBody(one.Name)), [])
+            : new OutgoingRequest(method, next, kept, body);
+    }
+
+    private static bool DescribesBody(string header) =>
+        header.StartsWith("Content-", StringComparison.OrdinalIgnoreCase);
+
+    private static bool Is(string header, string other) => header.Equals(other, StringComparison.OrdinalIgnoreCase);
+
+    private static bool IsToken(string text) =>
+        text.Length is > 0 and <= 256 && !text.AsSpan().ContainsAnyExcept(Token);
+
+    private static HostException Invalid(string message) => HostException.As("ValueError", message);
+}
+
+/// <summary>A response with any status code, as <c>iridium.http.py</c> reads it.</summary>
+/// <param name="Headers">A name and a value for each line.</param>
+/// <param name="Content">The body, decompressed.</param>
+/// <param name="Url">The URL that the program or a redirect has asked for, which never has a secret.</param>
+internal sealed record HttpReply(int Status, string Reason, string[][] Headers, byte[] Content, string Url = "")
+{
+    public string? Header(string name) =>
+        Array.Find(Headers, line => line[0].Equals(name, StringComparison.OrdinalIgnoreCase))?[1];
+}

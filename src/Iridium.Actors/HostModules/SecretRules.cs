@@ -1,0 +1,150 @@
+using System.Text;
+using Iridium.Palladium;
+
+namespace Iridium.Actors.HostModules;
+
+/// <summary>Decides which secrets are valid, where one may go, and how a request carries it. It is pure.</summary>
+internal static class SecretRules
+{
+    public const int MaxValueLength = 8192;
+
+    private const int MaxTextLength = 500;
+
+    private const int MaxPaths = 20;
+
+    /// <summary>Some servers route by these headers, and not by the host and the path that were checked.</summary>
+    private static readonly string[] RoutingHeaders =
+    [
+        "Forwarded",
+        "X-Forwarded-Host",
+        "X-Original-URL",
+        "X-Rewrite-URL",
+    ];
+
+    /// <remarks>No message shows an argument, because a caller can pass the value in the wrong place.</remarks>
+    /// <exception cref="ArgumentException">The secret is not valid.</exception>
+    public static void Validate(string value, SecretUse use)
+    {
+        // A server would trim the spaces, and quote a value that the node does not know.
+        bool isPrintable = OutgoingRequest.IsPrintable(value) && value == value.Trim();
+        if (value.Length is < SecretScan.MinValueLength or > MaxValueLength || !isPrintable)
+            throw new ArgumentException(
+                $"A secret's value must be {SecretScan.MinValueLength} to {MaxValueLength:N0} printable ASCII "
+                    + "characters, without a space at either end.",
+                nameof(value)
+            );
+        if (FindProblem(use) is { } problem)
+            throw new ArgumentException(problem, nameof(use));
+    }
+
+    /// <summary>Returns why a secret may not be sent to a URL; null if it may.</summary>
+    public static string? Deny(string name, SecretUse use, Uri url)
+    {
+        bool isOwnPort = use.Host.Contains(':', StringComparison.Ordinal) || url.IsDefaultPort;
+        if (url.Scheme != Uri.UriSchemeHttps || !isOwnPort || !HostPattern.Matches(use.Host, url))
+            return $"the secret '{name}' is sent only to https://{use.Host}";
+        string path = url.AbsolutePath;
+        if (use.Paths is { } paths && (CanClimb(path) || !paths.Any(prefix => IsBelow(path, prefix))))
+            return $"the secret '{name}' is sent only to the paths {string.Join(", ", paths)}, and to those below them";
+        return null;
+    }
+
+    /// <summary>Returns the request with a secret in its place, instead of what the program has put there.</summary>
+    /// <param name="value">The secret's value, or for OAuth its access token.</param>
+    /// <exception cref="HostException">The request has a header that could take it elsewhere.</exception>
+    public static OutgoingRequest Apply(OutgoingRequest request, SecretUse use, string value)
+    {
+        if (Array.Find(RoutingHeaders, request.Has) is { } routing)
+            throw HostException.Denied($"a request with a secret cannot have the header {routing}");
+        if (use.Header is { } header)
+            return request.With(header, use.Template?.Replace(SecretUse.Placeholder, value) ?? value);
+        if (use.Basic == SecretUse.Placeholder)
+            return WithBasic(request, value.Contains(':') ? value : $"{value}:");
+        if (use.Basic is { } user)
+            return WithBasic(request, $"{user}:{value}");
+        if (use.Query is { } parameter)
+            return WithParameter(request, parameter, value);
+        return request.With("Authorization", $"Bearer {value}");
+    }
+
+    public static OutgoingRequest WithBasic(OutgoingRequest request, string credentials) =>
+        request.With("Authorization", $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(credentials))}");
+
+    /// <remarks>A server could join two parameters of one name, which would let the program pad the value.</remarks>
+    private static OutgoingRequest WithParameter(OutgoingRequest request, string name, string value)
+    {
+        IEnumerable<string> others = request
+            .Url.GetComponents(UriComponents.Query, UriFormat.UriEscaped)
+            .Split('&', StringSplitOptions.RemoveEmptyEntries)
+            .Where(pair =>
+                !Uri.UnescapeDataString(pair.Split('=')[0]).Equals(name, StringComparison.OrdinalIgnoreCase)
+            );
+        string query = string.Join('&', others.Append($"{Uri.EscapeDataString(name)}={Uri.EscapeDataString(value)}"));
+        var url = new Uri($"{request.Url.GetLeftPart(UriPartial.Path)}?{query}");
+        return new OutgoingRequest(request.Method, url, request.Headers, request.Body);
+    }
+
+    private static bool IsBelow(string path, string prefix) =>
+        path.StartsWith(prefix, StringComparison.Ordinal)
+        && (path.Length == prefix.Length || prefix.EndsWith('/') || path[prefix.Length] == '/');
+
+    /// <summary>
+    /// Whether some server might find <c>..</c> in a path from which <see cref="Uri"/> has removed the plain ones:
+    /// after <c>%2F</c> or <c>%5C</c>, before <c>;</c>, encoded twice, split by a control character, or as wide dots.
+    /// </summary>
+    private static bool CanClimb(string path)
+    {
+        string decoded = Uri.UnescapeDataString(path);
+        return decoded.Any(one => char.IsControl(one) || one is '%' or '\u2024' or '\u2025' or '\uFE52' or '\uFF0E')
+            || decoded
+                .Split('/', '\\', '\uFF0F', '\uFF3C')
+                .Any(part => part.TrimStart().StartsWith("..", StringComparison.Ordinal));
+    }
+
+    private static string? FindProblem(SecretUse use)
+    {
+        if (!IsText(use.Host) || !HostPattern.IsValid(use.Host) || use.Host.StartsWith('*'))
+            return "A secret's host must be one host without a scheme or a wildcard, such as api.example.com or "
+                + "example.com:8443.";
+        if (use.Paths is { } paths && (paths.Count is 0 or > MaxPaths || !paths.All(IsPath)))
+            return $"A secret's paths must be 1 to {MaxPaths} paths such as /v1/refunds, as they are written in a URL, "
+                + "without a query, a wildcard or dot segments. Leave them out to allow all paths.";
+        if (new object?[] { use.Header, use.Basic, use.Query, use.OAuth }.Count(place => place is not null) != 1)
+            return "A secret needs exactly one place: header, basic, query or oauth.";
+        if (use.Header is { } header && !OutgoingRequest.CanSet(header))
+            return "A secret's header must be one that programs can set, such as Authorization or X-Api-Key.";
+        if (use.Template is { } template && (use.Header is null || !IsTemplate(template)))
+            return "A secret's template needs a header, and must be printable ASCII that contains {value} once, such "
+                + "as \"Bearer {value}\".";
+        if (use.Basic is { } user && user.Length > 0 && (!IsText(user) || user.Contains(':')))
+            return "A secret's basic must be a user name in printable ASCII without a colon, or {value}.";
+        if (use.Query is { } parameter && !IsText(parameter))
+            return "A secret's query must be the name of a parameter, such as api_key.";
+        if (use.OAuth is { } client && !IsClient(client))
+            return "A secret's oauth needs a tokenUrl that starts with https://, and a clientId. These, the scope and "
+                + $"the audience can each have {MaxTextLength} printable ASCII characters.";
+        return null;
+    }
+
+    private static bool IsText(string? text) =>
+        text is { Length: > 0 and <= MaxTextLength } && OutgoingRequest.IsPrintable(text);
+
+    private static bool IsTemplate(string text) => IsText(text) && text.AsSpan().Count(SecretUse.Placeholder) == 1;
+
+    /// <remarks>A path in any other form would match no request.</remarks>
+    private static bool IsPath(string path) =>
+        IsText(path)
+        && !path.Contains('*')
+        && Uri.TryCreate($"https://host{path}", UriKind.Absolute, out Uri? url)
+        && url.AbsolutePath == path
+        && !CanClimb(path);
+
+    private static bool IsClient(OAuthClient client) =>
+        IsText(client.TokenUrl)
+        && Uri.TryCreate(client.TokenUrl, UriKind.Absolute, out Uri? url)
+        && url is { Scheme: "https", UserInfo: "" }
+        && OutgoingRequest.IsHttp(url)
+        && IsText(client.ClientId)
+        && (client.Scope is null || IsText(client.Scope))
+        && (client.Audience is null || IsText(client.Audience));
+}
