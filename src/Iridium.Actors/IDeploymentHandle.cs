@@ -28,11 +28,37 @@ public interface IDeploymentHandle
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<ProgramImage> GetImageAsync(int? version = null, CancellationToken cancellationToken = default);
 
+    /// <summary>Describes the functions of a version, which a worker of the tenant reads from its code.</summary>
+    /// <inheritdoc cref="GetImageAsync"/>
+    Task<DeploymentInterface> GetInterfaceAsync(int? version = null, CancellationToken cancellationToken = default);
+
     /// <summary>
-    /// Returns the functions and modules of a version, which a worker of the tenant reads from its code.
+    /// Returns the JSON Schemas of a version's functions, in source order. The list ends early if it would be larger
+    /// than 1 MiB.
     /// </summary>
     /// <inheritdoc cref="GetImageAsync"/>
-    Task<PythonInterface> GetInterfaceAsync(int? version = null, CancellationToken cancellationToken = default);
+    Task<IReadOnlyList<FunctionSchemas>> GetSchemasAsync(
+        int? version = null,
+        CancellationToken cancellationToken = default
+    );
+
+    /// <summary>Returns an OpenAPI 3.1 document of a version's functions, in UTF-8.</summary>
+    /// <param name="template">
+    /// A document with <c>info</c>, <c>paths</c> and <c>components/schemas</c>. Each path must have a <c>post</c>
+    /// operation, and is repeated for each function. The function's name replaces <c>$function</c> in the path and
+    /// the operation's id, its arguments become the body, and its result becomes the content of the response 200.
+    /// </param>
+    /// <param name="version">The version number; <see langword="null"/> for the latest.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ProgramRejectedException">The document would be larger than 4 MiB.</exception>
+    Task<byte[]> GetOpenApiAsync(string template, int? version = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Returns a version's own source files, the main module first. Assembly has none.</summary>
+    /// <inheritdoc cref="GetImageAsync"/>
+    Task<IReadOnlyList<PythonModule>> GetModulesAsync(
+        int? version = null,
+        CancellationToken cancellationToken = default
+    );
 
     /// <summary>Returns what a version was compiled from, so that it can be changed and deployed again.</summary>
     /// <returns><see langword="null"/> for assembly.</returns>
@@ -57,10 +83,10 @@ public interface IDeploymentHandle
     /// <param name="source">The next version.</param>
     /// <param name="key">The instance to copy. If there is none with this key, the call runs on a new one.</param>
     /// <param name="function">The function to call.</param>
-    /// <param name="arguments">The arguments, as for <see cref="PythonInterface.Bind"/>.</param>
+    /// <param name="arguments">The arguments, as for <see cref="JsonArguments"/>.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <exception cref="InvalidScriptException">The source has errors.</exception>
-    /// <exception cref="ArgumentException">The arguments do not match the function's signature.</exception>
+    /// <exception cref="ArgumentMismatchException">The arguments do not match the function's signature.</exception>
     /// <exception cref="ProgramEndedException">The instance has ended.</exception>
     /// <exception cref="ProgramRejectedException">The deployment is a script.</exception>
     /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>

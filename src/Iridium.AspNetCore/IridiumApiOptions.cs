@@ -23,8 +23,8 @@ public sealed class IridiumApiOptions
     public int MaxBodyBytes { get; set; } = 16 << 20;
 
     /// <summary>
-    /// The size of the main module and the <c>modules</c> of a deploy, in bytes. Larger ones get 413. The default is 2
-    /// MiB.
+    /// The size of the main module and the <c>modules</c> of a deploy with their paths, in bytes. Larger ones get 413.
+    /// The default is 2 MiB.
     /// </summary>
     public int MaxSourceBytes { get; set; } = 2 << 20;
 

@@ -70,7 +70,7 @@ public static class IridiumMcpExtensions
         options = (options ?? new IridiumMcpOptions()).Validate(nameof(options));
         var loggers = services.GetRequiredService<ILoggerFactory>();
         ILogger audit = loggers.CreateLogger(IridiumAuthorization.AuditCategory);
-        using var deployments = new DeploymentTools(options.Deployments);
+        var deployments = new DeploymentTools(options.Deployments);
         IIridiumClient client = services.GetRequiredService<IIridiumClient>().ForTenant(caller.Tenant);
         var calls = new CallerCalls(client, caller, caller.Name, options, change =>
             audit.Decided(caller.Name, caller.Tenant, change)

@@ -21,8 +21,6 @@ public sealed class PythonInterface
     private readonly Dictionary<string, PythonFunction> _byName;
     private readonly SchemaWriter _schemas;
 
-    private readonly ImmutableArray<ClassHint> _classes;
-
     private PythonInterface(
         string? documentation,
         ImmutableArray<PythonModule> modules,
@@ -30,7 +28,6 @@ public sealed class PythonInterface
         ImmutableArray<ClassHint> classes
     )
     {
-        _classes = classes;
         _schemas = new SchemaWriter(classes);
         Documentation = documentation;
         Modules = modules;
@@ -75,20 +72,10 @@ public sealed class PythonInterface
         );
     }
 
-    /// <exception cref="InvalidDataException">The data is inconsistent.</exception>
-    internal static PythonInterface Of(InterfaceData data)
-    {
-        (ImmutableArray<FunctionSignature> functions, ImmutableArray<ClassHint> classes) = data.Link();
-        return new PythonInterface(data.Documentation, data.Modules, functions, classes);
-    }
-
     /// <summary>Returns the program's own modules with their names, the main module first.</summary>
     internal static IEnumerable<(string Name, PythonModule Module)> SourcesOf(VerifiedImage image) =>
         OwnModulesOf(image)
             .Select(module => (module.Name, new PythonModule(module.Source!, module.File, module.IsPackage)));
-
-    internal InterfaceData ToData() =>
-        InterfaceData.Of(Documentation, Modules, Functions.Select(function => function.Definition), _classes);
 
     private static ImmutableArray<ModuleCode> OwnModulesOf(VerifiedImage image) =>
         image.Values is { } program
@@ -112,10 +99,11 @@ public sealed class PythonInterface
     public PythonArguments Bind(string function, JsonElement arguments)
     {
         ArgumentNullException.ThrowIfNull(function);
-        return new PythonArguments(
-            ArgumentBinder.Bind(function, _byName.GetValueOrDefault(function)?.Definition, arguments)
-        );
+        return new PythonArguments(Encode(function, arguments, new HintConverter(arguments)));
     }
+
+    internal byte[] Encode(string function, JsonElement arguments, HintConverter converter) =>
+        ArgumentBinder.Bind(function, _byName.GetValueOrDefault(function)?.Definition, arguments, converter);
 
     /// <summary>
     /// Returns the JSON Schemas of the classes that the functions' schemas refer to as

@@ -2,7 +2,6 @@ using System.IO.Compression;
 using System.Reflection;
 using System.Security.Cryptography;
 using Iridium.Palladium;
-using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Programs;
 using Iridium.Runtime.Protocol;
 using Iridium.Runtime.Wire;
@@ -72,8 +71,8 @@ internal static class WorkerWarmUp
             CallFuel = int.MaxValue,
             PayloadBytes = RuntimeOptions.DefaultPayloadBytes,
         };
-        byte[] arguments = PythonCalls.Arguments(ValueReader.For(Naming.Default), [1]);
-        var call = new Request(id, new Invoke("add", arguments, CallMode.Call)) { Sender = 1, Number = 1 };
+        var invoke = new Invoke("add", [.. "[1]"u8], CallMode.Call) { IsJson = true };
+        var call = new Request(id, invoke) { Sender = 1, Number = 1 };
         var first = new Step(Program: 1, DateTimeOffset.UtcNow)
         {
             Opening = new Opening(
@@ -92,9 +91,6 @@ internal static class WorkerWarmUp
             Commit = CommitRule.Shutdown,
         };
         var frames = new WireWriter();
-        // A call over HTTP first asks for the program's functions.
-        var tools = new RuntimeTools(images, engine);
-        frames.Frame(new Answer(1, tools.Handle(Transmit(new ReadInterface(image)), CancellationToken.None)));
         var step = (Step)Transmit(first);
         StepResult result = new HostedProgram(step.Opening!, step.Now, images, engine).Run(step);
         frames.Frame(new Answer(1, result));

@@ -20,6 +20,47 @@ public sealed class CallTests(TestApplication app) : IClassFixture<TestApplicati
     public async Task Arguments_are_converted_by_their_type_hints(string function, string arguments, string result) =>
         Assert.Equal(result, (await app.SendAsync($"POST /call/cart/hints/{function}", arguments)).Is(200).Text);
 
+    [Theory]
+    [InlineData("call")]
+    [InlineData("send")]
+    public async Task A_call_that_does_not_bind_is_400_and_creates_no_instance(string route)
+    {
+        Reply refused = (await app.SendAsync($"POST /{route}/cart/unbound-{route}/add", "[5]")).Is(400);
+        Assert.EndsWith("invalid-arguments", refused["type"]);
+        (await app.SendAsync($"GET /programs/cart/unbound-{route}")).Is(404);
+
+        // Valid calls that arrive among such calls create the instance, and each runs once.
+        Reply[] replies = await Task.WhenAll(
+            Enumerable
+                .Range(0, 10)
+                .Select(n => app.SendAsync($"POST /call/cart/unbound-{route}/add", n % 2 == 0 ? "[5]" : """["tea"]"""))
+        );
+        Assert.Equal(
+            ["1", "2", "3", "4", "5"],
+            replies.Where(one => one.Status == 200).Select(one => one.Text).Order()
+        );
+        (await app.SendAsync($"POST /{route}/cart/unbound-{route}/add", "[5]")).Is(400);
+    }
+
+    [Fact]
+    public async Task Arguments_are_bound_by_the_version_that_runs_the_call()
+    {
+        const string Source = "def kind(value: HINT): return type(value).__name__";
+        await app.Client.DeployAsync("kinds", new ProgramSource(Source.Replace("HINT", "int"), "kinds.py"));
+        Assert.Equal("\"int\"", (await app.SendAsync("POST /call/kinds/0/kind", "[1]")).Is(200).Text);
+        var canary = new DeployOptions { CanaryPercent = 50, SkipPlan = true };
+        await app.Client.DeployAsync("kinds", new ProgramSource(Source.Replace("HINT", "float"), "kinds.py"), canary);
+
+        HashSet<(string Version, string Kind)> seen = [];
+        for (int key = 0; key < 20; key++)
+        {
+            string kind = (await app.SendAsync($"POST /call/kinds/{key}/kind", "[1]")).Is(200).Json.GetString()!;
+            seen.Add(($"{(await app.Client.GetProgram("kinds", $"{key}").DescribeAsync()).Version}", kind));
+        }
+
+        Assert.Equal([("1", "int"), ("2", "float")], seen.Order());
+    }
+
     [Fact]
     public async Task An_idempotency_key_runs_a_call_once_and_cannot_be_reused_for_another()
     {

@@ -174,12 +174,30 @@ public sealed class ManagementTests(TestApplication app) : IClassFixture<TestApp
         Assert.Equal(JsonSchemaType.Integer, arguments.Properties!["count"].Type);
         Assert.Equal(JsonSchemaType.Integer, add.Responses!["200"].Content!["application/json"].Schema!.Type);
 
+        const string Namesake =
+            "from typing import TypedDict\nclass Problem(TypedDict):\n    size: int\ndef f(p: Problem): pass";
+        await app.Client.DeployAsync("namesake", new ProgramSource(Namesake, "namesake.py"));
+        OpenApiOperation f = Parse(await app.SendAsync("GET /deployments/namesake/openapi.json"))
+            .Paths["/send/namesake/f"]
+            .Operations![HttpMethod.Post];
+        Assert.Equal(["size"], f.RequestBody!.Content!["application/json"].Schema!.Properties!["p"].Required!);
+        Assert.Contains("status", f.Responses!["4XX"].Content!["application/problem+json"].Schema!.Properties!.Keys);
+
         static OpenApiDocument Parse(Reply reply)
         {
             ReadResult read = OpenApiDocument.Parse(reply.Is(200).Text, "json");
             Assert.Empty(read.Diagnostic!.Errors.Concat(read.Diagnostic.Warnings).Select(error => error.ToString()));
             return read.Document!;
         }
+    }
+
+    [Fact]
+    public async Task A_folder_of_modules_can_be_imported_by_itself()
+    {
+        const string Body =
+            """{"source": "import shop.rules\ndef f(): return shop.rules.__name__", "modules": {"shop/rules/tax.py": ""}}""";
+        (await app.SendAsync("PUT /deployments/folders", Body)).Is(201);
+        Assert.Equal("\"shop.rules\"", (await app.SendAsync("POST /call/folders/f")).Is(200).Text);
     }
 
     [Fact]

@@ -69,8 +69,6 @@ internal sealed class FrameTarget : IFuzzTarget
         try
         {
             answer = WireFormat.Read<Answer>(new WireReader(input));
-            if (answer.Response is InterfaceRead read)
-                read.Interface.Link();
         }
         catch (InvalidDataException)
         {

@@ -4,7 +4,8 @@ using System.Reflection.PortableExecutable;
 namespace Iridium.Node.Tests;
 
 /// <summary>
-/// The node never holds a program's heap, parses Python, or loads an image or a snapshot. Only its workers do.
+/// The node never holds a program's heap, parses Python, binds arguments, builds schemas, or loads an image or a
+/// snapshot. Only its workers do.
 /// </summary>
 public sealed class BoundaryTests
 {
@@ -29,11 +30,21 @@ public sealed class BoundaryTests
         "RuntimeTools",
         "Upgrader",
         "UpgradeTrial",
-        "PythonInterface.Read",
+        "PythonInterface",
+        "PythonFunction",
+        "PythonArguments",
+        "ArgumentBinder",
+        "HintConverter",
+        "TypeHint",
+        "SignatureReader",
+        "SchemaWriter",
+        "CallBinder",
+        "InterfaceWriter",
     ];
 
     [Theory]
     [InlineData("Iridium.Actors")]
+    [InlineData("Iridium.AI")]
     [InlineData("Iridium.AspNetCore")]
     [InlineData("Iridium.Dashboard")]
     [InlineData("Iridium.Mcp")]
@@ -44,7 +55,15 @@ public sealed class BoundaryTests
     public void The_check_finds_what_the_runtime_refers_to() =>
         Assert.Subset(
             ReferencesOf("Iridium.Runtime"),
-            new HashSet<string> { "Machine", "Verifier", "PythonScript", "Verifier.Verify" }
+            new HashSet<string>
+            {
+                "Machine",
+                "Verifier",
+                "PythonScript",
+                "Verifier.Verify",
+                "PythonInterface",
+                "HintConverter",
+            }
         );
 
     /// <summary>Returns the types of Iridium that an assembly uses, and their members as <c>Type.Member</c>.</summary>

@@ -136,7 +136,26 @@ internal sealed class BatchStarter(string tenant, ClientContext context)
     {
         Validate(batch);
         ProgramQuery query = IridiumClient.Validate(batch.Query with { After = null, Order = ProgramOrder.Name });
-        byte[] arguments = batch.Function is null ? [] : context.Serialize(batch.Arguments ?? [], batch.NamedArguments);
+        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        DeploymentRecord? deployment = await store
+            .FindDeploymentAsync(tenant, query.Deployment!)
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
+        if (deployment is null)
+            throw NotFound(query.Deployment!);
+        byte[] arguments = [];
+        if (JsonArguments.Find(batch.Arguments ?? [], batch.NamedArguments) is { } json)
+        {
+            // A mistake in a call is reported once, instead of failing in every program.
+            Blob image = await node.Catalog.GetImageAsync(tenant, deployment.Image.Hex).ConfigureAwait(false);
+            arguments = await context
+                .BindAsync(tenant, image, batch.Function!, json, cancellationToken)
+                .ConfigureAwait(false);
+        }
+        else if (batch.Function is not null)
+        {
+            arguments = context.Serialize(batch.Arguments ?? [], batch.NamedArguments);
+        }
         if (arguments.Length > MaxArgumentBytes)
             throw new PayloadTooLargeException(
                 $"The arguments are {arguments.Length:N0} bytes; the limit for a batch is {MaxArgumentBytes:N0}."
@@ -144,13 +163,6 @@ internal sealed class BatchStarter(string tenant, ClientContext context)
             {
                 Limit = "MaxBatchArgumentBytes",
             };
-        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        DeploymentRecord? deployment = await store
-            .FindDeploymentAsync(tenant, query.Deployment!)
-            .WaitAsync(cancellationToken)
-            .ConfigureAwait(false);
-        if (deployment is null)
-            throw NotFound(query.Deployment!);
         List<long> instances = [];
         foreach (string name in batch.Programs?.Distinct() ?? [])
         {

@@ -188,6 +188,24 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
         }
     }
 
+    /// <summary>Has a worker convert the arguments of a call that no step takes: that of a batch or a draft.</summary>
+    /// <exception cref="ArgumentMismatchException">The arguments do not match.</exception>
+    public async Task<byte[]> BindAsync(
+        string tenant,
+        Blob image,
+        string function,
+        JsonArguments arguments,
+        CancellationToken cancellationToken
+    )
+    {
+        NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
+        TenantTools worker = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
+        var request = new BindArguments(image, function, arguments.Utf8, options.Limits.MaxPayloadBytes);
+        ArgumentsBound bound = await worker.AskAsync<ArgumentsBound>(request, cancellationToken).ConfigureAwait(false);
+        node.Tenants[tenant].FuelRate?.Spend(Math.Clamp(bound.Fuel, 0, StepCheck.MaxIncrease));
+        return bound.Failure is { } failure ? throw failure.ToException() : bound.Arguments;
+    }
+
     /// <summary>Validates a program's arguments or environment variables, and returns them.</summary>
     public IReadOnlyList<string> CheckStrings(IReadOnlyList<string> strings, string parameter)
     {

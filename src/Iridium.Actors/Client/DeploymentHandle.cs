@@ -43,41 +43,57 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         }
     }
 
-    /// <remarks>A call over HTTP needs the interface, so it is read in the worker that the call needs anyway.</remarks>
-    public async Task<PythonInterface> GetInterfaceAsync(
+    public async Task<DeploymentInterface> GetInterfaceAsync(
+        int? version = null,
+        CancellationToken cancellationToken = default
+    ) =>
+        (
+            await AskBesideProgramsAsync<InterfaceRead>(version, image => new ReadInterface(image), cancellationToken)
+                .ConfigureAwait(false)
+        ).Interface;
+
+    public async Task<IReadOnlyList<FunctionSchemas>> GetSchemasAsync(
+        int? version = null,
+        CancellationToken cancellationToken = default
+    ) =>
+        (
+            await AskAsync<SchemasWritten>(version, image => new WriteSchemas(image), cancellationToken)
+                .ConfigureAwait(false)
+        ).Schemas;
+
+    public async Task<byte[]> GetOpenApiAsync(
+        string template,
         int? version = null,
         CancellationToken cancellationToken = default
     )
     {
-        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
-        Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
-        await owner.ImageRead.WaitAsync(cancellationToken).ConfigureAwait(false);
-        try
-        {
-            var request = new ReadInterface(
-                await LoadImageAsync(node, version, cancellationToken).ConfigureAwait(false)
-            );
-            InterfaceRead read = await new TenantTools(node.Workers, owner)
-                .AskBesideProgramsAsync<InterfaceRead>(request, cancellationToken)
-                .ConfigureAwait(false);
-            return PythonInterface.Of(read.Interface);
-        }
-        finally
-        {
-            owner.ImageRead.Release();
-        }
+        ArgumentNullException.ThrowIfNull(template);
+        OpenApiWritten written = await AskAsync<OpenApiWritten>(
+                version,
+                image => new WriteOpenApi(image, template),
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return written.Document;
+    }
+
+    public async Task<IReadOnlyList<PythonModule>> GetModulesAsync(
+        int? version = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        SourceRead read = await AskBesideProgramsAsync<SourceRead>(
+                version,
+                image => new ReadSource(image, IncludesFiles: false),
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return [.. read.Modules.Select(one => one.Module)];
     }
 
     public async Task<ProgramSource?> GetSourceAsync(int? version = null, CancellationToken cancellationToken = default)
     {
-        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
-        TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
-        SourceRead read = await tools
-            .AskAsync<SourceRead>(
-                async () =>
-                    new ReadSource(await LoadImageAsync(node, version, cancellationToken).ConfigureAwait(false)),
-                cancellationToken
-            )
+        SourceRead read = await AskAsync<SourceRead>(version, image => new ReadSource(image), cancellationToken)
             .ConfigureAwait(false);
         if (read.Modules is not [(_, var main), ..])
             return null;
@@ -245,10 +261,56 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
 
     public override string ToString() => name;
 
+    /// <summary>Has the tenant's worker for tools read something from a version's image.</summary>
+    private async Task<T> AskAsync<T>(
+        int? version,
+        Func<Blob, WorkerRequest> request,
+        CancellationToken cancellationToken
+    )
+        where T : WorkerResponse
+    {
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
+        return await tools.AskAsync<T>(PrepareAsync, cancellationToken).ConfigureAwait(false);
+
+        async Task<WorkerRequest> PrepareAsync() =>
+            request(await LoadImageAsync(node, version, cancellationToken).ConfigureAwait(false));
+    }
+
+    /// <summary>The same for a short request, which then needs no second process and never waits for a plan.</summary>
+    private async Task<T> AskBesideProgramsAsync<T>(
+        int? version,
+        Func<Blob, WorkerRequest> request,
+        CancellationToken cancellationToken
+    )
+        where T : WorkerResponse
+    {
+        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
+        Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
+        await owner.ImageRead.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            Blob image = await LoadImageAsync(node, version, cancellationToken).ConfigureAwait(false);
+            return await new TenantTools(node.Workers, owner)
+                .AskBesideProgramsAsync<T>(request(image), cancellationToken)
+                .ConfigureAwait(false);
+        }
+        finally
+        {
+            owner.ImageRead.Release();
+        }
+    }
+
     private async Task<Blob> LoadImageAsync(NodeServices node, int? version, CancellationToken cancellationToken)
     {
-        ProgramImage image = await GetImageAsync(version, cancellationToken).ConfigureAwait(false);
-        return node.Catalog.Intern(tenant, Blob.Of(image.Bytes));
+        return await node.Session.ReadAsync(ReadAsync, cancellationToken).ConfigureAwait(false);
+
+        async Task<Blob> ReadAsync(IProgramStore store)
+        {
+            DeploymentRecord record = await store.FindDeploymentAsync(tenant, name, version).ConfigureAwait(false)
+                ?? throw NotFound(version);
+            return await node.Catalog.GetImageAsync(tenant, record.Image.Hex).ConfigureAwait(false);
+        }
     }
 
     private Task<Deployer> OpenAsync(CancellationToken cancellationToken) =>

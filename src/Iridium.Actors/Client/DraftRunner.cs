@@ -24,11 +24,9 @@ internal sealed class DraftRunner(string tenant, string name, ClientContext cont
         var id = ProgramId.Create(tenant, name, key);
         (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         Candidate candidate = await CompileAsync(source, node, store, cancellationToken).ConfigureAwait(false);
-        TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
-        InterfaceRead read = await tools
-            .AskAsync<InterfaceRead>(new ReadInterface(candidate.Image), cancellationToken)
+        byte[] bound = await context
+            .BindAsync(tenant, candidate.Image, function, new JsonArguments(arguments), cancellationToken)
             .ConfigureAwait(false);
-        byte[] bound = context.Serialize([PythonInterface.Of(read.Interface).Bind(function, arguments)], null);
         ProgramRecord? program = await store.FindProgramAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false);
         if (program?.State.Status >= ProgramStatus.Completed)
             throw new ProgramEndedException($"'{id.Name}' has ended, so it has no state to copy. Choose another key.");

@@ -422,8 +422,11 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         TimeSpan delay = options?.Delay ?? TimeSpan.Zero;
         if (delay < TimeSpan.Zero || delay > MaxDelay)
             throw new ArgumentOutOfRangeException(nameof(options), "The delay must be between zero and 100 years.");
-        return new Invoke(function, context.Serialize(arguments, options?.NamedArguments), mode)
+        byte[]? json = JsonArguments.Find(arguments, options?.NamedArguments)?.Utf8;
+        context.CheckSize("The arguments are", json?.Length ?? 0);
+        return new Invoke(function, json ?? context.Serialize(arguments, options?.NamedArguments), mode)
         {
+            IsJson = json is not null,
             IdempotencyKey = options?.IdempotencyKey,
             DelayMilliseconds = (long)Math.Ceiling(delay.TotalMilliseconds),
             TraceParent = Telemetry.TraceParent,

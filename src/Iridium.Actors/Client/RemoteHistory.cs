@@ -41,7 +41,15 @@ internal sealed class RemoteHistory : IProgramHistory
 
     public AssemblyState? Assembly => _state.Assembly;
 
-    public ImmutableArray<ProgramFrame> Frames => _state.Frames;
+    public ImmutableArray<ProgramFrame> Frames =>
+        [
+            .. _state.Frames.Select(one =>
+                one.Frame with
+                {
+                    Source = _state.Sources.ElementAtOrDefault(one.Source) ?? "",
+                }
+            ),
+        ];
 
     public ImmutableArray<ProgramTimer> Timers => _state.Timers;
 

@@ -30,6 +30,8 @@ internal static class Responses
             },
             FailureKind.NodeUnavailable => new NodeUnavailableException(failure.Message),
             FailureKind.StoreUnavailable => new StoreUnavailableException(failure.Message),
+            FailureKind.InvalidArguments => new ArgumentMismatchException(failure.Message),
+            FailureKind.TooLarge => new PayloadTooLargeException(failure.Message),
             _ => new ProgramRejectedException(failure.Message),
         };
 }

@@ -161,6 +161,7 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
         Body is Invoke first
         && retry.Body is Invoke second
         && first.Mode == second.Mode
+        && first.IsJson == second.IsJson
         && first.Function == second.Function
         && first.Arguments.AsSpan().SequenceEqual(second.Arguments)
         && Creation == retry.Creation;

@@ -401,6 +401,9 @@ internal sealed class ActivationMachine
             case StepResult result:
                 OnStepped(result);
                 break;
+            case CreationRefused refused when _activation.IsNew && _program is null && _callers.HasDelivered:
+                OnCreationRefused(refused);
+                break;
             default:
                 Distrust($"it answered a step with {answer.GetType().Name}");
                 break;
@@ -732,8 +735,11 @@ internal sealed class ActivationMachine
         );
     }
 
+    /// <remarks>A new program waits for its first call's arguments, which decide whether it is created.</remarks>
     private bool IsReadyToStart(bool mayGoLive) =>
-        _program is null ? mayGoLive || !_activation.IsNew : mayGoLive && !_program.IsRecovering;
+        _program is null
+            ? !_activation.IsNew || (mayGoLive && _requests.First?.Body is not LargeBody)
+            : mayGoLive && !_program.IsRecovering;
 
     private bool HasInputs(bool mayCommit, bool wantsCommit) =>
         _inputs.AreWorthStep(_program!) || (mayCommit && (wantsCommit || _program!.NeedsCommit));
@@ -858,6 +864,14 @@ internal sealed class ActivationMachine
         Invariant.Require(_gate.IsOpen || step.Commit == CommitRule.Never, "No step commits during a commit.");
         _step = step;
         _host.Send(step, isAlone: step.IsCautious);
+    }
+
+    /// <summary>Nothing has been committed. Any further request is repeated, and has a placement of its own.</summary>
+    private void OnCreationRefused(CreationRefused refused)
+    {
+        _host.SpendFuel(Math.Clamp(refused.Fuel, 0, StepCheck.MaxIncrease));
+        _callers.TurnAway(_callers.EndStep(handled: 0)![0], refused.Failure);
+        Deactivate();
     }
 
     private void OnStepped(StepResult result)

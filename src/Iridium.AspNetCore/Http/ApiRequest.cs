@@ -209,7 +209,7 @@ internal sealed class ApiRequest : IDisposable
 
     public Task WriteAsync<T>(T value) => WriteJsonAsync(JsonSerializer.SerializeToUtf8Bytes(value, ApiJson.Options));
 
-    private async Task WriteJsonAsync(byte[] json)
+    public async Task WriteJsonAsync(byte[] json)
     {
         // The body is no longer needed, and the response is charged as it is written.
         Ticket.TryResize(0);

@@ -9,7 +9,7 @@ internal static class ApiDocument
 {
     public static JsonObject Describe(ApiRequest request, IEnumerable<ApiRoute> routes)
     {
-        var builder = new OpenApiBuilder([]);
+        var builder = new OpenApiBuilder();
         foreach (ApiRoute route in routes)
         {
             ApiHandler handler = route.Handler;

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Iridium.AspNetCore.Http;
-using Iridium.Palladium;
 
 namespace Iridium.AspNetCore.OpenApi;
 
@@ -9,73 +8,54 @@ namespace Iridium.AspNetCore.OpenApi;
 /// </summary>
 internal static class DeploymentDocument
 {
+    /// <summary>Returns the template for <see cref="IDeploymentHandle.GetOpenApiAsync"/>.</summary>
     /// <param name="receipt">The type of a send's response.</param>
-    public static JsonObject Describe(
+    public static string TemplateOf(
         ApiRequest request,
         Deployment deployment,
-        PythonInterface functions,
         ApiParameter[] callParameters,
         ApiParameter[] sendParameters,
         Type receipt
     )
     {
-        var builder = new OpenApiBuilder(functions.GetClassSchemas());
-        HashSet<string> names = [];
-        foreach (PythonFunction function in deployment.Kind == ProgramKind.Service ? functions.Functions : [])
+        var builder = new OpenApiBuilder();
+        (string, string)[] targets = deployment.Kind == ProgramKind.Service ? [("/{key}", ""), ("", "Singleton")] : [];
+        foreach ((string key, string suffix) in targets)
         {
-            string name = string.Concat(
-                function
-                    .Name.Split('_', StringSplitOptions.RemoveEmptyEntries)
-                    .Select(word => char.ToUpperInvariant(word[0]) + word[1..])
+            string path = $"{Uri.EscapeDataString(deployment.Name)}{key}/$function";
+            builder.AddOperation("POST", $"/call/{path}", $"call$function{suffix}", callParameters, null, 200, null);
+            builder.AddOperation(
+                "POST",
+                $"/send/{path}",
+                $"send$function{suffix}",
+                sendParameters,
+                null,
+                202,
+                builder.SchemaOf(receipt)
             );
-            name = string.Concat(name.Where(char.IsAsciiLetterOrDigit));
-            if (!names.Add(name))
-                names.Add(name = $"{name}_{names.Count}");
-            JsonObject arguments = function.GetArgumentsSchema();
-            bool hasBody =
-                arguments["properties"]!.AsObject().Count > 0 || arguments["additionalProperties"] is JsonObject;
-            JsonObject? body = hasBody ? builder.AddSchema($"{name}Arguments", arguments) : null;
-            foreach ((string key, string suffix) in new[] { ("/{key}", ""), ("", "Singleton") })
-            {
-                string path = $"{Uri.EscapeDataString(deployment.Name)}{key}/{Uri.EscapeDataString(function.Name)}";
-                Document(
-                    function,
-                    builder.AddOperation(
-                        "POST",
-                        $"/call/{path}",
-                        $"call{name}{suffix}",
-                        callParameters,
-                        body?.DeepClone().AsObject(),
-                        200,
-                        function.GetResultSchema()
-                    )
-                );
-                Document(
-                    function,
-                    builder.AddOperation(
-                        "POST",
-                        $"/send/{path}",
-                        $"send{name}{suffix}",
-                        sendParameters,
-                        body?.DeepClone().AsObject(),
-                        202,
-                        builder.SchemaOf(receipt)
-                    )
-                );
-            }
         }
-        return builder.Build(
+        JsonObject document = builder.Build(
             request,
             deployment.Name,
             $"{deployment.Version}",
-            functions.Documentation ?? $"The functions of {deployment.File}."
+            $"The functions of {deployment.File}."
         );
-    }
+        foreach (JsonNode operation in document["paths"]!.AsObject().Select(path => path.Value!["post"]!))
+        {
+            operation["parameters"] = new JsonArray([
+                .. operation["parameters"]!.AsArray().Select(one => Share("parameters", (string)one!["name"]!, one)),
+            ]);
+            JsonNode responses = operation["responses"]!;
+            responses["4XX"] = Share("responses", "Rejected", responses["4XX"]!);
+            responses["5XX"] = Share("responses", "Unavailable", responses["5XX"]!);
+        }
+        return document.ToJsonString();
 
-    private static void Document(PythonFunction function, JsonObject operation)
-    {
-        operation["summary"] = function.Signature;
-        if (function.Documentation is { } text)
-            operation["description"] = text;
+        // What all functions have in common would otherwise be two thirds of the document.
+        JsonObject Share(string kind, string name, JsonNode part)
+        {
+            (document["components"]![kind] ??= new JsonObject())[name] = part.DeepClone();
+            return new JsonObject { ["$ref"] = $"#/components/{kind}/{name}" };
+        }
     }
 }

@@ -13,8 +13,7 @@ namespace Iridium.AspNetCore.OpenApi;
 /// Microsoft.AspNetCore.OpenApi needs its own registration and describes .NET endpoints only, not functions that are
 /// deployed at run time.
 /// </remarks>
-/// <param name="schemas">The schemas that are known already, by name.</param>
-internal sealed class OpenApiBuilder(JsonObject schemas)
+internal sealed class OpenApiBuilder
 {
     private static readonly ApiParameter Tenant = new(
         AccessGate.TenantHeader,
@@ -36,10 +35,8 @@ internal sealed class OpenApiBuilder(JsonObject schemas)
     };
 
     private readonly JsonObject _paths = [];
+    private readonly JsonObject _schemas = [];
     private readonly Dictionary<Type, string> _names = [];
-
-    /// <summary>Adds a named schema, and returns a reference to it.</summary>
-    public JsonObject AddSchema(string name, JsonNode schema) => Reference(Register(name, schema));
 
     public JsonObject SchemaOf(Type type)
     {
@@ -135,7 +132,7 @@ internal sealed class OpenApiBuilder(JsonObject schemas)
             ["paths"] = _paths,
             ["components"] = new JsonObject
             {
-                ["schemas"] = schemas,
+                ["schemas"] = _schemas,
                 ["securitySchemes"] = new JsonObject
                 {
                     ["bearer"] = new JsonObject { ["type"] = "http", ["scheme"] = "bearer" },
@@ -166,9 +163,8 @@ internal sealed class OpenApiBuilder(JsonObject schemas)
 
     private string Register(string name, JsonNode schema)
     {
-        // A deployment's classes can have any name.
-        string unique = schemas.ContainsKey(name) ? $"{name}-{schemas.Count}" : name;
-        schemas[unique] = schema;
+        string unique = _schemas.ContainsKey(name) ? $"{name}-{_schemas.Count}" : name;
+        _schemas[unique] = schema;
         return unique;
     }
 

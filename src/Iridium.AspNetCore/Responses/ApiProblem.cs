@@ -117,9 +117,6 @@ internal sealed class ApiProblem(int status, string code, string detail) : Excep
     public static ApiProblem Unavailable(string detail) =>
         new(503, "unavailable", detail) { RetryAfter = TimeSpan.FromSeconds(1) };
 
-    public static ApiProblem InvalidArguments(ArgumentException cause) =>
-        new(400, "invalid-arguments", cause.Message) { Error = new("TypeError", cause.Message, null) };
-
     public static ApiProblem InvalidFilter(InvalidScriptException invalid) =>
         new(400, "invalid-source", "The filter is not a valid Python expression.")
         {
@@ -141,6 +138,10 @@ internal sealed class ApiProblem(int status, string code, string detail) : Excep
                 failure.Message
             ),
             BadHttpRequestException => BadRequest(failure.Message),
+            ArgumentMismatchException => new(400, "invalid-arguments", failure.Message)
+            {
+                Error = new("TypeError", failure.Message, null),
+            },
             ArgumentException invalid => BadRequest(invalid.Message.Split(" (Parameter '")[0]),
             InvalidScriptException invalid => new(
                 400,

@@ -53,7 +53,7 @@ internal sealed record BatchBody
 }
 
 /// <summary>Previews and starts batches, and lists their outcomes.</summary>
-internal sealed class BatchRoutes(InterfaceCache interfaces)
+internal static class BatchRoutes
 {
     private static readonly ApiParameter DryRun = new(
         "dryRun",
@@ -72,7 +72,7 @@ internal sealed class BatchRoutes(InterfaceCache interfaces)
         Description = "Up to 256 bytes. Requests with the same key start one job, and return it.",
     };
 
-    public ApiRoute[] All =>
+    public static ApiRoute[] All =>
         [
             new(
                 "startBatch",
@@ -142,7 +142,7 @@ internal sealed class BatchRoutes(InterfaceCache interfaces)
         }
     }
 
-    private async Task<JobDescription> StartAsync(ApiRequest request, BatchBody body)
+    private static async Task<JobDescription> StartAsync(ApiRequest request, BatchBody body)
     {
         request.AuditDetail = $"{ApiRequest.Shorten(body.Action)} {ApiRequest.Shorten(body.Deployment)}";
         Batch batch = await ReadAsync(request, body) with { IdempotencyKey = request.Text(IdempotencyKey) };
@@ -153,7 +153,7 @@ internal sealed class BatchRoutes(InterfaceCache interfaces)
         return job;
     }
 
-    private async Task<BatchPreview> PreviewAsync(ApiRequest request, BatchBody body)
+    private static async Task<BatchPreview> PreviewAsync(ApiRequest request, BatchBody body)
     {
         bool dryRun = request.Flag(DryRun);
         Batch batch = await ReadAsync(request, body);
@@ -162,7 +162,7 @@ internal sealed class BatchRoutes(InterfaceCache interfaces)
         return await WithFilterErrorsAsync(request.Client.Jobs.PreviewAsync(batch, dryRun, request.Cancellation));
     }
 
-    private async Task<Batch> ReadAsync(ApiRequest request, BatchBody body)
+    private static async Task<Batch> ReadAsync(ApiRequest request, BatchBody body)
     {
         JobAction action = ApiRequest.Choose(
             body.Action,
@@ -177,12 +177,14 @@ internal sealed class BatchRoutes(InterfaceCache interfaces)
             throw ApiProblem.BadRequest("A batch of calls needs a 'function'.");
         if (action != JobAction.Call && (body.Function is not null || body.Arguments is not null))
             throw ApiProblem.BadRequest("Only the action call has a 'function' and 'arguments'.");
+        if (body.Function is not null)
+            await RequireFunctionAsync(request, body.Deployment, body.Function);
         return new Batch(action, ProgramFilters.Read(request, body))
         {
             Where = body.Where,
             Programs = body.Programs,
             Function = body.Function,
-            Arguments = body.Function is null ? [] : [await BindAsync(request, body, body.Function)],
+            Arguments = body.Function is null ? [] : [new JsonArguments(body.Arguments ?? default)],
             Skip = body.Skip,
             Waiting = body.Waiting,
             RepeatStep = body.RepeatStep,
@@ -191,22 +193,16 @@ internal sealed class BatchRoutes(InterfaceCache interfaces)
     }
 
     /// <summary>A mistake in a call is reported once, instead of failing in every program.</summary>
-    private async Task<PythonArguments> BindAsync(ApiRequest request, BatchBody body, string function)
+    private static async Task RequireFunctionAsync(ApiRequest request, string deployment, string function)
     {
-        PythonInterface current = await interfaces.RefreshAsync(request.Client, body.Deployment, request.Cancellation);
+        DeploymentInterface current = await request
+            .Client.GetDeploymentHandle(deployment)
+            .GetInterfaceAsync(null, request.Cancellation);
         if (!current.Functions.IsEmpty && !current.Functions.Any(one => one.Name == function))
             throw new ApiProblem(
                 404,
                 "function-not-found",
-                $"The deployment '{body.Deployment}' has no function '{ApiRequest.Shorten(function)}'."
+                $"The deployment '{deployment}' has no function '{ApiRequest.Shorten(function)}'."
             );
-        try
-        {
-            return current.Bind(function, body.Arguments ?? default);
-        }
-        catch (ArgumentException mismatch)
-        {
-            throw ApiProblem.InvalidArguments(mismatch);
-        }
     }
 }

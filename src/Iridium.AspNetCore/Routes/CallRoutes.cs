@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
-using Iridium.Palladium;
 using Microsoft.Extensions.Options;
 
 namespace Iridium.AspNetCore.Routes;
@@ -18,7 +17,7 @@ internal sealed record QueryBody
 }
 
 /// <summary>Calls, sends, results, cancellations and queries.</summary>
-internal sealed class CallRoutes(IServiceProvider services, InterfaceCache interfaces)
+internal sealed class CallRoutes(IServiceProvider services)
 {
     public static readonly ApiParameter IdempotencyKey = new(
         "Idempotency-Key",
@@ -126,7 +125,7 @@ internal sealed class CallRoutes(IServiceProvider services, InterfaceCache inter
         };
         if (options.Timeout == TimeSpan.Zero)
             throw ApiProblem.BadRequest("'timeout' must be above zero. To make a call without waiting, use /send.");
-        (IProgramHandle program, string function, PythonArguments arguments) = await PrepareAsync(request);
+        (IProgramHandle program, string function, JsonArguments arguments) = await PrepareAsync(request);
         request.ReleaseParsed();
         request.RenewDeadline(
             options.Timeout ?? (Runtime.Limits.CallTimeout < MaxWait ? Runtime.Limits.CallTimeout : MaxWait)
@@ -141,7 +140,7 @@ internal sealed class CallRoutes(IServiceProvider services, InterfaceCache inter
             IdempotencyKey = request.Text(IdempotencyKey),
             Delay = request.Time(Delay, Duration.Max) ?? TimeSpan.Zero,
         };
-        (IProgramHandle program, string function, PythonArguments arguments) = await PrepareAsync(request);
+        (IProgramHandle program, string function, JsonArguments arguments) = await PrepareAsync(request);
         request.ReleaseParsed();
         CallId id = await program.SendAsync(function, [arguments], options, request.Cancellation);
         request.Context.Response.Headers.Location = $"{request.BasePath}/calls/{id}";
@@ -188,32 +187,12 @@ internal sealed class CallRoutes(IServiceProvider services, InterfaceCache inter
         await request.WriteAsync(new AcceptedCall(id.ToString()));
     }
 
-    private async Task<(IProgramHandle Program, string Function, PythonArguments Arguments)> PrepareAsync(
+    private static async Task<(IProgramHandle Program, string Function, JsonArguments Arguments)> PrepareAsync(
         ApiRequest request
     )
     {
-        string deployment = request.Segment("deployment");
-        string function = request.Segment("function");
-        IProgramHandle program = request.Client.GetProgram(deployment, request.Segment("key"));
+        IProgramHandle program = request.Client.GetProgram(request.Segment("deployment"), request.Segment("key"));
         using JsonDocument? body = await JsonBody.ReadAsync(request, request.Options.MaxBodyBytes);
-        JsonElement json = body?.RootElement ?? default;
-        try
-        {
-            if (interfaces.Find(request.Client, deployment) is { } recent)
-                return (program, function, recent.Bind(function, json));
-        }
-        catch (ArgumentException)
-        {
-            // The caller may already know a version that another node has just deployed.
-        }
-        PythonInterface current = await interfaces.RefreshAsync(request.Client, deployment, request.Cancellation);
-        try
-        {
-            return (program, function, current.Bind(function, json));
-        }
-        catch (ArgumentException mismatch)
-        {
-            throw ApiProblem.InvalidArguments(mismatch);
-        }
+        return (program, request.Segment("function"), new JsonArguments(body?.RootElement ?? default));
     }
 }

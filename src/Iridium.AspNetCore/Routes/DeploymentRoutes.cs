@@ -46,16 +46,14 @@ internal sealed record FunctionDetails(string Name, string Signature, string? Do
 internal sealed record SourceFile(string File, string Text);
 
 /// <summary>Deploys, lists and describes deployments.</summary>
-internal sealed class DeploymentRoutes(InterfaceCache interfaces)
+internal static class DeploymentRoutes
 {
     private const string Deployment = "/deployments/{deployment}";
     private const int MaxFileNameLength = 300;
-    private const int MaxDocumentedFunctions = 2000;
-    private const long BytesPerDocumentedFunction = 50_000;
 
     private static readonly ApiParameter Version = new("version", "integer", "The version; the default is the latest.");
 
-    public ApiRoute[] All =>
+    public static ApiRoute[] All =>
         [
             new(
                 "listDeployments",
@@ -98,7 +96,7 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
                 $"{Deployment}/openapi.json",
                 ApiRoute.AnyRole,
                 "Returns an OpenAPI document of a deployment's functions, for generating typed clients.",
-                ApiHandler.Json(GetOpenApiAsync)
+                new ApiHandler(GetOpenApiAsync, null, typeof(JsonObject))
             )
             {
                 IsCostly = true,
@@ -151,9 +149,12 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
     private static SourceFile[] FilesOf(IEnumerable<PythonModule> modules) =>
         [.. modules.Select(module => new SourceFile(module.File, module.Text))];
 
-    private async Task<DeploymentDetails> DescribeAsync(ApiRequest request)
+    private static async Task<DeploymentDetails> DescribeAsync(ApiRequest request)
     {
-        (Deployment deployment, PythonInterface found) = await LoadAsync(request);
+        Deployment deployment = await FindAsync(request);
+        DeploymentInterface found = await RolloutRoutes
+            .HandleOf(request)
+            .GetInterfaceAsync(deployment.Version, request.Cancellation);
         return new(
             deployment,
             found.Documentation,
@@ -161,37 +162,32 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
         );
     }
 
-    private async Task<JsonObject> GetOpenApiAsync(ApiRequest request)
+    private static async Task GetOpenApiAsync(ApiRequest request)
     {
-        (Deployment deployment, PythonInterface found) = await LoadAsync(request);
-        if (found.Functions.Length > MaxDocumentedFunctions)
-            throw ApiProblem.Conflict(
-                $"An OpenAPI document describes at most {MaxDocumentedFunctions:N0} functions. "
-                    + $"Start the names of internal ones with an underscore."
-            );
-        request.Reserve(found.Functions.Length * BytesPerDocumentedFunction);
-        return DeploymentDocument.Describe(
+        Deployment deployment = await FindAsync(request);
+        string template = DeploymentDocument.TemplateOf(
             request,
             deployment,
-            found,
             [CallRoutes.IdempotencyKey, CallRoutes.Timeout],
             [CallRoutes.IdempotencyKey, CallRoutes.Delay],
             typeof(AcceptedCall)
         );
+        await request.WriteJsonAsync(
+            await RolloutRoutes.HandleOf(request).GetOpenApiAsync(template, deployment.Version, request.Cancellation)
+        );
     }
 
-    private async Task<(Deployment Deployment, PythonInterface Interface)> LoadAsync(ApiRequest request) =>
-        await interfaces.LoadAsync(request.Client, request.Segment("deployment"), request.Cancellation)
+    private static async Task<Deployment> FindAsync(ApiRequest request) =>
+        await request.Client.GetDeploymentAsync(request.Segment("deployment"), request.Cancellation)
         ?? throw NotFound(request);
 
-    private async Task<SourceFile[]> GetSourceAsync(ApiRequest request) =>
-        FilesOf(
-            request.Number(Version, 1, int.MaxValue) is { } version
-                ? (await RolloutRoutes.HandleOf(request).GetInterfaceAsync((int)version, request.Cancellation)).Modules
-                : (await LoadAsync(request)).Interface.Modules
-        );
+    private static async Task<SourceFile[]> GetSourceAsync(ApiRequest request)
+    {
+        int version = (int?)request.Number(Version, 1, int.MaxValue) ?? (await FindAsync(request)).Version;
+        return FilesOf(await RolloutRoutes.HandleOf(request).GetModulesAsync(version, request.Cancellation));
+    }
 
-    private async Task<(string Name, ProgramSource Source, DeployOptions Options)> ReadAsync(ApiRequest request)
+    private static async Task<(string Name, ProgramSource Source, DeployOptions Options)> ReadAsync(ApiRequest request)
     {
         string name = ProgramId.Create(request.Client.Tenant, request.Segment("deployment")).Name;
         DeployRequest body = await request.ReadAsync<DeployRequest>(
@@ -207,14 +203,14 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
             name,
             new ProgramSource(body.Source, CheckFileName(body.File ?? $"{name}.py"))
             {
-                Modules = ModulesOf(body.Modules ?? [], files),
+                Modules = ModulesOf(body.Modules ?? []),
                 Files = files,
             },
             body.ToOptions(request.Caller.Name)
         );
     }
 
-    private async Task PlanAsync(ApiRequest request)
+    private static async Task PlanAsync(ApiRequest request)
     {
         (string name, ProgramSource source, DeployOptions options) = await ReadAsync(request);
         await RolloutRoutes.RespondAsync(request, async (progress, cancellation) =>
@@ -226,11 +222,10 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
         );
     }
 
-    private async Task<DeployResult> DeployAsync(ApiRequest request)
+    private static async Task<DeployResult> DeployAsync(ApiRequest request)
     {
         (string name, ProgramSource source, DeployOptions options) = await ReadAsync(request);
         Deployment deployment = await request.Client.DeployAsync(name, source, options, request.Cancellation);
-        interfaces.Remove(request.Client, name);
         request.AuditDetail = $"version {deployment.Version}";
         if (deployment.IsNew)
             request.Context.Response.StatusCode = StatusCodes.Status201Created;
@@ -239,7 +234,7 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
 
     private static void CheckSourceSize(DeployRequest body, int maxBytes)
     {
-        IEnumerable<string?> texts = [body.Source, .. body.Modules?.Values.AsEnumerable() ?? []];
+        IEnumerable<string?> texts = [body.Source, .. body.Modules?.Keys.Concat(body.Modules.Values) ?? []];
         if (texts.Sum(text => (long)Encoding.UTF8.GetByteCount(text ?? "")) > maxBytes)
             throw ApiProblem.TooLarge(
                 nameof(IridiumApiOptions.MaxSourceBytes),
@@ -265,28 +260,20 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
         ]);
     }
 
-    private static Dictionary<string, PythonModule> ModulesOf(Dictionary<string, string> sources, ProgramFiles files)
+    private static Dictionary<string, PythonModule> ModulesOf(Dictionary<string, string> sources)
     {
+        const string Package = "/__init__";
         Dictionary<string, PythonModule> modules = [];
         foreach ((string path, string? text) in sources)
         {
-            string[] parts = CheckFileName(path)[..^".py".Length].Split('/');
-            bool isPackage = parts is [_, .., "__init__"];
-            if (text is null || parts.Any(part => part.Length == 0 || part.Contains('.')))
+            string stem = CheckFileName(path)[..^".py".Length];
+            if (text is null || stem is [] or ['/', ..] or [.., '/'] || stem.Contains("//") || stem.Contains('.'))
                 throw ApiProblem.BadRequest(
                     $"'modules' must map relative paths such as 'shop/orders.py' to source code; '{path}' does not."
                 );
-            modules[string.Join('.', isPackage ? parts[..^1] : parts)] = new PythonModule(text, path, isPackage);
-        }
-        // A folder without __init__.py is a package too, and can be imported by itself.
-        foreach (string name in modules.Keys.ToArray())
-        {
-            for (int dot = name.IndexOf('.'); dot > 0; dot = name.IndexOf('.', dot + 1))
-            {
-                string folder = name[..dot].Replace('.', '/');
-                if (!files.TryRead($"{folder}/__init__.py", out _))
-                    modules.TryAdd(name[..dot], new PythonModule("", folder, IsPackage: true));
-            }
+            bool isPackage = stem.EndsWith(Package, StringComparison.Ordinal);
+            string name = (isPackage ? stem[..^Package.Length] : stem).Replace('/', '.');
+            modules[name] = new PythonModule(text, path, isPackage);
         }
         return modules;
     }
@@ -302,11 +289,11 @@ internal sealed class DeploymentRoutes(InterfaceCache interfaces)
                     + $"{MaxFileNameLength} characters and no control characters."
             );
 
-    private Task DeleteAsync(ApiRequest request) => JobRoutes.DeleteAsync(request, request.Client.Jobs, async rate =>
+    private static Task DeleteAsync(ApiRequest request) =>
+        JobRoutes.DeleteAsync(request, request.Client.Jobs, async rate =>
         {
             string name = request.Segment("deployment");
             JobDescription? job = await request.Client.StartDeleteDeploymentAsync(name, rate, request.Cancellation);
-            interfaces.Remove(request.Client, name);
             return job ?? throw NotFound(request);
         });
 

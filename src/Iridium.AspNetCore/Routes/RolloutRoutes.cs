@@ -57,7 +57,7 @@ internal sealed record PlanResult(DeploymentPlan Plan, string Text)
 internal sealed record ProgressEvent<T>(long Completed, long Total, T? Result);
 
 /// <summary>Lists versions, and rolls them out and back.</summary>
-internal sealed class RolloutRoutes(InterfaceCache interfaces)
+internal static class RolloutRoutes
 {
     public const string ProgressNote =
         " With 'Accept: text/event-stream' it sends 'progress' events instead, the last of which has the result.";
@@ -66,7 +66,7 @@ internal sealed class RolloutRoutes(InterfaceCache interfaces)
 
     private const string Deployment = "/deployments/{deployment}";
 
-    public ApiRoute[] All =>
+    public static ApiRoute[] All =>
         [
             new(
                 "listVersions",
@@ -206,10 +206,12 @@ internal sealed class RolloutRoutes(InterfaceCache interfaces)
         });
     }
 
-    private async Task<Deployment> ChangeAsync(ApiRequest request, Func<IDeploymentHandle, Task<Deployment>> change)
+    private static async Task<Deployment> ChangeAsync(
+        ApiRequest request,
+        Func<IDeploymentHandle, Task<Deployment>> change
+    )
     {
         Deployment deployment = await change(HandleOf(request));
-        interfaces.Remove(request.Client, deployment.Name);
         request.AuditDetail = $"version {deployment.Version}";
         return deployment;
     }

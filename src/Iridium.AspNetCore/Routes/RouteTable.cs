@@ -13,20 +13,19 @@ internal sealed class RouteTable
 {
     public RouteTable(IServiceProvider services)
     {
-        var interfaces = new InterfaceCache();
         ApiRoute[] rows =
         [
-            .. new CallRoutes(services, interfaces).All,
+            .. new CallRoutes(services).All,
             .. ListRoutes.All,
             .. new ProgramRoutes(services).All,
             .. FailureRoutes.All,
             .. PendingRoutes.All,
             .. FileRoutes.All,
             .. new NotebookRoutes(services).All,
-            .. new DeploymentRoutes(interfaces).All,
-            .. new RolloutRoutes(interfaces).All,
+            .. DeploymentRoutes.All,
+            .. RolloutRoutes.All,
             .. new JobRoutes(services).All,
-            .. new BatchRoutes(interfaces).All,
+            .. BatchRoutes.All,
             .. new TenantRoutes(services).All,
             .. new SecretRoutes(services).All,
             .. new StoreRoutes(services).All,

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Iridium.Palladium;
 using static Iridium.Dashboard.Pages.Parts;
@@ -137,7 +138,9 @@ internal static class BatchPage
             Where = filter.Where,
             Programs = selected.Length == 0 ? null : selected,
             Function = visit.Text("function"),
-            Arguments = [.. arguments],
+            Arguments = visit.Text("function") is null
+                ? []
+                : [new JsonArguments(JsonSerializer.SerializeToElement(arguments))],
             Waiting = isMove,
             RepeatStep = visit.Text("repeat") is not null,
         };
@@ -145,7 +148,7 @@ internal static class BatchPage
 
     private static async Task<Html> FunctionFormAsync(Visit visit, ProgramFilter filter, Batch batch)
     {
-        PythonInterface code = await visit
+        DeploymentInterface code = await visit
             .Client.GetDeploymentHandle(batch.Query.Deployment!)
             .GetInterfaceAsync(null, visit.Cancellation);
         Html functions = Each(code.Functions, function =>

@@ -13,6 +13,11 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
     /// <summary>A longer file is shown only around the current line.</summary>
     private const int MaxLines = 2000;
 
+    /// <summary>Each line links to an address with all breakpoints, so a long address leaves room for fewer.</summary>
+    private const int MaxLinkCharacters = 400_000;
+
+    private const int MaxBreakpoints = 100;
+
     private const int MaxFrames = 50;
 
     private const int NearbyCalls = 4;
@@ -57,7 +62,7 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
     }
 
     public static IEnumerable<(string Name, object? Value)> BreakpointsOf(Visit visit) =>
-        visit.Context.Request.Query["break"].Select(value => ("break", (object?)value));
+        visit.Context.Request.Query["break"].TakeLast(MaxBreakpoints).Select(value => ("break", (object?)value));
 
     private static Breakpoint? Parse(string text) =>
         text.LastIndexOf(':') is > 0 and var colon
@@ -245,16 +250,21 @@ internal sealed class DebuggerPage(Visit visit, ProgramDescription program, IPro
 
     private Html Source(ProgramFrame frame)
     {
-        IEnumerable<(int Index, string Text)> shown = LinesOf(frame.Source)
-            .Index()
-            .Skip(frame.Line - MaxLines / 2)
-            .SkipWhile(line => line.Item.Length == 0)
-            .Take(MaxLines);
-        Html lines = Each(shown, line => SourceLine(frame, line.Index + 1, line.Text));
+        var source = new SourceLines(frame.Source);
+        int count = Math.Clamp(
+            MaxLinkCharacters / Link([.. _breakpoints, new(frame.File, frame.Line)], ("frame", null)).Length,
+            2,
+            MaxLines
+        );
+        IEnumerable<int> shown = source
+            .Range(Math.Max(0, frame.Line - count / 2), source.Count)
+            .SkipWhile(index => source[index].IsEmpty)
+            .Take(count);
+        Html lines = Each(shown, index => SourceLine(frame, index + 1, source[index]));
         return H($"""<div class="source" data-python>{lines}</div>""");
     }
 
-    private Html SourceLine(ProgramFrame frame, int number, string text)
+    private Html SourceLine(ProgramFrame frame, int number, ReadOnlyMemory<char> text)
     {
         var here = new Breakpoint(frame.File, number);
         bool isSet = _breakpoints.Contains(here);

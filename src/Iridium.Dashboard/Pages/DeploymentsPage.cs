@@ -73,13 +73,14 @@ internal static class DeploymentsPage
         IReadOnlyList<Deployment> versions = await deployment.ListVersionsAsync(visit.Cancellation);
         Deployment current = status.Current;
         int shown = visit.Count("version") ?? status.Current.Version;
-        PythonInterface code = await deployment.GetInterfaceAsync(shown, visit.Cancellation);
-        PythonInterface? earlier = versions.Any(version => version.Version == shown - 1)
-            ? await deployment.GetInterfaceAsync(shown - 1, visit.Cancellation)
+        DeploymentInterface code = await deployment.GetInterfaceAsync(shown, visit.Cancellation);
+        IReadOnlyList<PythonModule> modules = await deployment.GetModulesAsync(shown, visit.Cancellation);
+        IReadOnlyList<PythonModule>? earlier = versions.Any(version => version.Version == shown - 1)
+            ? await deployment.GetModulesAsync(shown - 1, visit.Cancellation)
             : null;
         SummaryView summary = await counting;
         SourceMap map = await SourceMap.ReadAsync(visit, shown, status, summary.Summary);
-        var sources = new VersionSources(visit, shown, code, earlier, map);
+        var sources = new VersionSources(visit, shown, modules, earlier, map);
         Html rejections = Each(status.Rejections, one => H(
                 $"""
                 <li><span class="grow"><a href="{visit.Link("program", ("name", one.Program))}">{one.Program}</a>
@@ -101,7 +102,7 @@ internal static class DeploymentsPage
                     "programs",
                     ("deployment", current.Name)
                 )}">Instances</a>
-                    {(visit.Can(IridiumRoles.Deploy) ? Buttons(visit, current, code) : None)}</div></div>
+                    {(visit.Can(IridiumRoles.Deploy) ? Buttons(visit, current, modules.Count > 0) : None)}</div></div>
                 {When(code.Documentation is not null, $"""<p class="muted">{code.Documentation}</p>""")}
                 <div id="result" data-keep aria-live="polite"></div>
                 <div class="totals">{summary.RenderStatuses()}</div>
@@ -140,7 +141,7 @@ internal static class DeploymentsPage
         );
     }
 
-    private static Html Buttons(Visit visit, Deployment current, PythonInterface code) =>
+    private static Html Buttons(Visit visit, Deployment current, bool isPython) =>
         H(
             $"""
             {(
@@ -154,7 +155,7 @@ internal static class DeploymentsPage
             )}
             {(current.Version == 1 ? None : RollbackActions.PlanButton(visit, current))}
             {When(
-                !code.Modules.IsEmpty,
+                isPython,
                 $"""<a class="button primary" href="{visit.Link("editor", ("name", current.Name))}">Edit</a>"""
             )}
             """

@@ -252,19 +252,16 @@ internal static class FailuresPage
         IReadOnlyList<Deployment> kept = await deployment.ListVersionsAsync(visit.Cancellation);
         if (kept.All(one => one.Version != version))
             return None;
-        PythonInterface code = await deployment.GetInterfaceAsync(version, visit.Cancellation);
-        string text = code.Modules.FirstOrDefault(module => module.File == group.File)?.Text ?? "";
-        Html lines = Each(
-            LinesOf(text).Index().Where(line => Math.Abs(line.Index + 1 - group.Line) <= ContextLines),
-            line =>
-            {
-                int number = line.Index + 1;
-                string style = number == group.Line ? "wrong" : "";
-                return H(
-                    $"""<div class="line {style}"><span class="number">{number}</span><code>{line.Item}</code></div>"""
-                );
-            }
-        );
+        IReadOnlyList<PythonModule> modules = await deployment.GetModulesAsync(version, visit.Cancellation);
+        var source = new SourceLines(modules.FirstOrDefault(module => module.File == group.File)?.Text);
+        Html lines = Each(source.Range(group.Line - 1 - ContextLines, 2 * ContextLines + 1), index =>
+        {
+            int number = index + 1;
+            string style = number == group.Line ? "wrong" : "";
+            return H(
+                $"""<div class="line {style}"><span class="number">{number}</span><code>{source[index]}</code></div>"""
+            );
+        });
         return Card(
             group.File,
             H($"""<div class="source" data-python tabindex="0">{lines}</div>"""),

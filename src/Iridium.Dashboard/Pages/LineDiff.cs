@@ -1,54 +1,102 @@
 namespace Iridium.Dashboard.Pages;
 
-/// <summary>Compares two texts by their longest common subsequence of lines.</summary>
+/// <summary>
+/// Compares two texts by lines, as in Myers, "An O(ND) Difference Algorithm and Its Variations". The search has a
+/// budget that is linear in the texts. Beyond it, all lines between the first and the last change count as changed.
+/// </summary>
 internal static class LineDiff
 {
-    /// <summary>If the changed parts need a larger table, all their lines count as changed.</summary>
-    private const long MaxCells = 4_000_000;
+    /// <summary>The search keeps half the square of this many numbers.</summary>
+    private const int MaxEdits = 1000;
+
+    /// <summary>How often the search may compare each character. Only repetitive texts need more.</summary>
+    private const int MaxPasses = 16;
 
     /// <summary>
     /// Returns the new text's lines with the removed ones in between. Change is -1 for removed, 1 for added, and
     /// otherwise 0.
     /// </summary>
-    public static List<(int Change, int Number, string Text)> Of(string[] before, string[] after)
+    public static IEnumerable<(int Change, int Number, ReadOnlyMemory<char> Text)> Of(
+        SourceLines before,
+        SourceLines after
+    )
     {
-        int head = before.AsSpan().CommonPrefixLength(after);
-        int tail = Enumerable
-            .Range(1, Math.Min(before.Length, after.Length) - head)
-            .TakeWhile(back => before[^back] == after[^back])
-            .Count();
-        string[] old = before[head..^tail];
-        string[] now = after[head..^tail];
-        int[,]? common = (long)old.Length * now.Length <= MaxCells ? CommonLengths(old, now) : null;
-        List<(int, int, string)> lines = [.. after[..head].Select((text, index) => (0, index + 1, text))];
-        int from = 0;
-        int to = 0;
-        while (from < old.Length || to < now.Length)
-        {
-            if (from < old.Length && to < now.Length && old[from] == now[to])
-                lines.Add((0, head + ++to, old[from++]));
-            else if (from < old.Length && RemovalComesFirst())
-                lines.Add((-1, 0, old[from++]));
-            else
-                lines.Add((1, head + to + 1, now[to++]));
-        }
-        lines.AddRange(after[^tail..].Select((text, index) => (0, after.Length - tail + index + 1, text)));
-        return lines;
+        int common = Math.Min(before.Count, after.Count);
+        int head = 0;
+        while (head < common && before[head].Span.SequenceEqual(after[head].Span))
+            head++;
+        int tail = 0;
+        while (
+            head + tail < common
+            && before[before.Count - 1 - tail].Span.SequenceEqual(after[after.Count - 1 - tail].Span)
+        )
+            tail++;
+        (HashSet<int> Removed, HashSet<int> Added)? edits = head + tail < common ? Search(before, after, head) : null;
+        return Lines();
 
-        bool RemovalComesFirst() => to == now.Length || common is null || common[from + 1, to] >= common[from, to + 1];
+        IEnumerable<(int, int, ReadOnlyMemory<char>)> Lines()
+        {
+            for (int from = 0, to = 0; from < before.Count || to < after.Count; )
+            {
+                if (edits?.Removed.Contains(from) ?? (from >= head && from < before.Count - tail))
+                    yield return (-1, 0, before[from++]);
+                else if (edits?.Added.Contains(to) ?? (to >= head && to < after.Count - tail))
+                    yield return (1, to + 1, after[to++]);
+                else
+                    yield return (0, ++to, before[from++]);
+            }
+        }
     }
 
-    private static int[,] CommonLengths(string[] old, string[] now)
+    /// <returns>The indexes of the changed lines; null if the budget does not suffice.</returns>
+    private static (HashSet<int>, HashSet<int>)? Search(SourceLines before, SourceLines after, int head)
     {
-        int[,] common = new int[old.Length + 1, now.Length + 1];
-        for (int from = old.Length - 1; from >= 0; from--)
+        long budget = MaxPasses * (1L + before.From(0).Length + after.From(0).Length);
+        // For each number of edits and of removals among them, how far a path has come in the old text.
+        List<int[]> reach = [];
+        for (int edits = 0; edits <= MaxEdits; edits++)
         {
-            for (int to = now.Length - 1; to >= 0; to--)
-                common[from, to] =
-                    old[from] == now[to]
-                        ? common[from + 1, to + 1] + 1
-                        : Math.Max(common[from + 1, to], common[from, to + 1]);
+            reach.Add(new int[edits + 1]);
+            for (int removals = 0; removals <= edits; removals++)
+            {
+                int from =
+                    edits == 0 ? head
+                    : EndsWithAddition(reach[edits - 1], removals) ? reach[edits - 1][removals]
+                    : reach[edits - 1][removals - 1] + 1;
+                int to = from + edits - 2 * removals;
+                for (; from < before.Count && to < after.Count; from++, to++)
+                {
+                    int same = before[from].Span.CommonPrefixLength(after[to].Span);
+                    bool isEqual = same == before[from].Length && same == after[to].Length;
+                    // Most lines that differ do so early, and the limit of edits pays for those.
+                    budget -= isEqual ? same + 1 : same / 64;
+                    if (!isEqual)
+                        break;
+                }
+                reach[edits][removals] = from;
+                if (from >= before.Count && to >= after.Count)
+                    return TraceBack(reach, removals);
+                if (budget < 0)
+                    return null;
+            }
         }
-        return common;
+        return null;
+    }
+
+    private static bool EndsWithAddition(int[] previous, int removals) =>
+        removals == 0 || (removals < previous.Length && previous[removals - 1] < previous[removals]);
+
+    private static (HashSet<int>, HashSet<int>) TraceBack(List<int[]> reach, int removals)
+    {
+        HashSet<int> removed = [];
+        HashSet<int> added = [];
+        for (int edits = reach.Count - 2; edits >= 0; edits--)
+        {
+            if (EndsWithAddition(reach[edits], removals))
+                added.Add(reach[edits][removals] + edits - 2 * removals);
+            else
+                removed.Add(reach[edits][--removals]);
+        }
+        return (removed, added);
     }
 }

@@ -6,6 +6,9 @@ namespace Iridium.Dashboard.Pages;
 /// <summary>The list of notebooks, and the cells of one.</summary>
 internal static class NotebookPages
 {
+    /// <summary>Each line that is highlighted is an element. The rest of a longer cell is plain text.</summary>
+    private const int SeparateLines = 200;
+
     private const int PageSize = 50;
 
     public static async Task<Html> RenderListAsync(Visit visit)
@@ -76,7 +79,11 @@ internal static class NotebookPages
             CellStatus.WaitingForApproval => Badge("Waiting for approval", "warn"),
             _ => Badge("Running", "info"),
         };
-        Html code = Each(LinesOf(cell.Code), line => H($"<code>{Invisible.Escape(line)}</code>\n"));
+        var source = new SourceLines(cell.Code);
+        Html lines = Each(source.Range(0, SeparateLines), index =>
+            H($"<code>{Invisible.Escape($"{source[index]}")}</code>\n")
+        );
+        Html code = H($"{lines}{Invisible.Escape($"{source.From(SeparateLines)}")}");
         Html calls = H($"{Each(result.ToolCalls, CallRow)}{Each(result.Pending, PendingRow)}");
         Html content = H(
             $"""
@@ -92,7 +99,10 @@ internal static class NotebookPages
         );
         // The debugger runs back from the end of the history to the cell's first statement.
         int line =
-            1 + Math.Max(0, Array.FindIndex(LinesOf(cell.Code), one => one.TrimStart() is [not ('#' or '`'), ..]));
+            1
+            + source
+                .Range(0, source.Count)
+                .FirstOrDefault(index => source[index].Span.TrimStart() is [not ('#' or '`'), ..]);
         string debug = visit.Link("debug", program, ("do", "reverse"), ("break", $"<cell {cell.Number}>:{line}"));
         Html aside = H(
             $"""

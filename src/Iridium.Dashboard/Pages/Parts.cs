@@ -137,9 +137,6 @@ internal static class Parts
 
     public static string Format(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 
-    public static string[] LinesOf(string source) =>
-        source.TrimEnd('\r', '\n').Split(["\r\n", "\n", "\r"], StringSplitOptions.None);
-
     /// <summary>A tenant's pages keep it when a form replaces their query.</summary>
     public static Html TenantField(Visit visit) =>
         When(

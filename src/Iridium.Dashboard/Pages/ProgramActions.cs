@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -13,6 +14,8 @@ internal static class ProgramActions
     private const int MaxShownResult = 20_000;
 
     private const int MaxForms = 50;
+
+    private const int MaxFields = 50;
 
     private static readonly JsonSerializerOptions Readable = new()
     {
@@ -114,7 +117,7 @@ internal static class ProgramActions
     }
 
     /// <summary>One form per function, made from its signature.</summary>
-    public static Html CallForms(Visit visit, PythonInterface code, string name, bool asksForKey) =>
+    public static Html CallForms(Visit visit, DeploymentInterface code, string name, bool asksForKey) =>
         code.Functions.IsEmpty
             ? None
             : Card(
@@ -122,9 +125,8 @@ internal static class ProgramActions
                 Each(code.Functions.Take(MaxForms), function => CallForm(visit, function, name, asksForKey))
             );
 
-    private static Html CallForm(Visit visit, PythonFunction function, string name, bool asksForKey)
+    private static Html CallForm(Visit visit, FunctionDescription function, string name, bool asksForKey)
     {
-        JsonObject schema = function.GetArgumentsSchema();
         string call = visit.Link("call", ("name", name), ("function", function.Name));
         Html key = When(
             asksForKey,
@@ -133,17 +135,13 @@ internal static class ProgramActions
               autocomplete="off"></label>
             """
         );
-        Html arguments = Each(schema["properties"]?.AsObject() ?? [], parameter =>
-        {
-            bool isRequired = schema["required"]?.AsArray().Any(one => (string?)one == parameter.Key) == true;
-            return H(
+        Html arguments = Each(function.Parameters.Take(MaxFields), parameter => H(
                 $"""
-                <label class="grow">{parameter.Key} <input name="argument:{parameter.Key}"
-                  placeholder="{TypeOf(parameter.Value) ?? "JSON or text"}" autocomplete="off"
-                  {When(isRequired, $"required")}></label>
+                <label class="grow">{parameter.Name} <input name="argument:{parameter.Name}"
+                  placeholder="{parameter.JsonType ?? "JSON or text"}" autocomplete="off"
+                  {When(parameter.IsRequired, $"required")}></label>
                 """
-            );
-        });
+            ));
         return H(
             $"""
             <details class="function" data-function="{function.Name}">
@@ -165,17 +163,15 @@ internal static class ProgramActions
             ? visit.Client.GetProgram(visit.Name, key)
             : visit.Program;
         visit.AuditDetail = program.Id.Name;
-        PythonInterface code = await InterfaceOfAsync(visit, program.Id.Deployment);
+        DeploymentInterface code = await InterfaceOfAsync(visit, program.Id.Deployment);
         JsonObject arguments = [];
         foreach (
-            (string name, JsonNode? schema) in code.Functions.FirstOrDefault(one => one.Name == function)
-                ?.GetArgumentsSchema()["properties"]
-                ?.AsObject()
+            (string name, string? type, _) in code.Functions.FirstOrDefault(one => one.Name == function)?.Parameters
                 ?? []
         )
         {
             if (visit.Field($"argument:{name}") is { Length: > 0 } text)
-                arguments[name] = TypeOf(schema) == "string" ? text : JsonOrText(text);
+                arguments[name] = type == "string" ? text : JsonOrText(text);
         }
         // A workflow can wait for days, and the page must not.
         var options = new CallOptions { Timeout = TimeSpan.FromSeconds(5) };
@@ -187,7 +183,7 @@ internal static class ProgramActions
         {
             JsonElement result = await program.CallAsync<JsonElement>(
                 function,
-                [code.Bind(function, JsonSerializer.SerializeToElement(arguments))],
+                [new JsonArguments(JsonSerializer.SerializeToElement(arguments))],
                 options,
                 visit.Cancellation
             );
@@ -322,18 +318,26 @@ internal static class ProgramActions
         return None;
     }
 
-    private static async Task<PythonInterface> InterfaceOfAsync(Visit visit, string deployment) =>
+    private static async Task<DeploymentInterface> InterfaceOfAsync(Visit visit, string deployment) =>
         await visit.Client.GetDeploymentAsync(deployment, visit.Cancellation) is null
-            ? PythonInterface.Empty
+            ? new DeploymentInterface(null, [])
             : await visit.Client.GetDeploymentHandle(deployment).GetInterfaceAsync(null, visit.Cancellation);
 
-    public static string Indent(JsonElement json) => JsonSerializer.Serialize(json, Readable);
+    /// <summary>Deep JSON stays on one line, because its indentation could be sixty times as long as itself.</summary>
+    public static string Indent(JsonElement json)
+    {
+        ReadOnlySpan<byte> text = JsonMarshal.GetRawUtf8Value(json);
+        var reader = new Utf8JsonReader(text, new JsonReaderOptions { MaxDepth = int.MaxValue });
+        long levels = 0;
+        while (reader.Read())
+            levels += reader.CurrentDepth;
+        return levels <= MaxShownResult + text.Length / 2
+            ? JsonSerializer.Serialize(json, Readable)
+            : json.GetRawText();
+    }
 
     private static Html Result(JsonElement result) =>
         Done(H($"<pre>{Excerpt.Of(Indent(result), MaxShownResult)}</pre>"));
-
-    private static string? TypeOf(JsonNode? schema) =>
-        (schema as JsonObject)?["type"] is { } type ? (string?)(type is JsonArray options ? options[0] : type) : null;
 
     public static JsonNode? JsonOrText(string text)
     {

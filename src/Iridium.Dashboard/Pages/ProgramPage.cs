@@ -198,7 +198,7 @@ internal static class ProgramPage
     private static Html WaitingRow(ProgramFrame frame) =>
         H(
             $"""
-            <li><code class="grow clip">{LinesOf(frame.Source).ElementAtOrDefault(frame.Line - 1)?.Trim()}</code>
+            <li><code class="grow clip">{new SourceLines(frame.Source)[frame.Line - 1].Trim()}</code>
               <span class="muted">{frame.File}:{frame.Line}</span></li>
             """
         );

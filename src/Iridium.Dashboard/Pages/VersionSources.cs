@@ -9,8 +9,11 @@ namespace Iridium.Dashboard.Pages;
 /// </summary>
 internal sealed class VersionSources
 {
-    /// <summary>Changed files after the first are shown while all together have at most this many lines.</summary>
+    /// <summary>The lines of one page. Changed files after the first are shown while all together fit.</summary>
     private const int MaxLines = 2000;
+
+    /// <summary>The unchanged lines before the first change, if the page starts there.</summary>
+    private const int ContextLines = 20;
 
     private readonly Visit _visit;
     private readonly int _version;
@@ -19,30 +22,34 @@ internal sealed class VersionSources
     private readonly List<SourceFile> _shown;
 
     /// <param name="earlier">The version before it; null if there is none, or it has been pruned.</param>
-    public VersionSources(Visit visit, int version, PythonInterface code, PythonInterface? earlier, SourceMap map)
+    public VersionSources(
+        Visit visit,
+        int version,
+        IReadOnlyList<PythonModule> code,
+        IReadOnlyList<PythonModule>? earlier,
+        SourceMap map
+    )
     {
         _visit = visit;
         _version = version;
         _map = map;
         // The main module is compared with the earlier one even if its file has another name. An image can have a file
         // under two module names.
+        ILookup<string, PythonModule> old = (earlier ?? code).ToLookup(module => module.File);
         _files =
         [
-            .. code
-                .Modules.DistinctBy(module => module.File)
+            .. code.DistinctBy(module => module.File)
                 .Select(
                     (module, index) =>
                         new SourceFile(
                             module.File,
-                            earlier is null
-                                ? module.Text
-                                : earlier.Modules.FirstOrDefault(one => index == 0 || one.File == module.File)?.Text,
+                            (index == 0 && earlier is [var main, ..] ? main : old[module.File].FirstOrDefault())?.Text,
                             module.Text
                         )
                 ),
-            .. (earlier?.Modules ?? [])
+            .. (earlier ?? [])
                 .Skip(1)
-                .ExceptBy(code.Modules.Select(module => module.File), module => module.File)
+                .ExceptBy(code.Select(module => module.File), module => module.File)
                 .Select(module => new SourceFile(module.File, module.Text, null)),
         ];
         int lines = 0;
@@ -74,7 +81,7 @@ internal sealed class VersionSources
             : After is null ? "Removed"
             : "Changed";
 
-        public int Lines => Math.Max(Before.AsSpan().Count('\n'), After.AsSpan().Count('\n'));
+        public int Lines => Math.Max(new SourceLines(Before).Count, new SourceLines(After).Count);
     }
 
     public Html Render() => Each(_shown, file =>
@@ -107,9 +114,14 @@ internal sealed class VersionSources
 
     private Html Source(SourceFile file)
     {
-        string[] before = file.Before is null ? [] : LinesOf(file.Before);
-        string[] after = file.After is null ? [] : LinesOf(file.After);
-        Html lines = Each(LineDiff.Of(before, after), line =>
+        var after = new SourceLines(file.After);
+        IEnumerable<(int Change, int Number, ReadOnlyMemory<char> Text)> all = LineDiff.Of(
+            file.Change is null ? after : new SourceLines(file.Before),
+            after
+        );
+        int unchanged = file.Change is null ? 0 : all.TakeWhile(line => line.Change == 0).Count();
+        int skip = _visit.Count("skip") ?? (unchanged < MaxLines ? 0 : unchanged - ContextLines);
+        Html lines = Each(all.Skip(skip).Take(MaxLines), line =>
         {
             (string style, string number) = line.Change switch
             {
@@ -122,6 +134,21 @@ internal sealed class VersionSources
             return H($"""<div class="line {style}">{gutter}<code>{line.Text}</code></div>""");
         });
         string mapped = _map.HasMarks(file.Name) ? "mapped" : "";
-        return H($"""<div class="source {mapped}" data-python tabindex="0">{lines}</div>""");
+        Html earlier = PageLink(skip > 0, "Earlier lines", Math.Max(0, skip - MaxLines));
+        Html later = PageLink(all.Skip(skip).Skip(MaxLines).Any(), "Later lines", skip + MaxLines);
+        Html pages = When(!earlier.IsEmpty || !later.IsEmpty, $"""<footer class="row end">{earlier}{later}</footer>""");
+        return H($"""<div class="source {mapped}" data-python tabindex="0">{lines}</div>{pages}""");
+
+        Html PageLink(bool exists, string text, int first)
+        {
+            string link = _visit.Link(
+                "deployment",
+                ("name", _visit.Name),
+                ("version", _version),
+                ("file", file.Name),
+                ("skip", first)
+            );
+            return When(exists, $"""<a class="button small" href="{link}">{text}</a>""");
+        }
     }
 }

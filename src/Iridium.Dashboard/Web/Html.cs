@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net;
 using System.Runtime.CompilerServices;
-using System.Text;
 
 namespace Iridium.Dashboard.Web;
 
@@ -15,50 +14,67 @@ namespace Iridium.Dashboard.Web;
 /// </remarks>
 internal sealed class Html
 {
-    private readonly string _text;
+    /// <summary>
+    /// Strings and other markup. Nesting copies nothing, so a large text is copied once however deep it is in its page.
+    /// </summary>
+    private readonly List<object> _parts;
 
-    private Html(string text) => _text = text;
+    private readonly int _length;
 
-    public static Html None { get; } = new("");
+    private Html(List<object> parts)
+    {
+        _parts = parts;
+        _length = parts.Sum(part => part is Html markup ? markup._length : ((string)part).Length);
+    }
 
-    public bool IsEmpty => _text.Length == 0;
+    public static Html None { get; } = new([]);
 
-    public static Html H(Builder markup) => new(markup.ToString());
+    public bool IsEmpty => _length == 0;
+
+    public static Html H(Builder markup) => new(markup.Parts);
 
     public static Html When(bool condition, [InterpolatedStringHandlerArgument(nameof(condition))] Builder markup) =>
         condition ? H(markup) : None;
 
-    public static Html Each<T>(IEnumerable<T> items, Func<T, Html> render) =>
-        new(string.Concat(items.Select(item => render(item)._text)));
+    public static Html Each<T>(IEnumerable<T> items, Func<T, Html> render) => new([.. items.Select(render)]);
 
-    public override string ToString() => _text;
+    public override string ToString() => string.Create(_length, this, static (text, markup) => markup.CopyTo(text));
+
+    private void CopyTo(Span<char> text)
+    {
+        foreach (object part in _parts)
+        {
+            if (part is Html markup)
+                markup.CopyTo(text);
+            else
+                ((string)part).CopyTo(text);
+            text = text[((part as Html)?._length ?? ((string)part).Length)..];
+        }
+    }
 
     [InterpolatedStringHandler]
     public readonly struct Builder
     {
-        private readonly StringBuilder _text;
-
-        public Builder(int literalLength, int formattedCount) =>
-            _text = new StringBuilder(literalLength + 16 * formattedCount);
+        public Builder(int literalLength, int formattedCount) => Parts = new(2 * formattedCount + 1);
 
         public Builder(int literalLength, int formattedCount, bool condition, out bool isEnabled)
-            : this(condition ? literalLength : 0, formattedCount) => isEnabled = condition;
+            : this(literalLength, condition ? formattedCount : 0) => isEnabled = condition;
 
-        public void AppendLiteral(string markup) => _text.Append(markup);
+        internal List<object> Parts { get; }
+
+        public void AppendLiteral(string markup) => Parts.Add(markup);
 
         public void AppendFormatted<T>(T value, string? format = null) =>
-            _text.Append(
+            Parts.Add(
                 value switch
                 {
-                    Html markup => markup._text,
+                    Html markup => markup,
                     bool truth => truth ? "true" : "false",
                     IFormattable formattable => WebUtility.HtmlEncode(
                         formattable.ToString(format, CultureInfo.InvariantCulture)
                     ),
-                    _ => WebUtility.HtmlEncode(value?.ToString()),
+                    _ => WebUtility.HtmlEncode(value?.ToString() ?? ""),
                 }
             );
-
-        public override string ToString() => _text.ToString();
     }
 }

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.RegularExpressions;
 using Iridium.Palladium;
 
@@ -55,10 +56,18 @@ internal sealed partial class Wording(bool isForOperator)
     /// The customer needs these texts to fix its code. Those about limits and grants end with advice for an operator,
     /// so each clause that names a command or a setting is left out.
     /// </remarks>
-    public string Of(string? text) =>
-        isForOperator
-            ? text ?? ""
-            : string.Concat(ClauseBoundary().Split(text ?? "").Where(clause => !Advice().IsMatch(clause)));
+    public string Of(string? text)
+    {
+        if (isForOperator || text is null || !Advice().IsMatch(text))
+            return text ?? "";
+        var kept = new StringBuilder(text.Length);
+        foreach (Range clause in ClauseBoundary().EnumerateSplits(text))
+        {
+            if (!Advice().IsMatch(text.AsSpan(clause)))
+                kept.Append(text.AsSpan(clause));
+        }
+        return kept.ToString();
+    }
 
     /// <summary>These two types are the failures that a node, and not the program, has caused.</summary>
     private string OfFailure(string type, string message) =>

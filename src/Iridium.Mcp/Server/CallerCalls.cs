@@ -57,10 +57,10 @@ internal sealed class CallerCalls(
         CancellationToken cancellationToken
     )
     {
-        (string key, PythonArguments arguments) = tool.Bind(given);
+        (string key, JsonArguments arguments) = tool.Split(given);
         CallId id = await client
             .GetProgram(tool.Deployment, key)
-            .SendAsync(tool.Function.Name, [arguments], null, cancellationToken)
+            .SendAsync(tool.Function, [arguments], null, cancellationToken)
             .ConfigureAwait(false);
         try
         {

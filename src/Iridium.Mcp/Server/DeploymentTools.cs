@@ -2,62 +2,67 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Iridium.Palladium;
-using Microsoft.Extensions.Caching.Memory;
+using Iridium.Actors.Node;
+using Iridium.Palladium.Errors;
 using ModelContextProtocol.Protocol;
 
 namespace Iridium.Mcp.Server;
 
 /// <summary>A function of a published deployment.</summary>
 /// <param name="Name">The tool's name, which is unique in its list.</param>
-internal sealed record DeploymentTool(string Name, string Deployment, PythonInterface Code, PythonFunction Function)
+/// <param name="KeyParameter">
+/// The parameter that selects the instance. It is <c>key</c>, unless the function has one of that name.
+/// </param>
+internal sealed record DeploymentTool(
+    string Name,
+    string Deployment,
+    int Version,
+    string Function,
+    string Description,
+    string KeyParameter
+)
 {
-    /// <summary>
-    /// The parameter that selects the instance. It is <c>key</c>, unless the function has one of that name.
-    /// </summary>
-    public string KeyParameter
-    {
-        get
-        {
-            JsonObject own = Function.GetArgumentsSchema()["properties"]!.AsObject();
-            string name = "key";
-            while (own.ContainsKey(name))
-                name = $"instance_{name}";
-            return name;
-        }
-    }
+    private static readonly JsonDocumentOptions Format = new() { MaxDepth = Replies.Json.MaxDepth };
 
-    public Tool Describe()
+    /// <param name="schemas">Null to accept any arguments here. The worker checks them all the same.</param>
+    public Tool Describe(FunctionSchemas? schemas)
     {
-        JsonObject input = Function.GetArgumentsSchema();
+        JsonObject input = schemas is null
+            ? new() { ["type"] = "object", ["properties"] = new JsonObject() }
+            : Parse(schemas.Arguments);
         input["properties"]![KeyParameter] = new JsonObject
         {
             ["type"] = "string",
             ["description"] =
                 $"Selects the instance of {Deployment}. Each key has its own state. The default is empty.",
         };
+        JsonObject result = schemas is null ? [] : Parse(schemas.Result);
+        JsonObject output = Replies.SchemaOf(result);
+        if (result.Remove("$defs", out JsonNode? definitions))
+            output["$defs"] = definitions;
         return new Tool
         {
             Name = Name,
-            Description = Function.Documentation ?? $"Calls {Function.Signature} of {Deployment}.",
-            InputSchema = ToolSchemas.Complete(input, Code),
-            OutputSchema = ToolSchemas.Complete(Replies.SchemaOf(Function.GetResultSchema()), Code),
+            Description = Description,
+            InputSchema = JsonSerializer.SerializeToElement(input, Replies.Json),
+            OutputSchema = JsonSerializer.SerializeToElement(output, Replies.Json),
         };
     }
 
-    /// <summary>Separates the instance's key from the function's arguments, and checks those.</summary>
-    /// <exception cref="ArgumentException">The arguments do not match the function.</exception>
-    public (string Key, PythonArguments Arguments) Bind(IDictionary<string, JsonElement>? given)
+    /// <summary>Separates the instance's key from the function's arguments.</summary>
+    public (string Key, JsonArguments Arguments) Split(IDictionary<string, JsonElement>? given)
     {
-        string parameter = KeyParameter;
-        string key = ToolServer.TextOf(given, parameter) ?? "";
-        Dictionary<string, JsonElement> own = given?.Where(argument => argument.Key != parameter).ToDictionary() ?? [];
-        return (key, Code.Bind(Function.Name, JsonSerializer.SerializeToElement(own)));
+        string key = ToolServer.TextOf(given, KeyParameter) ?? "";
+        Dictionary<string, JsonElement> own = given?.Where(one => one.Key != KeyParameter).ToDictionary() ?? [];
+        return (key, new JsonArguments(JsonSerializer.SerializeToElement(own, Replies.Json)));
     }
+
+    private static JsonObject Parse(ReadOnlyMemory<byte> schema) =>
+        JsonNode.Parse(schema.Span, null, Format)!.AsObject();
 }
 
 /// <summary>Finds the tools of the deployments that are published. It is thread-safe.</summary>
-internal sealed class DeploymentTools(IReadOnlyList<string> published) : IDisposable
+internal sealed class DeploymentTools(IReadOnlyList<string> published)
 {
     /// <summary>Far more than a model can choose from. It bounds the work of one request.</summary>
     private const int MaxTools = 1000;
@@ -66,12 +71,25 @@ internal sealed class DeploymentTools(IReadOnlyList<string> published) : IDispos
     private const int MaxNameLength = 64;
 
     private const int HashLength = 8;
-    private const long MaxCachedCharacters = 16 << 20;
 
-    /// <summary>What a cached interface takes apart from its source, in characters.</summary>
-    private const int EntryCharacters = 2000;
+    /// <summary>A call cannot name a longer function.</summary>
+    private const int MaxFunctionLength = 256;
 
-    private readonly MemoryCache _interfaces = new(new MemoryCacheOptions { SizeLimit = MaxCachedCharacters });
+    private const int MaxDescriptionLength = 10_000;
+
+    /// <summary>No model could read more bytes of schemas, so the further tools of a list get none.</summary>
+    private const int MaxSchemaBytes = 2 << 20;
+
+    /// <summary>What a cached tool or list takes apart from its characters.</summary>
+    private const int ObjectBytes = 500;
+
+    /// <summary>The tools of each version, without their names. A call thus needs no request to a worker.</summary>
+    private readonly FairCache<DeploymentTool[]> _tools = new(32 << 20, tools =>
+        ObjectBytes
+        + tools.Sum(tool =>
+            ObjectBytes + 2L * (tool.Function.Length + tool.Description.Length + tool.KeyParameter.Length)
+        )
+    );
 
     /// <summary>Lists the tools of a tenant's current versions, ordered by deployment.</summary>
     public async Task<List<DeploymentTool>> ListAsync(IIridiumClient client, CancellationToken cancellationToken)
@@ -80,18 +98,68 @@ internal sealed class DeploymentTools(IReadOnlyList<string> published) : IDispos
         HashSet<string> names = [.. BuiltInTools.Names];
         foreach (Deployment deployment in await FindPublishedAsync(client, cancellationToken).ConfigureAwait(false))
         {
-            PythonInterface code = await ReadAsync(client, deployment, cancellationToken).ConfigureAwait(false);
-            foreach (PythonFunction function in code.Functions.Take(MaxTools - tools.Count))
+            if (tools.Count == MaxTools)
+                break;
+            DeploymentTool[] own = await ReadAsync(client, deployment, cancellationToken).ConfigureAwait(false);
+            foreach (DeploymentTool tool in own.Take(MaxTools - tools.Count))
             {
-                string name = NameOf(deployment.Name, function.Name, names);
+                string name = NameOf(deployment.Name, tool.Function, names);
                 names.Add(name);
-                tools.Add(new DeploymentTool(name, deployment.Name, code, function));
+                tools.Add(tool with { Name = name });
             }
         }
         return tools;
     }
 
-    public void Dispose() => _interfaces.Dispose();
+    /// <summary>Lists the tools with their schemas, which the tenant's worker writes.</summary>
+    public async Task<List<Tool>> DescribeAsync(IIridiumClient client, CancellationToken cancellationToken)
+    {
+        List<Tool> described = [];
+        long bytes = 0;
+        List<DeploymentTool> tools = await ListAsync(client, cancellationToken).ConfigureAwait(false);
+        foreach (
+            IGrouping<(string Name, int Version), DeploymentTool> own in tools.GroupBy(tool =>
+                (tool.Deployment, tool.Version)
+            )
+        )
+        {
+            IReadOnlyList<FunctionSchemas> schemas = [];
+            try
+            {
+                if (bytes < MaxSchemaBytes)
+                    schemas = await client
+                        .GetDeploymentHandle(own.Key.Name)
+                        .GetSchemasAsync(own.Key.Version, cancellationToken)
+                        .ConfigureAwait(false);
+            }
+            catch (ProgramNotFoundException)
+            {
+                // It has been deleted since it was listed.
+                continue;
+            }
+            bytes += schemas.Sum(one => (long)one.Arguments.Length + one.Result.Length);
+            ILookup<string, FunctionSchemas> byFunction = schemas.ToLookup(one => one.Function);
+            described.AddRange(own.Select(tool => tool.Describe(byFunction[tool.Function].FirstOrDefault())));
+        }
+        return described;
+    }
+
+    private static DeploymentTool ToolOf(Deployment deployment, FunctionDescription function)
+    {
+        HashSet<string> taken = [.. function.Parameters.Select(parameter => parameter.Name)];
+        string key = "key";
+        while (taken.Contains(key))
+            key = $"instance_{key}";
+        string description = function.Documentation ?? $"Calls {function.Signature} of {deployment.Name}.";
+        return new DeploymentTool(
+            "",
+            deployment.Name,
+            deployment.Version,
+            function.Name,
+            Excerpt.Of(description, MaxDescriptionLength),
+            key
+        );
+    }
 
     /// <summary>Returns <c>deployment_function</c>. A name that is invalid or taken gets a hash at its end.</summary>
     private static string NameOf(string deployment, string function, HashSet<string> taken)
@@ -120,29 +188,31 @@ internal sealed class DeploymentTools(IReadOnlyList<string> published) : IDispos
             .ConfigureAwait(false);
     }
 
-    private async Task<PythonInterface> ReadAsync(
+    private async Task<DeploymentTool[]> ReadAsync(
         IIridiumClient client,
         Deployment deployment,
         CancellationToken cancellationToken
     )
     {
         // A deployment that replaces a deleted one starts at version 1 again, so the time is part of the key.
-        var key = (deployment.Tenant, deployment.Name, deployment.Version, deployment.DeployedAt);
-        if (_interfaces.TryGetValue(key, out PythonInterface? known))
-            return known!;
+        string key = $"{deployment.Tenant}/{deployment.Name}/{deployment.Version}/{deployment.DeployedAt.UtcTicks}";
+        if (_tools.Find(key) is { } known)
+            return known;
         try
         {
-            PythonInterface code = await client
+            DeploymentInterface code = await client
                 .GetDeploymentHandle(deployment.Name)
                 .GetInterfaceAsync(deployment.Version, cancellationToken)
                 .ConfigureAwait(false);
-            long size = EntryCharacters + code.Modules.Sum(module => (long)module.Text.Length);
-            return _interfaces.Set(key, code, new MemoryCacheEntryOptions { Size = size });
+            IEnumerable<DeploymentTool> tools = code
+                .Functions.Where(function => function.Name.Length <= MaxFunctionLength)
+                .Select(function => ToolOf(deployment, function));
+            return _tools.GetOrAdd(deployment.Tenant, key, [.. tools.Take(MaxTools)]);
         }
         catch (ProgramNotFoundException)
         {
             // It has been deleted since it was listed.
-            return PythonInterface.Empty;
+            return [];
         }
     }
 }

@@ -67,11 +67,7 @@ internal sealed class HttpEndpoint
         var routes = new PrivateRoutes(container);
         routes.MapMcp();
         _transport = routes.DataSources.SelectMany(source => source.Endpoints).Single().RequestDelegate!;
-        lifetime.ApplicationStopped.Register(() =>
-        {
-            container.Dispose();
-            _deployments.Dispose();
-        });
+        lifetime.ApplicationStopped.Register(container.Dispose);
     }
 
     public async Task ServeAsync(HttpContext context)

@@ -90,10 +90,7 @@ internal sealed class ToolServer(
                         await calls.DescribeNotebookAsync(cancellationToken).ConfigureAwait(false)
                     )
                 );
-            List<DeploymentTool> published = await deployments
-                .ListAsync(calls.Client, cancellationToken)
-                .ConfigureAwait(false);
-            tools.AddRange(published.Select(tool => tool.Describe()));
+            tools.AddRange(await deployments.DescribeAsync(calls.Client, cancellationToken).ConfigureAwait(false));
             tools.AddRange(BuiltInTools.DescribeCallTools());
             return new ListToolsResult { Tools = tools };
         }

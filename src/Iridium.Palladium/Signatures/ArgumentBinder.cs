@@ -38,18 +38,23 @@ internal sealed class ArgumentBinder
 
     /// <param name="signature">Null if the function is unknown.</param>
     /// <exception cref="ArgumentException">The arguments do not match.</exception>
-    public static byte[] Bind(string function, FunctionSignature? signature, JsonElement arguments)
+    public static byte[] Bind(
+        string function,
+        FunctionSignature? signature,
+        JsonElement arguments,
+        HintConverter converter
+    )
     {
         try
         {
             var binder = new ArgumentBinder(arguments);
             List<Argument> matched = [];
             if (signature is null)
-                return Encode(function, binder.Unchecked());
+                return Encode(function, binder.Unchecked(), converter);
             if (binder.Match(signature, matched) is not { } problem)
-                return Encode(function, matched);
+                return Encode(function, matched, converter);
             return signature.IsDecorated
-                ? Encode(function, binder.Unchecked())
+                ? Encode(function, binder.Unchecked(), converter)
                 : throw new ArgumentException($"{function}() {problem}. Its signature is {signature.Text}.");
         }
         catch (Exception invalid) when (invalid is ProgramError or FormatException or InvalidOperationException)
@@ -115,9 +120,8 @@ internal sealed class ArgumentBinder
             : null;
     }
 
-    private static byte[] Encode(string function, List<Argument> arguments)
+    private static byte[] Encode(string function, List<Argument> arguments, HintConverter converter)
     {
-        var converter = new HintConverter();
         List<Converted> positional = [],
             named = [];
         foreach (Argument argument in arguments)

@@ -43,13 +43,19 @@ internal readonly record struct Converted(Value Value, bool IsPlan = false)
 /// Converts JSON to values by type hints. A mismatch is a null result and not an exception, because unions try one type
 /// after another.
 /// </summary>
-internal sealed partial class HintConverter
+/// <param name="arguments">All that it will convert, whose size decides how many steps it may take.</param>
+internal sealed partial class HintConverter(JsonElement arguments)
 {
     public const string TooComplex =
         "The arguments are too complex to match against the type hints. Send fewer or flatter values.";
 
-    /// <summary>Nested unions can take exponential time, and each option of a union reads its value again.</summary>
-    private const int MaxSteps = 10_000_000;
+    /// <summary>
+    /// Nested unions can take exponential time, and each option of a union reads its value again. So the steps are
+    /// limited in proportion to the bytes, of which each may be compared with the members of a large enum.
+    /// </summary>
+    private const int FreeSteps = 100_000,
+        StepsPerByte = 256,
+        MaxSteps = 10_000_000;
 
     /// <summary>The steps that a .NET exception and a small JSON document are worth.</summary>
     private const int ExceptionSteps = 300,
@@ -58,14 +64,21 @@ internal sealed partial class HintConverter
     /// <summary>Parsing a number takes quadratic time. CPython has the same limit.</summary>
     private const int MaxDigits = 4300;
 
+    private readonly long _maxSteps =
+        arguments.ValueKind == JsonValueKind.Undefined
+            ? FreeSteps
+            : Math.Min(MaxSteps, FreeSteps + (long)StepsPerByte * JsonMarshal.GetRawUtf8Value(arguments).Length);
+
     private readonly Heap _heap = HostHeap.Create();
     private readonly ValueReader _reader = ValueReader.For(Naming.Default);
     private Func<string> _problem = () => "";
     private string _path = "";
-    private long _steps;
 
     /// <summary>Whether only the types match that <c>json.loads</c> would give the value.</summary>
     private bool _isExact;
+
+    /// <summary>The work that it has done.</summary>
+    public long Steps { get; private set; }
 
     /// <summary>Describes the latest mismatch.</summary>
     public string Describe(string name) => $"'{name}{_path}' {_problem()}";
@@ -157,8 +170,8 @@ internal sealed partial class HintConverter
 
     private void Spend(long steps)
     {
-        _steps += steps;
-        if (_steps > MaxSteps)
+        Steps += steps;
+        if (Steps > _maxSteps)
             throw new ArgumentException(TooComplex);
     }
 

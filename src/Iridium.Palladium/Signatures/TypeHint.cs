@@ -25,9 +25,6 @@ internal abstract record TypeHint
     public sealed record Literal(ImmutableArray<object?> Values) : TypeHint;
 
     public sealed record Class(ClassHint Definition) : TypeHint;
-
-    /// <summary>Stands for a class in an <see cref="InterfaceData"/>.</summary>
-    public sealed record ClassNumber(int Number) : TypeHint;
 }
 
 internal enum ScalarKind

@@ -437,6 +437,13 @@ internal sealed class ProgramRuntime
         SendProbes();
     }
 
+    /// <summary>Turns a call away in its turn, because its sender's earlier calls may not have arrived.</summary>
+    public void Refuse(Requester requester, Failed failure) =>
+        Respond(
+            requester,
+            _executor.EndedResponse is null && _requests.IsOutOfOrder(requester.Request) ? new Resend() : failure
+        );
+
     /// <summary>Performs the action of a batch on a program that has not ended.</summary>
     /// <returns>A <see cref="BatchReceipt"/>, or <see cref="Busy"/> if nothing was done.</returns>
     public IResponse Perform(BatchRequest batch, DateTimeOffset now)

@@ -72,6 +72,9 @@ internal sealed class ProgramUpgrades(
     /// <summary>The version that a call which is accepted now will wait for; 0 if there is none.</summary>
     public int AwaitedVersion => _offer?.Version ?? 0;
 
+    /// <summary>The code for which a call that is accepted now is meant.</summary>
+    public ProgramVersion CodeOfNewCalls => _offer?.Target ?? new ProgramVersion(context.Template, context.Image!);
+
     public bool IsDue => _offer is not null && (IsPossible || (executor.IsUnstarted && !IsUntaken));
 
     /// <summary>Whether the program is at a point where it may be upgraded.</summary>

@@ -130,6 +130,12 @@ internal sealed record Invoke(string Function, byte[] Arguments, CallMode Mode) 
     public string? IdempotencyKey { get; init; }
 
     /// <summary>
+    /// Whether <see cref="Arguments"/> is JSON, which the worker converts by the function's type hints before the
+    /// program accepts the call.
+    /// </summary>
+    public bool IsJson { get; init; }
+
+    /// <summary>
     /// The programs that are blocked on this call, for deadlock detection. Together with <see cref="Cancels"/>, nothing
     /// is cancelled: they have begun to wait for that earlier call.
     /// </summary>
@@ -371,6 +377,8 @@ internal enum FailureKind
     NodeUnavailable = 11,
     StoreUnavailable = 12,
     Suspended = 20,
+    InvalidArguments = 30,
+    TooLarge = 31,
 }
 
 internal sealed record Variables(VariablePage Page) : IResponse;

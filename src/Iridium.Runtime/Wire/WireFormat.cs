@@ -5,7 +5,6 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Google.Protobuf;
 using Iridium.Palladium.Exchange;
-using Iridium.Palladium.Signatures;
 using Iridium.Runtime.Programs;
 using Iridium.Runtime.Workers;
 
@@ -31,8 +30,6 @@ internal static class WireFormat
     /// <summary>The cases of the abstract types that do not simply have all their subtypes.</summary>
     private static readonly Dictionary<Type, Type[]> ListedCases = new()
     {
-        [typeof(object)] = [typeof(string), typeof(long), typeof(double), typeof(bool)],
-        [typeof(TypeHint)] = [.. typeof(TypeHint).GetNestedTypes().Except([typeof(TypeHint.Class)])],
         [typeof(HostCallRequest)] =
         [
             typeof(HostCallRequest.HostFunction),
@@ -109,7 +106,7 @@ internal static class WireFormat
 
     private static IEnumerable<Type> PartsOf(Type type) =>
         ItemTypeOf(type) is { } item ? [item]
-        : type.IsAbstract || type == typeof(object) ? CasesOf(type)
+        : type.IsAbstract ? CasesOf(type)
         : IsRecord(type) ? FieldsOf(type).Select(field => field.FieldType)
         : [];
 
@@ -127,7 +124,7 @@ internal static class WireFormat
                     .GetMethod(nameof(ListCodec), BindingFlags.Static | BindingFlags.NonPublic)!
                     .MakeGenericMethod(item)
                     .Invoke(null, [type.IsValueType])!;
-        if (type.IsAbstract || type == typeof(object))
+        if (type.IsAbstract)
             return UnionCodec(type);
         return IsRecord(type) ? RecordCodec(type) : throw new NotSupportedException($"{type} is not plain data.");
     }
@@ -204,8 +201,7 @@ internal static class WireFormat
 
     private static Codec ListCodec<T>(bool isImmutable)
     {
-        // Only a constant can be null in a list.
-        var item = new Part(typeof(T), mayBeNull: typeof(T) == typeof(object));
+        var item = new Part(typeof(T), mayBeNull: false);
         return new Codec(
             (to, value) =>
             {

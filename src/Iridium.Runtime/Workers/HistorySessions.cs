@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Iridium.Runtime.Programs;
 using Iridium.Vm.Execution;
 
@@ -46,18 +47,23 @@ internal sealed class HistorySessions(ImageCache images, IEngine engine)
         return response;
     }
 
-    private static HistoryMoved Describe(ProgramHistory history) =>
-        new(
+    private static HistoryMoved Describe(ProgramHistory history)
+    {
+        ImmutableArray<ProgramFrame> frames = history.Frames;
+        ImmutableArray<string> sources = [.. frames.Select(frame => frame.Source).Distinct()];
+        return new(
             history.Start,
             history.End,
             history.Position,
             history.Version,
             history.Output,
-            history.Frames,
+            [.. frames.Select(frame => (frame with { Source = "" }, sources.IndexOf(frame.Source)))],
+            sources,
             history.Timers,
             history.IsWaitingForInput,
             history.Assembly
         );
+    }
 
     private ProgramHistory Load(RecordedHistory history, long reached, long instance)
     {

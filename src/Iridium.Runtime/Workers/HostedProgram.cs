@@ -23,6 +23,12 @@ internal sealed class HostedProgram
     /// </summary>
     private const int MaxUnconfirmedResultBytes = 16 << 10;
 
+    /// <summary>A step handles no further request once it has used this much fuel to bind arguments.</summary>
+    private const int MaxBindingFuel = 1_000_000;
+
+    /// <summary>Less is not worth a notice in each step. The tenant pays for it as its worker's CPU time.</summary>
+    private const int MinReportedFuel = 1000;
+
     private readonly ProgramContext _context;
     private readonly ProgramRuntime _runtime;
     private readonly ImageCache _images;
@@ -35,6 +41,7 @@ internal sealed class HostedProgram
     private RecordedLimits? _newLimits;
     private OfferedVersion? _newOffer;
     private DateTimeOffset? _snapshotAt;
+    private long _bindingFuel;
     private long _liveBytes;
     private long _tasksDescribedAt = -1;
     private ImmutableArray<ProgramTask> _tasks = [];
@@ -61,8 +68,9 @@ internal sealed class HostedProgram
 
     private bool CanRun => _runtime.CanRun || _queries is { CanRun: true };
 
+    /// <param name="first">The arguments of the step's first request, if they have been bound already.</param>
     /// <exception cref="ReplayDivergenceException">The replay differs from the journal.</exception>
-    public StepResult Run(Step step)
+    public StepResult Run(Step step, ArgumentsBound? first = null)
     {
         _observer.IsTracing = step.IsTracing;
         _runtime.IsCautious = step.IsCautious;
@@ -78,7 +86,13 @@ internal sealed class HostedProgram
         if (_runtime.IsLive)
         {
             Apply(step);
-            handled = step.Requests.TakeWhile(delivery => TryHandle(delivery, step)).Count();
+            _bindingFuel = 0;
+            while (
+                handled < step.Requests.Length && TryHandle(step.Requests[handled], step, handled == 0 ? first : null)
+            )
+                handled++;
+            if (_bindingFuel >= MinReportedFuel)
+                _observer.Note(new StepNotice.QueryRan(_bindingFuel));
             FireTimers(step);
             if (step.Pace == Pace.Running)
                 RunSlices(step);
@@ -177,12 +191,12 @@ internal sealed class HostedProgram
     }
 
     /// <returns>False if the node must look at the request again.</returns>
-    private bool TryHandle(DeliveredRequest delivery, Step step)
+    private bool TryHandle(DeliveredRequest delivery, Step step, ArgumentsBound? bound)
     {
         DateTimeOffset now = step.Now;
         Request request = delivery.Request;
         bool needsResult = _runtime.KeyToLookUp(request) is not null;
-        if (needsResult && !delivery.IsLookedUp)
+        if ((needsResult && !delivery.IsLookedUp) || _bindingFuel >= MaxBindingFuel)
             return false;
         if (_runtime.Execution.HasEnded && request.ReplacesEnded(_context.Template.ProgramKind))
             return false;
@@ -193,6 +207,9 @@ internal sealed class HostedProgram
             case var _
                 when delivery.IsOutdated && _runtime.WouldTakeEffect(request, needsResult ? delivery.Stored : null):
                 _runtime.Respond(requester, new Outdated());
+                break;
+            case Invoke { IsJson: true } call:
+                BindAndHandle(requester, call, bound, now, needsResult ? delivery.Stored : null);
                 break;
             case Invoke or WriteLine or GetResult or CancelCall or Terminate:
                 _runtime.Handle(requester, now, needsResult ? delivery.Stored : null);
@@ -215,6 +232,34 @@ internal sealed class HostedProgram
                 break;
         }
         return true;
+    }
+
+    /// <remarks>
+    /// Only a new call is refused. A copy of an accepted one may no longer bind after an upgrade, and its sender must
+    /// not be told that it has had no effect.
+    /// </remarks>
+    private void BindAndHandle(
+        Requester requester,
+        Invoke call,
+        ArgumentsBound? bound,
+        DateTimeOffset now,
+        CallResult? stored
+    )
+    {
+        Request request = requester.Request;
+        bool isNew = _runtime.WouldTakeEffect(request, stored);
+        // The arguments of a repetition matter only for the comparison that guards an idempotency key.
+        if (isNew || call.IdempotencyKey is not null)
+            bound ??= CallBinder.Bind(_images, _runtime.Upgrades.CodeOfNewCalls, call, _runtime.Limits.PayloadBytes);
+        _bindingFuel += bound?.Fuel ?? 0;
+        if (isNew && bound!.Failure is { } failure)
+        {
+            _runtime.Refuse(requester, failure);
+            return;
+        }
+        if (bound is { Failure: null })
+            request = request with { Body = call with { Arguments = bound.Arguments, IsJson = false } };
+        _runtime.Handle(new Requester(request, requester.Address), now, stored);
     }
 
     private IResponse RunBatch(BatchRequest batch, CallResult? stored, Step step)

@@ -27,6 +27,8 @@ internal sealed class ImageCache
 
     private readonly ConditionalWeakTable<VerifiedImage, ConcurrentDictionary<string, ImageSummary>> _summaries = [];
 
+    private readonly ConditionalWeakTable<VerifiedImage, Lazy<PythonInterface>> _interfaces = [];
+
     /// <summary>Each entry holds a decoded image.</summary>
     private readonly ConcurrentLru<(VerifiedImage Image, string Module, string Expression), CompiledQuery> _queries =
         new(96);
@@ -66,6 +68,20 @@ internal sealed class ImageCache
 
     public ImageSummary Summarize(VerifiedImage image, string module) =>
         _summaries.GetOrCreateValue(image).GetOrAdd(module, name => ImageSummary.Of(image, name));
+
+    /// <summary>A deployment's first calls often arrive together, and only one of them parses its source.</summary>
+    public PythonInterface InterfaceOf(VerifiedImage image)
+    {
+        try
+        {
+            return _interfaces.GetOrAdd(image, static read => new(() => PythonInterface.Of(read))).Value;
+        }
+        catch (OutOfMemoryException)
+        {
+            _interfaces.Remove(image);
+            throw;
+        }
+    }
 
     /// <param name="isNew">Whether it had to be compiled.</param>
     /// <exception cref="Palladium.InvalidScriptException">The expression is invalid.</exception>

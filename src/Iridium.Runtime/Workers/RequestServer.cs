@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Google.Protobuf;
 using Iridium.Runtime.Programs;
+using Iridium.Runtime.Protocol;
 using Iridium.Vm.Execution;
 
 namespace Iridium.Runtime.Workers;
@@ -72,8 +73,13 @@ internal sealed class RequestServer(ImageCache images, IEngine engine)
         {
             if (work.Message.Request is not Step step)
                 return _tools.Handle(work.Message.Request, work.Cancellation);
-            work.Slot!.Program ??= new HostedProgram(step.Opening!, step.Now, images, engine);
-            return work.Slot.Program.Run(step);
+            if (work.Slot!.Program is { } program)
+                return program.Run(step);
+            ArgumentsBound? first = BindCreatingCall(step);
+            if (first is { Failure: { } mismatch })
+                return new CreationRefused(mismatch, first.Fuel);
+            work.Slot.Program = new HostedProgram(step.Opening!, step.Now, images, engine);
+            return work.Slot.Program.Run(step, first);
         }
         catch (Exception failure)
         {
@@ -85,6 +91,18 @@ internal sealed class RequestServer(ImageCache images, IEngine engine)
             if (work.Slot is null)
                 _cancellations.TryRemove(work.Message.Id, out _);
         }
+    }
+
+    /// <returns>Null unless the step creates a program for a call with JSON arguments.</returns>
+    private ArgumentsBound? BindCreatingCall(Step step)
+    {
+        if (
+            step
+            is not { Opening: { Stored: null } opening, Requests: [{ Request.Body: Invoke { IsJson: true } call }, ..] }
+        )
+            return null;
+        StoredVersion code = step.Offer?.Target ?? opening.Code;
+        return CallBinder.Bind(images, new(code.Template, images.Find(code)!), call, opening.Limits.PayloadBytes);
     }
 
     public sealed class ProgramSlot

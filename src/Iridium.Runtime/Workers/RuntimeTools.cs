@@ -1,4 +1,5 @@
 using Iridium.Palladium;
+using Iridium.Palladium.Code;
 using Iridium.Palladium.Upgrades;
 using Iridium.Runtime.Programs;
 using Iridium.Vm.Execution;
@@ -25,8 +26,17 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
             Compile compile => Compile(compile, cancellationToken),
             Examine examine => new Examined(images.Summarize(images.Verify(examine.Image), "")),
             FindUndefinedNames find => FindUndefinedNames(find),
-            ReadInterface read => new InterfaceRead(PythonInterface.Of(images.Verify(read.Image)).ToData()),
-            ReadSource read => ReadSource(images.Verify(read.Image)),
+            ReadInterface read => new InterfaceRead(WriterOf(read.Image).Describe()),
+            WriteSchemas write => new SchemasWritten(WriterOf(write.Image).WriteSchemas()),
+            WriteOpenApi write => new OpenApiWritten(WriterOf(write.Image).WriteOpenApi(write.Template)),
+            BindArguments bind => CallBinder.Bind(
+                images,
+                images.Verify(bind.Image),
+                bind.Function,
+                bind.Json,
+                bind.MaxBytes
+            ),
+            ReadSource read => ReadSource(images.Verify(read.Image), read.IncludesFiles),
             TryUpgrade trial => TryUpgrade(trial, cancellationToken),
             TryStart trial => TryStart(trial, cancellationToken),
             TryCall trial => new CallTrial(trial, images, engine, cancellationToken).Run(),
@@ -47,18 +57,34 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
     {
         SourceData source = request.Source;
         Dictionary<string, PythonModule> modules = source.Modules.ToDictionary();
+        string[] names = [.. modules.Keys.Order(StringComparer.Ordinal)];
+        var files = new ProgramFiles(source.Bundles.Select(bundle => FileBundle.FromBytes(bundle.Bytes)));
         PythonScript script = PythonScript.Compile(
             source.Main,
-            modules.GetValueOrDefault,
+            name => modules.GetValueOrDefault(name) ?? FindFolder(name),
             request.Host,
-            new ProgramFiles(source.Bundles.Select(bundle => FileBundle.FromBytes(bundle.Bytes))),
+            files,
             cancellationToken
         );
         return new Compiled(script.Image, script.Errors, script.Warnings);
+
+        // A folder without __init__.py is a package too, and can be imported by itself.
+        PythonModule? FindFolder(string name)
+        {
+            int next = Array.BinarySearch(names, $"{name}.", StringComparer.Ordinal);
+            bool isFolder =
+                names.ElementAtOrDefault(~next)?.StartsWith($"{name}.", StringComparison.Ordinal) == true
+                && ModuleFiles.PathOf(files, name) is null
+                && !LibrarySources.Has(name);
+            return isFolder ? new PythonModule("", name.Replace('.', '/'), IsPackage: true) : null;
+        }
     }
 
-    private static SourceRead ReadSource(VerifiedImage image) =>
-        new([.. PythonInterface.SourcesOf(image)], [.. image.Files.Bundles.Select(bundle => bundle.Bytes)]);
+    private static SourceRead ReadSource(VerifiedImage image, bool includesFiles) =>
+        new(
+            [.. PythonInterface.SourcesOf(image)],
+            includesFiles ? [.. image.Files.Bundles.Select(bundle => bundle.Bytes)] : []
+        );
 
     private static ReplayResult ReplayCalls(UpgradeTrial trial, HistorySpans history, int calls)
     {
@@ -148,6 +174,8 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
             return new StartTried(trial.Fuel, Failure: null);
         }
     }
+
+    private InterfaceWriter WriterOf(Blob image) => new(images.InterfaceOf(images.Verify(image)));
 
     private HistoryRestorer RestorerOf(RecordedHistory history) =>
         new(images.ContextOf(history), history.Stored, engine);

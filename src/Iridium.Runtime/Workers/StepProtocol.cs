@@ -145,6 +145,12 @@ internal sealed record StepResult(
     ProgramState State
 ) : WorkerResponse;
 
+/// <summary>
+/// The answer to the first step of a new program whose first request does not bind. The program has not been created,
+/// and none of the step's other requests has been handled.
+/// </summary>
+internal sealed record CreationRefused(Failed Failure, long Fuel) : WorkerResponse;
+
 /// <summary>All that the node knows about a program after a step.</summary>
 internal sealed record ProgramState
 {
@@ -318,7 +324,7 @@ internal abstract record StepNotice
 
     public sealed record TimerFired(TimeSpan Lateness) : StepNotice;
 
-    /// <summary>Queries have used this fuel, which is not part of the program's.</summary>
+    /// <summary>Queries or bindings of arguments have used this fuel, which is not part of the program's.</summary>
     public sealed record QueryRan(long Fuel) : StepNotice;
 
     /// <summary>A traced call has started to run.</summary>

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using Iridium.Palladium;
 using Iridium.Palladium.Errors;
-using Iridium.Palladium.Signatures;
 using Iridium.Runtime.Programs;
+using Iridium.Runtime.Protocol;
 
 namespace Iridium.Runtime.Workers;
 
@@ -114,13 +114,31 @@ internal sealed record FindUndefinedNames(Blob Image, Blob? Previous) : WorkerRe
 
 internal sealed record NamesFound(ImmutableArray<SourceError> Errors) : WorkerResponse;
 
-/// <summary>Reads the signatures and the modules of an image. The answer is <see cref="InterfaceRead"/>.</summary>
+/// <summary>Describes the functions of an image. The answer is <see cref="InterfaceRead"/>.</summary>
 internal sealed record ReadInterface(Blob Image) : WorkerRequest;
 
-internal sealed record InterfaceRead(InterfaceData Interface) : WorkerResponse;
+internal sealed record InterfaceRead(DeploymentInterface Interface) : WorkerResponse;
+
+/// <summary>Writes the schemas of an image's functions. The answer is <see cref="SchemasWritten"/>.</summary>
+internal sealed record WriteSchemas(Blob Image) : WorkerRequest;
+
+internal sealed record SchemasWritten(ImmutableArray<FunctionSchemas> Schemas) : WorkerResponse;
+
+/// <summary>Fills an OpenAPI document with an image's functions. The answer is <see cref="OpenApiWritten"/>.</summary>
+internal sealed record WriteOpenApi(Blob Image, string Template) : WorkerRequest;
+
+internal sealed record OpenApiWritten(byte[] Document) : WorkerResponse;
+
+/// <summary>
+/// Converts JSON arguments for a call that no step takes. The answer is <see cref="ArgumentsBound"/>.
+/// </summary>
+internal sealed record BindArguments(Blob Image, string Function, byte[] Json, int MaxBytes) : WorkerRequest;
+
+/// <param name="Failure">Why the arguments do not bind; null if they do.</param>
+internal sealed record ArgumentsBound(byte[] Arguments, Failed? Failure, long Fuel) : WorkerResponse;
 
 /// <summary>Reads what an image was compiled from. The answer is <see cref="SourceRead"/>.</summary>
-internal sealed record ReadSource(Blob Image) : WorkerRequest;
+internal sealed record ReadSource(Blob Image, bool IncludesFiles = true) : WorkerRequest;
 
 /// <param name="Modules">The main module comes first. There are none in assembly.</param>
 internal sealed record SourceRead(
@@ -268,13 +286,17 @@ internal abstract record HistoryCommand
 }
 
 /// <summary>The properties of an <see cref="IProgramHistory"/> after a move.</summary>
+/// <param name="Frames">
+/// Each frame without its source, and the index of that. A deep recursion would otherwise repeat a large file.
+/// </param>
 internal sealed record HistoryMoved(
     long Start,
     long End,
     long Position,
     int Version,
     string Output,
-    ImmutableArray<ProgramFrame> Frames,
+    ImmutableArray<(ProgramFrame Frame, int Source)> Frames,
+    ImmutableArray<string> Sources,
     ImmutableArray<ProgramTimer> Timers,
     bool IsWaitingForInput,
     AssemblyState? Assembly

@@ -60,7 +60,7 @@ public sealed class DraftTests : IDisposable
         Assert.Contains("1,000,000", (await TryAsync(node, Counter, "", "spin")).Error);
         Assert.Contains("ValueError", (await TryAsync(node, $"{Counter}\nint('x')", "", "pay")).Traceback);
         Assert.Contains("ValueError", (await TryAsync(node, $"{Counter}\nint('x')", "new", "pay")).Error);
-        await Assert.ThrowsAsync<ArgumentException>(() => TryAsync(node, Counter, "", "add", "[\"two\"]"));
+        await Assert.ThrowsAsync<ArgumentMismatchException>(() => TryAsync(node, Counter, "", "add", "[\"two\"]"));
         await Assert.ThrowsAsync<InvalidScriptException>(() => TryAsync(node, "def", "", "add"));
         Assert.Equal(1, await node.Client.CountProgramsAsync());
     }

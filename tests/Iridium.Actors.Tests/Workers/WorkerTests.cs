@@ -86,11 +86,12 @@ public sealed class WorkerTests
         Deployment next = await client.DeployAsync("shop", new ProgramSource($"{Source}\nextra = 2", "shop.py"));
         Assert.Equal((1, 1), (next.Plan!.Tried, next.Plan.ReplayedCalls));
         Assert.Equal(7, await program.QueryAsync<int>("total + extra"));
-        PythonInterface functions = await client.GetDeploymentHandle("shop").GetInterfaceAsync();
+        DeploymentInterface code = await client.GetDeploymentHandle("shop").GetInterfaceAsync();
+        Assert.Contains(code.Functions, function => function is { Name: "count", Parameters: [{ IsRequired: true }] });
         using var tree = System.Text.Json.JsonDocument.Parse(
             """[{"name": "a", "children": [{"name": "b", "children": []}]}]"""
         );
-        Assert.Equal(2, await program.Call<int>("count", functions.Bind("count", tree.RootElement)));
+        Assert.Equal(2, await program.Call<int>("count", new JsonArguments(tree.RootElement)));
 
         IProgramHistory history = await program.OpenHistoryAsync();
         TimelineEntry call = history.GetTimeline().Last(entry => entry.Name == "add");

@@ -1,0 +1,70 @@
+using System.Text.Json;
+using Iridium.Palladium;
+using Iridium.Palladium.Signatures;
+using Iridium.Runtime.Programs;
+using Iridium.Runtime.Protocol;
+using Iridium.Vm.Image;
+
+namespace Iridium.Runtime.Workers;
+
+/// <summary>Converts the JSON arguments of a call by the type hints of the code that will run it.</summary>
+/// <remarks>
+/// This happens before the call is accepted, so the journal has only the converted arguments. A replay binds nothing,
+/// and does not depend on how a release reads hints.
+/// </remarks>
+internal static class CallBinder
+{
+    /// <summary>A step of the converter takes about as long as ten instructions.</summary>
+    private const int FuelPerStep = 10;
+
+    /// <summary>Deeper than programs exchange data, so that the converter reports the limit.</summary>
+    private static readonly JsonDocumentOptions Format = new() { MaxDepth = 128 };
+
+    /// <summary>A program that was started from a module runs none of the main module's functions.</summary>
+    public static ArgumentsBound Bind(ImageCache images, ProgramVersion code, Invoke call, int maxBytes) =>
+        Bind(images, code.Template.Module.Length == 0 ? code.Image : null, call.Function, call.Arguments, maxBytes);
+
+    /// <param name="image">Null to pass the values on unchecked.</param>
+    /// <param name="json">Empty for no arguments.</param>
+    public static ArgumentsBound Bind(
+        ImageCache images,
+        VerifiedImage? image,
+        string function,
+        byte[] json,
+        int maxBytes
+    )
+    {
+        HintConverter? converter = null;
+        try
+        {
+            using JsonDocument? document = json.Length == 0 ? null : JsonDocument.Parse(json, Format);
+            JsonElement arguments = document?.RootElement ?? default;
+            converter = new HintConverter(arguments);
+            PythonInterface code = image is null ? PythonInterface.Empty : images.InterfaceOf(image);
+            byte[] bound = code.Encode(function, arguments, converter);
+            return bound.Length <= maxBytes
+                ? new ArgumentsBound(bound, Failure: null, FuelPerStep * converter.Steps)
+                : Refuse(
+                    FailureKind.TooLarge,
+                    $"The arguments are {bound.Length:N0} bytes; the limit is {maxBytes:N0} "
+                        + "(iridium.limits.max-payload-bytes)."
+                );
+        }
+        catch (ArgumentException mismatch)
+        {
+            return Refuse(FailureKind.InvalidArguments, mismatch.Message);
+        }
+        catch (OutOfMemoryException)
+        {
+            return Refuse(FailureKind.TooLarge, "The arguments have too many values for the tenant's memory limit.");
+        }
+        // No program has been touched. If the step failed instead, a caller could have a program quarantined.
+        catch (Exception unreadable)
+        {
+            return Refuse(FailureKind.InvalidArguments, $"The arguments cannot be passed: {unreadable.Message}");
+        }
+
+        ArgumentsBound Refuse(FailureKind kind, string message) =>
+            new([], new Failed(kind, message), FuelPerStep * (converter?.Steps ?? 0));
+    }
+}
