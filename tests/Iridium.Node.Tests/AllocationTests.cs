@@ -173,15 +173,15 @@ public sealed class AllocationTests(ITestOutputHelper output) : IAsyncLifetime, 
         await Client.GetProgram("target", "other").StartAsync();
         string union = Repeat("{\"a\":", 26 * 5) + "0" + Repeat("}", 26);
         Assert.Equal(400, await SendAsync("POST", "/api/call/target/new/union", Json($"[{union}]")));
-        foreach ((string method, string path, JsonNode operation) in Routes.OrderBy(route => route.Method == "DELETE"))
+        // Calls come last, because they leave a large history, which searches and plans would read.
+        var routes = Routes.OrderBy(route => (IsCall(route.Path), route.Method == "DELETE"));
+        foreach ((string method, string path, JsonNode operation) in routes)
         {
             // No tenant can use these, and some would stop the node.
             if (method != "GET" && $"{operation["description"]}".Contains("not bound to a tenant"))
                 continue;
-            // Calls leave a large history, which later plans and timelines would read. Other changes get an instance of
-            // their own, which they may end.
-            bool isCall = Regex.IsMatch(path, "^/(call|send)/");
-            string address = (isCall ? target with { Name = "plain" } : target).Fill(
+            // Changes get an instance of their own, which they may end. The target has been deleted before the calls.
+            string address = (IsCall(path) ? target with { Name = "plain" } : target).Fill(
                 path,
                 method == "GET" ? "k" : "other"
             );
@@ -263,6 +263,8 @@ public sealed class AllocationTests(ITestOutputHelper output) : IAsyncLifetime, 
 
     private static string Repeat(string text, int length) =>
         string.Concat(Enumerable.Repeat(text, length / text.Length));
+
+    private static bool IsCall(string route) => Regex.IsMatch(route, "^/(call|send)/");
 
     private static IEnumerable<string> Texts(int length) => Repetitions.Select(text => Repeat(text, length));
 
