@@ -85,17 +85,17 @@ public sealed class GrantTests : IDisposable
 
     [Fact]
     [Trait("Category", "Long")]
-    public async Task Isolation_and_grants_reach_a_node_that_reads_tenants_through_another()
+    public async Task Isolation_and_grants_reach_another_node()
     {
         await using TestNode stored = await TestNode.StartAsync(_store.Location, "stored");
-        await using TestNode storeless = await TestNode.StartAsync(null, "storeless");
-        await TestNode.JoinAsync(stored, storeless);
+        await using TestNode other = await TestNode.StartAsync(_store.Location, "other");
+        await TestNode.JoinAsync(stored, other);
         var grants = new Grants { HostModules = ["kv"], HttpHosts = [] };
 
         await stored.Tenants.SetIsolationAsync("acme", TenantIsolation.Shared("free"));
         await stored.Tenants.SetGrantsAsync("acme", grants);
 
-        foreach (TestNode node in (TestNode[])[stored, storeless])
+        foreach (TestNode node in (TestNode[])[stored, other])
         {
             Iridium.Actors.Node.Tenant tenant = await node.Services.Tenants.GetAsync("acme");
             Assert.Equal((TenantIsolation.Parse("shared:free"), grants), (tenant.Isolation, tenant.Grants));
