@@ -83,7 +83,20 @@ public static class PythonTraceback
         )
         {
             Serialized = hasCaller ? Serialize(values, exception, messages, hasFrames: false) : null,
+            FollowsTimeout = FollowsTimeout(exception),
         };
+
+    /// <inheritdoc cref="UncaughtException.FollowsTimeout"/>
+    internal static bool FollowsTimeout(ExceptionObject exception)
+    {
+        for (int number = 0; number < MaxCalls && (exception.Cause ?? exception.Context) is { } earlier; number++)
+        {
+            if (earlier.Class == Classes.Of(ErrorKind.TimeoutError))
+                return true;
+            exception = earlier;
+        }
+        return false;
+    }
 
     /// <summary>Serializes an exception for a caller, with the traceback of each exception in it.</summary>
     /// <param name="hasFrames">Whether the machine's frames are those that the exception passed through.</param>

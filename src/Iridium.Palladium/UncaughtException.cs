@@ -30,6 +30,9 @@ public sealed class UncaughtException(string type, string message, string traceb
     /// <summary>The exception as <see cref="ExceptionWriter"/> has written it; null if it was not.</summary>
     internal byte[]? Serialized { get; init; }
 
+    /// <summary>Whether its chain has a <c>TimeoutError</c>, even one that <c>from None</c> hides.</summary>
+    internal bool FollowsTimeout { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() => $"{base.ToString()}\n{traceback}";
 }

@@ -511,6 +511,7 @@ internal sealed class PythonCalls(
             Host.CauseOf(Values.Exceptions.Uncaught)
         )
         {
+            FollowsTimeout = PythonTraceback.FollowsTimeout(Values.Exceptions.Uncaught),
             Serialized = PythonTraceback.Serialize(
                 Values,
                 Values.Exceptions.Uncaught,

@@ -14,15 +14,18 @@ internal sealed class FailedAttempt
     /// <summary>The index at which the call was cancelled; otherwise that of its end.</summary>
     private readonly int _interruption;
 
-    private FailedAttempt(List<Happening> items, int start, int end, Happening.Ended failure)
+    private readonly Blame _blame;
+
+    private FailedAttempt(List<Happening> items, int start, int end, Happening.Ended failure, Blame blame)
     {
+        _blame = blame;
         _items = items;
         _start = start;
         _end = end;
         Failure = failure;
         _interruption = failure.IsCancelled ? FindCancellation() : end;
-        int turn = _interruption;
-        FailedSteps = failure.IsFailure ? FindFailedSteps(out turn) : FindCancelledSteps();
+        FailedSteps = failure.IsFailure ? FindFailedSteps() : FindCancelledSteps();
+        int turn = failure.IsFailure ? FindTurn() : _interruption;
         Turn = IsWaiting ? int.MaxValue : turn - start - 1;
     }
 
@@ -60,6 +63,17 @@ internal sealed class FailedAttempt
     public IEnumerable<RecordedStep> EarlierSteps =>
         _items.Take(_start).OfType<Happening.Requested>().Select(item => item.Step);
 
+    /// <summary>Whether the exception is a timeout, has one in its group, or was raised in place of one.</summary>
+    public bool FollowsTimeout =>
+        Failure.Result.FollowsTimeout || Failure.Result.Message.Contains("TimeoutError", StringComparison.Ordinal);
+
+    /// <summary>The call's steps that have failed or timed out since its last effect.</summary>
+    public RecordedStep[] LastFailures =>
+        [
+            .. TakenAfter(Math.Max(_start, _items.FindLastIndex(_end, IsEffect)))
+                .Where(step => step.IsError || (step.IsInterrupted && FollowsTimeout)),
+        ];
+
     /// <returns>Null if the recording does not go back to the start of the call.</returns>
     public static FailedAttempt? Find(List<Happening> items, Happening.Ended failure)
     {
@@ -71,13 +85,15 @@ internal sealed class FailedAttempt
             item is Happening.Started started
             && (failure.Call is { } call ? IsSame(started.Call, call) : !started.Tasks.Contains(failure.Function))
         );
-        return start < 0 ? null : new FailedAttempt(items, start, end, failure);
+        return start < 0 ? null : new FailedAttempt(items, start, end, failure, Blame.Named);
     }
 
     /// <summary>An async call continues as a copy of its message, so a reference cannot identify it.</summary>
     public static bool IsSame(Call one, Call other) =>
         (one.Sender, one.Number, one.Timer, one.Function) == (other.Sender, other.Number, other.Timer, other.Function)
         && (one.Sender != 0 || one.Due == other.Due);
+
+    public FailedAttempt With(Blame blame) => new(_items, _start, _end, Failure, blame);
 
     /// <summary>Returns whether an item cancels the call or a failed step. The retry takes that back.</summary>
     public bool IsCancellation(Happening item) =>
@@ -121,13 +137,9 @@ internal sealed class FailedAttempt
             return;
         if (FindContinuation() is { } what)
             throw new RetryRefusal(RetryRejection.ProgramContinued, $"since the failure, the program has {what}");
-        int failedAt = _items.FindIndex(item => item is Happening.Taken taken && FailedSteps.Contains(taken.Step));
-        int after = failedAt < 0 ? _interruption : Math.Min(failedAt, _interruption);
-        RecordedStep? later = RequestsAfter(after).FirstOrDefault();
-        if (FailedSteps.Count == 0)
-            later = Steps.FirstOrDefault(step => step.Handling is var (type, text) && Mentions(type, text)) ?? later;
-        if (later is null)
+        if (FindLaterEffect() is not { } later)
             return;
+        int failedAt = FindFailure();
         string failed =
             Failure.IsCancelled ? "it was cancelled"
             : failedAt < 0 ? "its code had failed"
@@ -139,8 +151,33 @@ internal sealed class FailedAttempt
         );
     }
 
+    /// <summary>Returns the first effect after the failure, such as a refund; null if there is none.</summary>
+    public RecordedStep? FindLaterEffect()
+    {
+        int failedAt = FindFailure();
+        RecordedStep? later = RequestsAfter(failedAt < 0 ? _interruption : Math.Min(failedAt, _interruption))
+            .FirstOrDefault();
+        return FailedSteps.Count > 0 || _blame != Blame.Named
+            ? later
+            : Steps.FirstOrDefault(step => step.Handling is var (type, text) && Mentions(type, text)) ?? later;
+    }
+
     private static bool IsWakeUp(Happening item) =>
         item is Happening.Input or Happening.Answered or Happening.TimeRead { Reading.Count: 0 };
+
+    private static bool IsEffect(Happening item) =>
+        item is Happening.Requested { Step: { HadNoEffect: false, Request.IsCancellation: false } };
+
+    /// <summary>Returns the call's steps that have ended between an index and its own end.</summary>
+    private IEnumerable<RecordedStep> TakenAfter(int index) =>
+        _items
+            .Take((index + 1).._end)
+            .OfType<Happening.Taken>()
+            .Select(item => item.Step)
+            .Where(step => !step.Request.IsMessage && (step.Owner is null || Failure.Call is null || IsOwn(step)));
+
+    private int FindFailure() =>
+        _items.FindIndex(item => item is Happening.Taken taken && FailedSteps.Contains(taken.Step));
 
     private IEnumerable<RecordedStep> RequestsAfter(int index) =>
         _items
@@ -171,7 +208,7 @@ internal sealed class FailedAttempt
                 .Skip(_interruption)
                 .OfType<Happening.Taken>()
                 .Select(item => item.Step)
-                .Where(step => step is { Request.IsMessage: false, Result: null or { IsCancelled: true } })
+                .Where(step => step is { Request.IsMessage: false, IsInterrupted: true })
                 .Where(IsOwn),
         ];
 
@@ -186,39 +223,46 @@ internal sealed class FailedAttempt
             .Any(line => line.Split(':')[0].Split('.')[^1] == name && line.Contains(text, StringComparison.Ordinal));
     }
 
+    private HashSet<RecordedStep> FindFailedSteps()
+    {
+        HashSet<RecordedStep> failed = _blame switch
+        {
+            Blame.Named => FindCauses(),
+            Blame.Last => [.. LastFailures],
+            _ => [],
+        };
+        failed.UnionWith([.. FindParallelFailures(failed)]);
+        // A task group cancels its other steps when one fails. Without the failure, they must run to their end.
+        int first = _items.FindIndex(item => item is Happening.Taken taken && failed.Contains(taken.Step));
+        if (first >= 0)
+            failed.UnionWith(TakenAfter(first).Where(step => step.IsInterrupted));
+        return failed;
+    }
+
     /// <summary>
     /// The step that has failed is the last whose exception the failure mentions. Steps with the same exception belong
     /// to it, unless the program made another request after them, as a loop of attempts does.
     /// </summary>
-    private HashSet<RecordedStep> FindFailedSteps(out int turn)
+    private HashSet<RecordedStep> FindCauses()
     {
         HashSet<RecordedStep> failed = [];
-        RecordedStep? last = null;
-        bool hasRequested = false;
-        for (int index = _end; index > _start && !(hasRequested && failed.Count > 0); index--)
+        for (int index = _end; index > _start && !(_items[index] is Happening.Requested && failed.Count > 0); index--)
         {
-            hasRequested = _items[index] is Happening.Requested || (hasRequested && failed.Count == 0);
-            if (_items[index] is not Happening.Taken { Step: { Request.IsMessage: false } step })
-                continue;
-            if (last is null && !hasRequested)
-                last = step;
-            if (!IsCause(step))
-                continue;
-            failed.Add(step);
-            hasRequested = false;
+            if (_items[index] is Happening.Taken { Step: { Request.IsMessage: false } step } && IsCause(step))
+                failed.Add(step);
         }
-        // Code can raise another exception in place of a host function's, without a trace of it.
-        if (failed.Count == 0 && last is { Request.Message: 0 } && last.IsError)
-            failed.Add(last);
-        failed.UnionWith([.. FindParallelFailures(failed)]);
-        int first = _items.FindIndex(item => item is Happening.Requested made && failed.Contains(made.Step));
+        return failed;
+    }
+
+    private int FindTurn()
+    {
+        int first = _items.FindIndex(item => item is Happening.Requested made && FailedSteps.Contains(made.Step));
         int before = first < 0 ? _end : first;
         int slept = FindEndOfSleep(before);
         // A wait whose timeout has ended the call is made again, with all of its time.
-        if (first < 0 && slept > _start && Mentions("TimeoutError", ""))
+        if (first < 0 && slept > _start && (_blame == Blame.Last ? FollowsTimeout : Mentions("TimeoutError", "")))
             slept = FindEndOfSleep(slept);
-        turn = Math.Max(slept, _items.FindLastIndex(before, IsWakeUp));
-        return failed;
+        return Math.Max(slept, _items.FindLastIndex(before, IsWakeUp));
     }
 
     /// <summary>
@@ -256,4 +300,17 @@ internal sealed class FailedAttempt
     private bool ContinuesIn(HostResult raised) =>
         Failure.Result.Traceback.Contains($"raised in the program '{raised.Origin}':", StringComparison.Ordinal)
         && Failure.Result.Traceback.Contains(raised.Message.Split('\n')[0], StringComparison.Ordinal);
+}
+
+/// <summary>Which steps a <see cref="FailedAttempt"/> takes for the cause of its failure.</summary>
+internal enum Blame
+{
+    /// <summary>Those that its exception names.</summary>
+    Named,
+
+    /// <summary>None, because the code has handled their failures.</summary>
+    None,
+
+    /// <summary>Its <see cref="FailedAttempt.LastFailures"/>, or else a wait that has timed out.</summary>
+    Last,
 }

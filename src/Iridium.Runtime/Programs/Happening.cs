@@ -82,6 +82,9 @@ internal sealed class RecordedStep(OutsideRequest request, string text)
     /// <summary>Whether the program has stopped waiting for it, or has cancelled it.</summary>
     public bool IsGivenUp { get; set; }
 
+    /// <summary>For a step that has ended: whether a timeout or a cancellation has ended it.</summary>
+    public bool IsInterrupted => Result is null or { IsCancelled: true };
+
     /// <summary>Whether it has taken effect, and the program has waited for that.</summary>
     public bool HasCompleted => Result is { IsCancelled: false } && !IsError && !HadNoEffect && !IsGivenUp;
 

@@ -209,6 +209,9 @@ internal sealed partial class CallResult
 
     public int Size => 200 + Value.Length + 2 * (Message.Length + Traceback.Length);
 
+    /// <summary>See <see cref="UncaughtException.FollowsTimeout"/>. It is not stored: a retry replays.</summary>
+    public bool FollowsTimeout { get; private set; }
+
     public static CallResult Failed(FailureKind kind, string message, string type = "", string traceback = "") =>
         new()
         {
@@ -221,6 +224,7 @@ internal sealed partial class CallResult
     public static CallResult Raised(UncaughtException raised)
     {
         CallResult result = Failed(FailureKind.Raised, raised.Message, raised.Type, raised.Traceback);
+        result.FollowsTimeout = raised.FollowsTimeout;
         result.Value = raised.Serialized?.ToByteString() ?? ByteString.Empty;
         return result;
     }

@@ -206,7 +206,7 @@ internal sealed class HistoryRetrier(
         UpgradeOffer? target = request.Target is null ? null : images.Load(request.Target);
         if (attempt.IsWaiting && request.IsOfBatch && !(recording.VersionOf(attempt) < target?.Version))
             throw new RetryRefusal(RetryRejection.NoFailure, "it waits on the current version already");
-        return builder.Build(target);
+        return new RetryBuilder(request, context, recording, builder.Diagnose(target), _budget).Build(target);
     }
 
     /// <summary>

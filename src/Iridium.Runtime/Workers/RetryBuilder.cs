@@ -44,12 +44,32 @@ internal sealed class RetryBuilder(
         return new RetryVerdict.Found(summary, attempt.Start.Call.Arguments.ToByteArray(), Failure.AgainKey);
     }
 
+    /// <summary>Returns the attempt with the steps that the retry is to make again.</summary>
+    /// <remarks>
+    /// An exception does not prove which step has failed. Code can raise another in place of a step's, and a timeout
+    /// looks like an earlier one that was handled. So unless the exception names a step that nothing has followed, a
+    /// copy decides: if it gets past the failure with every recorded error, then those were handled.
+    /// </remarks>
+    public FailedAttempt Diagnose(UpgradeOffer? target)
+    {
+        if (!Failure.IsFailure || attempt.FindContinuation() is not null)
+            return attempt;
+        bool hasActed = attempt.FindLaterEffect() is not null;
+        bool hasSuspect =
+            attempt is { FailedSteps.Count: 0 } and ({ FollowsTimeout: true } or { LastFailures: not [] });
+        if (!hasActed && !hasSuspect)
+            return attempt;
+        FailedAttempt handled = attempt.With(Blame.None);
+        if (new RetryBuilder(request, context, recording, handled, budget).GetsPastFailure(target))
+            return handled;
+        return hasActed ? attempt : attempt.With(Blame.Last);
+    }
+
     /// <exception cref="RetryRefusal">The retry would repeat an effect, or take one back.</exception>
     public RetryVerdict.Prepared Build(UpgradeOffer? target)
     {
         attempt.RequireUntouched();
-        Present.OmitsHeap = true;
-        ProgramSnapshot present = ProgramSnapshot.Parser.ParseFrom(Present.Fork().Snapshot);
+        ProgramSnapshot present = ReadPresent();
         if (present.Exit is not null || present.Ending is not null)
             throw new RetryRefusal(RetryRejection.NotRetryable, "the program has ended");
         HashSet<long> inFlight = NumbersInFlight(present);
@@ -64,13 +84,7 @@ internal sealed class RetryBuilder(
         }
         (ProgramRuntime copy, RetryReplay replay, RetrySummary summary, Identity start, UpgradeOutcome? upgrade) =
             rehearsal;
-        ProgramContext upgraded = upgrade?.Code is var (template, image)
-            ? context with
-            {
-                Template = template,
-                Image = image,
-            }
-            : context.For(start);
+        ProgramContext upgraded = ContextOf(rehearsal);
         replay.Verify(upgraded.Template.HostFunctions);
         RetryRecord record = RecordOf(summary, replay, copy);
         ProgramSnapshot state = ProgramSnapshot.Parser.ParseFrom(copy.Fork().Snapshot);
@@ -167,6 +181,40 @@ internal sealed class RetryBuilder(
             .Read(program.Execution.Current!.Machine, 0, new VariableQuery(Count: MaxComparedVariables))
             .Variables.DistinctBy(variable => variable.Name)
             .ToDictionary(variable => variable.Name);
+
+    private ProgramSnapshot ReadPresent()
+    {
+        Present.OmitsHeap = true;
+        return ProgramSnapshot.Parser.ParseFrom(Present.Fork().Snapshot);
+    }
+
+    private ProgramContext ContextOf(Rehearsal rehearsal) =>
+        rehearsal.Upgrade?.Code is var (template, image)
+            ? context with
+            {
+                Template = template,
+                Image = image,
+            }
+            : context.For(rehearsal.Start);
+
+    /// <summary>Returns whether the retry would be accepted, and the call would not fail again at once.</summary>
+    private bool GetsPastFailure(UpgradeOffer? target)
+    {
+        try
+        {
+            attempt.RequireUntouched();
+            ProgramSnapshot present = ReadPresent();
+            Rehearsal rehearsal = Rehearse(present, NumbersInFlight(present), target, attempt.Turn);
+            ProgramContext upgraded = ContextOf(rehearsal);
+            rehearsal.Replay.Verify(upgraded.Template.HostFunctions);
+            ProgramRuntime next = Open(ProgramSnapshot.Parser.ParseFrom(rehearsal.Copy.Fork().Snapshot), upgraded);
+            return new RetryPreview(next, Failure, rehearsal.Copy.Now, budget).Result is not { Failure: not 0 };
+        }
+        catch (RetryRefusal)
+        {
+            return false;
+        }
+    }
 
     /// <summary>Rewinds and upgrades a copy, and steers it through the attempt.</summary>
     private Rehearsal Rehearse(ProgramSnapshot present, HashSet<long> inFlight, UpgradeOffer? target, int turn)

@@ -504,6 +504,123 @@ public sealed class RetryTests : IAsyncLifetime
         }
     }
 
+    [Theory]
+    [InlineData("try: return await call(parcel.post)\n    except Exception: raise OSError('not sent') from None")]
+    [InlineData("try: return parcel.post()\n    except Exception: pass\n    raise OSError('not sent')")]
+    [InlineData(
+        "done = await asyncio.gather(call(host.step, 'post'), later(), return_exceptions=True)\n"
+            + "    assert isinstance(done[0], str)\n    return done[0]"
+    )]
+    public async Task A_failed_step_is_made_again_although_the_code_has_raised_another_exception(string body)
+    {
+        const string Later = "async def later(): await call(host.slow, 'label')";
+        await StartParcelAsync("def post(): return host.step('post')");
+        _shop.Break("post");
+        CallId call = await SendAsync(
+            $"{Later}\nasync def place():\n    host.step('charge')\n    parcel = instance('parcel')\n    {body}\n"
+        );
+        // The step that succeeds ends after the one that fails.
+        await TestNode.Until(Order, order =>
+            order.OpenFailures == 1 || (order.Tasks.Length == 2 && _shop.Effects().Contains("label"))
+        );
+        _shop.Slow.SetResult();
+        await UntilFailedAsync();
+        _shop.Repair();
+
+        Assert.False((await Order.RetryAsync()).FailsAgain);
+
+        Assert.Equal("did post", await _shop.ResultAsync<string>(call));
+        Assert.Equal(["charge", "post"], _shop.Effects().Where(effect => effect != "label"));
+        _shop.AssertKeysAreStable();
+    }
+
+    [Theory]
+    [InlineData("raise")]
+    [InlineData("raise group.exceptions[0] from None")]
+    public async Task The_steps_that_a_task_group_has_cancelled_are_made_again_with_the_failed_one(string handler)
+    {
+        _shop.Break("post");
+        CallId call = await FailAsync(
+            $"""
+            async def run(function, what): return await call(function, what)
+            async def place():
+                try:
+                    async with asyncio.TaskGroup() as tasks:
+                        label = tasks.create_task(run(host.slow, "label"))
+                        tasks.create_task(run(host.step, "post"))
+                except ExceptionGroup as group: {handler}
+                return label.result()
+            """
+        );
+        _shop.Repair();
+        _shop.Slow.SetResult();
+
+        await Order.RetryAsync();
+
+        Assert.Equal("did label", await _shop.ResultAsync<string>(call));
+        _shop.AssertKeysAreStable();
+    }
+
+    [Theory]
+    [InlineData("call(host.slow, 'ship')")]
+    [InlineData("until(lambda: log)")]
+    public async Task A_timeout_that_the_code_has_hidden_gets_its_time_again(string wait)
+    {
+        await FailAsync(
+            $"async def place():\n    try: await asyncio.wait_for({wait}, 0.2)\n"
+                + "    except TimeoutError: raise OSError('too late') from None"
+        );
+
+        Assert.False((await Order.RetryAsync(new RetryOptions { DryRun = true })).FailsAgain);
+    }
+
+    [Theory]
+    [InlineData("call(host.slow, 'quote')")]
+    [InlineData("until(lambda: log)")]
+    public async Task A_timeout_that_was_handled_does_not_prevent_the_retry_of_a_later_one(string first)
+    {
+        string source = $"""
+            async def place():
+                try: await asyncio.wait_for({first}, 0.1)
+                except TimeoutError: host.step("remind")
+                await asyncio.wait_for(until(lambda: log), 0.2)
+                return "approved"
+            def approve(): log.append("yes")
+            """;
+        CallId call = await FailAsync(source);
+        await FixAsync(source.Replace("0.2", "3600"));
+
+        await Order.RetryAsync();
+        await Order.Call("approve");
+
+        Assert.Equal("approved", await _shop.ResultAsync<string>(call));
+        Assert.Single(_shop.Effects(), "remind");
+        Assert.Distinct(_shop.Effects());
+    }
+
+    [Theory]
+    [InlineData("host.step('post')")]
+    [InlineData("await asyncio.wait_for(until(lambda: log), 0.01)")]
+    public async Task A_bug_after_a_handled_failure_is_fixed_without_making_that_step_again(string step)
+    {
+        string source = $"""
+            async def place():
+                try: return {step}
+                except Exception:
+                    raise KeyError("sku")  # bug
+                    return "handled"
+            """;
+        _shop.Break("post");
+        CallId call = await FailAsync(source);
+        _shop.Repair();
+        await FixAsync(source);
+
+        await Order.RetryAsync();
+
+        Assert.Equal("handled", await _shop.ResultAsync<string>(call));
+        Assert.Empty(_shop.Effects());
+    }
+
     [Fact]
     public async Task An_attempt_that_fails_early_passes_on_the_keys_of_the_calls_that_it_has_not_made()
     {
