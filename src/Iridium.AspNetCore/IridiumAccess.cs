@@ -19,7 +19,7 @@ public sealed class IridiumAccess(IServiceProvider services)
     /// </summary>
     private const int BytesPerRequest = 128 << 10;
 
-    private readonly AccessGate _gate = new(services);
+    private readonly AccessGate _gate = new(services, new Admission(services).ChargeRejectionAsync);
     private readonly Admission _admission = new(services);
 
     /// <summary>Identifies the caller, and checks its role and tenant.</summary>

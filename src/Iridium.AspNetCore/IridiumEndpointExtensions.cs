@@ -67,7 +67,10 @@ public static class IridiumEndpointExtensions
         {
             if (endpoint.RequestDelegate is not { } next)
                 return;
-            var gate = new AccessGate(endpoint.ApplicationServices);
+            var gate = new AccessGate(
+                endpoint.ApplicationServices,
+                new Admission(endpoint.ApplicationServices).ChargeRejectionAsync
+            );
             endpoint.RequestDelegate = async context =>
             {
                 try

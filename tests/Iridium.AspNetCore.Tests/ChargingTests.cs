@@ -31,6 +31,36 @@ public sealed class ChargingTests
         });
 
     [Fact]
+    public Task A_large_result_is_not_converted_if_its_response_has_no_room() =>
+        new TestApplication
+        {
+            Services = services => services.Configure<IridiumApiOptions>(options => options.MaxBufferedBytes = 2 << 20),
+        }.RunAsync(async app =>
+        {
+            await app.Client.DeployAsync("large", new ProgramSource("def get(): return 'x' * 300_000", "large.py"));
+            var access = new IridiumAccess(app.Application.Services);
+            Pipe[] clients = [.. Enumerable.Range(0, 3).Select(_ => new Pipe(new(null, null, null, 1, 1)))];
+            Task[] stalled = [.. clients.Select(client => RespondAsync(access, client))];
+
+            var refused = await Assert.ThrowsAsync<NodeUnavailableException>(CallAsync);
+
+            Assert.Contains("MaxBufferedBytes", refused.Message);
+            Array.ForEach(clients, client => client.Reader.Complete());
+            await Task.WhenAll(stalled).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await CallAsync();
+            Assert.Equal(0, (await UsageAsync(app)).BufferedBytes);
+
+            Task CallAsync() =>
+                access.AdmitAsync(
+                    new DefaultHttpContext(),
+                    "default",
+                    1,
+                    () => app.Client.GetProgram("large").CallAsync<string>("get", []),
+                    isCostly: true
+                );
+        });
+
+    [Fact]
     public Task A_list_is_charged_for_its_time_and_its_reads() =>
         new TestApplication().RunAsync(async app =>
         {

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Iridium.Actors.Cluster;
 using Iridium.Actors.Delivery;
+using Iridium.Actors.Diagnostics;
 using Iridium.Actors.HostModules;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
@@ -269,16 +270,14 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
         try
         {
             if (!fits)
-            {
-                throw new NodeUnavailableException(
-                    $"The request was carried out, but too many large results of tenant {tenant.Name} are waiting "
-                        + "on this node (MaxMemoryBytes). Retry later; repeat a call only if it had an idempotency key."
-                );
-            }
+                throw TooManyWait(nameof(TenantLimits.MaxMemoryBytes));
             await tenant.ResultTurn.WaitAsync(cancellationToken).ConfigureAwait(false);
             try
             {
-                return Deserialize<T>(result);
+                // A result that its response has no room for would be converted only to be dropped.
+                return RequestMeter.Current?.HasRoomFor(2L * result.Value.Length) == false
+                    ? throw TooManyWait("MaxBufferedBytes")
+                    : Deserialize<T>(result);
             }
             finally
             {
@@ -289,6 +288,12 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
         {
             tenant.Hold(-result.Value.Length);
         }
+
+        NodeUnavailableException TooManyWait(string limit) =>
+            new(
+                $"The request was carried out, but too many large results of tenant {tenant.Name} are waiting "
+                    + $"on this node ({limit}). Retry later; repeat a call only if it had an idempotency key."
+            );
     }
 
     /// <returns>Null if the node has failed, or has not replied in time.</returns>

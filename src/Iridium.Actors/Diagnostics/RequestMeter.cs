@@ -13,7 +13,7 @@ internal abstract class RequestMeter
     /// Reading a thread's CPU time is a system call, too slow for every switch (benchmark <c>instances</c>). So a
     /// stretch shorter than this is timed by the wall clock, and a longer one is overcharged by at most this.
     /// </summary>
-    private static readonly TimeSpan Precision = TimeSpan.FromMilliseconds(0.5);
+    protected static readonly TimeSpan Precision = TimeSpan.FromMilliseconds(0.5);
 
     private static readonly AsyncLocal<RequestMeter?> Ambient = new(OnSwitch);
 
@@ -33,9 +33,6 @@ internal abstract class RequestMeter
 
     protected bool HasEnded => _hasEnded;
 
-    /// <summary>Measures the rest of the calling async method, and everything that it starts.</summary>
-    public void Begin() => Ambient.Value = this;
-
     /// <summary>
     /// Exempts the rest of the calling async method. A tenant must not be able to delay, with its own reads, the one
     /// that finds that it is suspended or its token revoked.
@@ -47,8 +44,15 @@ internal abstract class RequestMeter
     /// <exception cref="OperationCanceledException">The turn did not come within the timeout.</exception>
     public abstract Task<T> ReadAsync<T>(Func<Task<T>> read, int readers, TimeSpan timeout);
 
+    /// <summary>Returns whether the request could have this much memory now.</summary>
+    public abstract bool HasRoomFor(long bytes);
+
+    protected void Measure() => Ambient.Value = this;
+
     /// <remarks>It must not throw, because .NET ends the process if it does.</remarks>
-    protected abstract void ChargeCpu(TimeSpan time);
+    /// <param name="passed">How long the request has kept a thread.</param>
+    /// <param name="used">The CPU time that it has used meanwhile.</param>
+    protected abstract void Charge(TimeSpan passed, TimeSpan used);
 
     protected void End()
     {
@@ -61,7 +65,10 @@ internal abstract class RequestMeter
     {
         long now = Stopwatch.GetTimestamp();
         if (change.PreviousValue is { _hasEnded: false } left)
-            left.ChargeCpu(StretchUntil(now));
+        {
+            TimeSpan passed = Stopwatch.GetElapsedTime(_enteredAt, now);
+            left.Charge(passed, passed <= Precision ? passed : CpuTimeOf(passed, now));
+        }
         if (change.CurrentValue is not { _hasEnded: false })
             return;
         _enteredAt = now;
@@ -72,11 +79,8 @@ internal abstract class RequestMeter
     /// <summary>
     /// A thread that was preempted, blocked or paused by the collector has used less than has passed.
     /// </summary>
-    private static TimeSpan StretchUntil(long now)
+    private static TimeSpan CpuTimeOf(TimeSpan passed, long now)
     {
-        TimeSpan passed = Stopwatch.GetElapsedTime(_enteredAt, now);
-        if (passed <= Precision)
-            return passed;
         TimeSpan before = _reading.ThreadTime;
         _reading = (now, ThreadBackstop.ThreadTime);
         return TimeSpan.FromTicks(Math.Min(passed.Ticks, (_reading.ThreadTime - before).Ticks));

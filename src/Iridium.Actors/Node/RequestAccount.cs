@@ -33,6 +33,9 @@ internal sealed class RequestAccount(string tenant, TimeProvider time)
     /// <summary>Keeps the requests that wait for <see cref="Time"/> in order.</summary>
     public SemaphoreSlim Queue { get; } = new(1);
 
+    /// <summary>Whether it has no debt, and none of its requests waits.</summary>
+    public bool HasTurn => Time.Delay == TimeSpan.Zero && Queue.CurrentCount > 0;
+
     public ConcurrencyLimiter Costly =>
         LazyInitializer.EnsureInitialized(ref _costly, static () =>
             new(new ConcurrencyLimiterOptions { PermitLimit = MaxCostly, QueueLimit = MaxCostlyQueued })

@@ -29,6 +29,9 @@ internal sealed class RequestBudget(TimeProvider time)
 
     public TimeProvider Time => time;
 
+    /// <summary>Whether several tenants are present, so that each keeps to its share of the node's time.</summary>
+    public bool IsShared => time.GetTimestamp() < Volatile.Read(ref _sharedUntil);
+
     /// <summary>Notes that a client has called, so that other tenants keep to their shares for a while.</summary>
     public void NotePresence(string tenant)
     {
@@ -101,9 +104,16 @@ internal sealed class RequestBudget(TimeProvider time)
 
     /// <summary>Completes at once, unless the tenant has used more than its share of the node's time.</summary>
     public Task TakeTurnAsync(RequestAccount account, CancellationToken cancellationToken) =>
-        account.Time.Delay == TimeSpan.Zero && account.Queue.CurrentCount > 0
-            ? Task.CompletedTask
-            : QueueAsync(account, cancellationToken);
+        account.HasTurn ? Task.CompletedTask : QueueAsync(account, cancellationToken);
+
+    /// <summary>Waits for the tenant's debt to be paid off. A tenant that is alone loses no time.</summary>
+    public Task PayAsync(RequestAccount account, CancellationToken cancellationToken)
+    {
+        // A tenant whose requests all wait sends no new one, and would leave the other looking as if it were alone.
+        if (account != Operators)
+            NotePresence(account.Tenant);
+        return Task.Delay(IsShared ? account.Time.Delay : TimeSpan.Zero, time, cancellationToken);
+    }
 
     private static long RoomFor(long own, long limit) => own <= limit / SmallFraction ? limit : limit - limit / 4;
 
@@ -113,11 +123,9 @@ internal sealed class RequestBudget(TimeProvider time)
         Interlocked.Increment(ref _paused);
         try
         {
-            bool isShared = time.GetTimestamp() < Volatile.Read(ref _sharedUntil);
-            // A tenant that is alone loses no time. It still has only one request in the thread pool's queue, where
-            // the first request of another tenant would otherwise wait behind hundreds.
-            await Task.Delay(isShared ? account.Time.Delay : TimeSpan.Zero, time, cancellationToken)
-                .ConfigureAwait(false);
+            await PayAsync(account, cancellationToken).ConfigureAwait(false);
+            // Even a tenant that is alone has only one request in the thread pool's queue, where the first request of
+            // another tenant would otherwise wait behind hundreds.
             await Task.Yield();
         }
         finally

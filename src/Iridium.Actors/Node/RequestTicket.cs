@@ -19,8 +19,20 @@ internal sealed class RequestTicket(RequestBudget budget, RequestAccount account
     /// </summary>
     private const long Allowance = 32 << 10;
 
+    /// <summary>
+    /// The seconds that a request pays in advance for what the meter cannot see: its work in actors and in the store.
+    /// </summary>
+    /// <remarks>
+    /// It gets back the part of <see cref="DepositPeriod"/> that it has not lasted. So a flood pays more as it makes
+    /// the node's queues longer, and cannot keep more than a few dozen quick requests in them.
+    /// </remarks>
+    private const double Deposit = 0.001;
+
+    private static readonly TimeSpan DepositPeriod = TimeSpan.FromMilliseconds(50);
+
     private readonly Lock _lock = new();
     private long _cpuTicks;
+    private long? _depositedAt;
 
     public RequestAccount Account => account;
 
@@ -28,6 +40,25 @@ internal sealed class RequestTicket(RequestBudget budget, RequestAccount account
     public long Bytes { get; private set; }
 
     public Task TakeTurnAsync(CancellationToken cancellationToken) => budget.TakeTurnAsync(account, cancellationToken);
+
+    /// <summary>Measures the rest of the calling async method, and everything that it starts.</summary>
+    public void Begin()
+    {
+        Measure();
+        if (!budget.IsShared)
+            return;
+        _depositedAt = budget.Time.GetTimestamp();
+        account.Time.Spend(Deposit);
+    }
+
+    public override bool HasRoomFor(long bytes)
+    {
+        lock (_lock)
+        {
+            long held = Bytes;
+            return bytes <= held || (TryResize(bytes) && TryResize(held));
+        }
+    }
 
     /// <returns>False if there is no room, in which case nothing has changed. Shrinking always succeeds.</returns>
     public bool TryResize(long bytes)
@@ -59,7 +90,8 @@ internal sealed class RequestTicket(RequestBudget budget, RequestAccount account
         await reads.WaitAsync(late.Token).ConfigureAwait(false);
         try
         {
-            await TakeTurnAsync(late.Token).ConfigureAwait(false);
+            // In the queue, each read of a request that has begun would wait behind all that have not.
+            await budget.PayAsync(account, late.Token).ConfigureAwait(false);
             long began = budget.Time.GetTimestamp();
             Task<T> reading = read();
             await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -79,14 +111,22 @@ internal sealed class RequestTicket(RequestBudget budget, RequestAccount account
         End();
         TryResize(0);
         budget.Leave(account);
+        if (_depositedAt is { } since)
+            account.Time.Spend(-Deposit * Math.Max(0, 1 - budget.Time.GetElapsedTime(since) / DepositPeriod));
         Telemetry.RecordRequest(account.Tenant, TimeSpan.FromTicks(_cpuTicks));
     }
 
-    protected override void ChargeCpu(TimeSpan time)
+    /// <remarks>
+    /// The share is one of threads. A node that gets little of its machine would otherwise be full of one tenant's
+    /// requests before they had used their share of CPU time.
+    /// </remarks>
+    protected override void Charge(TimeSpan passed, TimeSpan used)
     {
-        Interlocked.Add(ref _cpuTicks, time.Ticks);
-        account.CountCpu(time);
-        budget.Spend(account, time);
+        Interlocked.Add(ref _cpuTicks, used.Ticks);
+        account.CountCpu(used);
+        // Quick requests of a tenant that is alone delay nobody, and a debt would send each through the queue.
+        if (used > Precision || budget.IsShared)
+            budget.Spend(account, passed);
     }
 
     /// <summary>A request that is within all other limits can run as its tenant's only large one.</summary>

@@ -11,11 +11,14 @@ internal sealed class AccessGate
     public const string TenantHeader = "Iridium-Tenant";
 
     private readonly IridiumApiOptions _options;
+    private readonly Func<HttpContext, string, Task> _chargeRejection;
     private readonly TokenCache? _tokens;
     private readonly Dictionary<IridiumRoles, AuthorizationPolicy> _policies = [];
 
-    public AccessGate(IServiceProvider services)
+    /// <param name="chargeRejection">Charges a tenant for a request of its own that is forbidden.</param>
+    public AccessGate(IServiceProvider services, Func<HttpContext, string, Task> chargeRejection)
     {
+        _chargeRejection = chargeRejection;
         _options = services.GetRequiredService<IOptions<IridiumApiOptions>>().Value;
         _tokens = services.GetService<TokenCache>();
         Audit = ActivatorUtilities.GetServiceOrCreateInstance<AuditLog>(services);
@@ -68,6 +71,10 @@ internal sealed class AccessGate
         catch (ApiProblem problem)
         {
             Audit.Rejected(context, caller, tenant, problem);
+            // It is forbidden also if its client has left, or its claim is not the name of a tenant.
+            if (caller is { IsBound: true })
+                await _chargeRejection(context, caller.Tenants[0])
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;
         }
     }

@@ -39,14 +39,20 @@ internal sealed class Admission(IServiceProvider services)
         RequestBudget budget = Node.Requests;
         RequestAccount account = Node.RequestsOf(tenant);
         account.CountRequest();
-        context.Features.Get<ConnectionTable.Entry>()?.AssignTo(account.Tenant);
+        ConnectionTable.Entry? connection = context.Features.Get<ConnectionTable.Entry>();
+        connection?.IsBusy = true;
+        connection?.AssignTo(account.Tenant);
         Stream response = context.Response.Body;
         try
         {
             if (!budget.TryEnter(account, Options.MaxConcurrentRequestsPerTenant, Options.MaxConcurrentRequests))
                 throw TooMany(account);
             using var ticket = new RequestTicket(budget, account, Options.MaxBufferedBytes);
-            using RateLimitLease? place = await WaitAsync(ticket, isCostly, context.RequestAborted);
+            CancellationToken aborted = context.RequestAborted;
+            // The turn comes last. All that wait for a place would otherwise run on turns that they took long ago.
+            using RateLimitLease? place = isCostly ? await TakePlaceAsync(account, aborted) : null;
+            if (!account.HasTurn)
+                await WaitAsync("NodeTime", ticket.TakeTurnAsync, aborted);
             ticket.Begin();
             context.Response.Body = new ChargedResponse(context, response, ticket);
             await serve(ticket);
@@ -54,15 +60,22 @@ internal sealed class Admission(IServiceProvider services)
         catch (ApiProblem rejected) when (rejected.Limit is { } limit)
         {
             account.CountRejection(limit);
-            // A client that retries at once would otherwise keep the node busy for free.
-            budget.Spend(account, CostOfRejection);
-            await Task.Delay(account.Time.Delay, budget.Time, context.RequestAborted);
+            await ChargeRejectionAsync(context, tenant);
             throw;
         }
         finally
         {
             context.Response.Body = response;
+            connection?.IsBusy = false;
         }
+    }
+
+    /// <summary>Delays a rejection, or a client that retries at once would keep the node busy for free.</summary>
+    public async Task ChargeRejectionAsync(HttpContext context, string? tenant)
+    {
+        RequestAccount account = Node.RequestsOf(tenant);
+        Node.Requests.Spend(account, CostOfRejection);
+        await Task.Delay(account.Time.Delay, Node.Time, context.RequestAborted);
     }
 
     private ApiProblem TooMany(RequestAccount account) =>
@@ -73,28 +86,29 @@ internal sealed class Admission(IServiceProvider services)
             "Too many requests are in flight. Retry later."
         );
 
-    /// <returns>The place of a costly request; null for another.</returns>
-    private async ValueTask<RateLimitLease?> WaitAsync(RequestTicket ticket, bool isCostly, CancellationToken aborted)
+    private async Task<RateLimitLease> TakePlaceAsync(RequestAccount account, CancellationToken aborted)
     {
-        Task turn = ticket.TakeTurnAsync(aborted);
-        if (turn.IsCompletedSuccessfully && !isCostly)
-            return null;
+        const string Limit = "MaxCostlyRequests";
+        RateLimitLease? place = null;
+        await WaitAsync(Limit, async patience => place = await account.Costly.AcquireAsync(1, patience), aborted);
+        return place is { IsAcquired: true } ? place : throw TooManyWait(Limit);
+    }
+
+    private async Task WaitAsync(string limit, Func<CancellationToken, Task> wait, CancellationToken aborted)
+    {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(aborted);
         patience.CancelAfter(Options.RequestTimeout);
-        string limit = "NodeTime";
         try
         {
-            await turn.WaitAsync(patience.Token);
-            if (!isCostly)
-                return null;
-            limit = "MaxCostlyRequests";
-            if (await ticket.Account.Costly.AcquireAsync(1, patience.Token) is { IsAcquired: true } place)
-                return place;
+            await wait(patience.Token);
         }
         catch (OperationCanceledException) when (!aborted.IsCancellationRequested)
         {
             // The request has had no effect, which a timeout would not tell.
+            throw TooManyWait(limit);
         }
-        throw ApiProblem.Overloaded(limit, "Too many requests of this tenant wait for their turn. Send fewer at once.");
     }
+
+    private static ApiProblem TooManyWait(string limit) =>
+        ApiProblem.Overloaded(limit, "Too many requests of this tenant wait for their turn. Send fewer at once.");
 }

@@ -105,7 +105,7 @@ internal sealed class ConnectionTable
 
         public bool IsAnonymous { get; private set; } = true;
 
-        /// <summary>Whether one of its requests is being served.</summary>
+        /// <summary>Whether one of its admitted requests is being served.</summary>
         public bool IsBusy { get; set; }
 
         /// <summary>A proxy's connection serves many tenants, and stays with the first.</summary>
@@ -151,8 +151,7 @@ internal sealed class ConnectionTable
             if (_count >= capacity)
             {
                 LinkedList<Entry> most = _owners.Values.MaxBy(entries => entries.Count)!;
-                // An anonymous client could keep its connections busy, so that only the newest, a probe's, is idle.
-                displaced = most.FirstOrDefault(one => one.IsAnonymous || !one.IsBusy) ?? most.First!.Value;
+                displaced = most.FirstOrDefault(one => !one.IsBusy) ?? most.First!.Value;
                 Remove(displaced);
             }
             entry.Owner = owner;

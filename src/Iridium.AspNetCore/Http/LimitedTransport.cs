@@ -30,27 +30,19 @@ internal sealed class LimitedTransport(
         CancellationToken cancellationToken = default
     ) => new Listener(await sockets.BindAsync(endpoint, cancellationToken), table);
 
-    /// <summary>Notes which connections are busy, and closes an anonymous one after its response.</summary>
+    /// <summary>Closes an anonymous connection after its response.</summary>
     public sealed class Middleware : IStartupFilter
     {
         public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) =>
             application => next(application.Use(ServeAsync));
 
-        private static async Task ServeAsync(HttpContext context, RequestDelegate next)
+        private static Task ServeAsync(HttpContext context, RequestDelegate next)
         {
             ConnectionTable.Entry? connection = context.Features.Get<ConnectionTable.Entry>();
             // A client that kept the connection could send its next request just as the connection expires.
             if (connection is { IsAnonymous: true } && HttpProtocol.IsHttp11(context.Request.Protocol))
                 context.Response.OnStarting(CloseIfAnonymous, context);
-            connection?.IsBusy = true;
-            try
-            {
-                await next(context);
-            }
-            finally
-            {
-                connection?.IsBusy = false;
-            }
+            return next(context);
         }
 
         private static Task CloseIfAnonymous(object state)

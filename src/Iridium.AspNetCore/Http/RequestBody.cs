@@ -33,11 +33,14 @@ internal static class RequestBody
         // A read that ends with an exception leaves the server's reader in use, and the server logs an error when it
         // drains the body.
         using CancellationTokenRegistration deadline = cancellationToken.Register(http.BodyReader.CancelPendingRead);
+        bool hasWaited = false;
         try
         {
             for (bool isComplete = false; !isComplete; )
             {
-                ReadResult read = await http.BodyReader.ReadAsync();
+                ValueTask<ReadResult> reading = http.BodyReader.ReadAsync();
+                hasWaited |= !reading.IsCompleted;
+                ReadResult read = await reading;
                 isComplete = read.IsCompleted;
                 try
                 {
@@ -65,7 +68,8 @@ internal static class RequestBody
             throw ApiProblem.BadRequest($"The body could not be read: {broken.Message}");
         }
         // Many bodies can become complete at once, long after their requests were admitted.
-        await ticket.TakeTurnAsync(cancellationToken);
+        if (hasWaited)
+            await ticket.TakeTurnAsync(cancellationToken);
         return body.WrittenMemory;
     }
 

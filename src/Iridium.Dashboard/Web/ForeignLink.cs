@@ -25,18 +25,18 @@ internal static class ForeignLink
             return true;
         string site = request.Headers["Sec-Fetch-Site"].ToString();
         if (site.Length == 0)
-            return IsUnlabeledNavigation(request);
+            return IsUnlabeledForeign(request);
         bool isShown =
             request.Headers["Sec-Fetch-Dest"] == "document" || (IsFrame(request) && options.FrameOrigins.Count > 0);
         return site is "cross-site" or "same-site" && isShown && !IsTrustedFrame(request, options);
     }
 
     /// <summary>
-    /// Without HTTPS, a browser says where a request comes from only to loopback. Any navigation that does not come
-    /// from the dashboard's own host can then be another site's.
+    /// Without HTTPS, a browser says where a request comes from only to loopback. Whatever it does not load for the
+    /// dashboard's own host can then be another site's, an image too. A page cannot change its browser's name there.
     /// </summary>
-    private static bool IsUnlabeledNavigation(HttpRequest request) =>
-        request.Headers.UpgradeInsecureRequests.Count > 0
+    private static bool IsUnlabeledForeign(HttpRequest request) =>
+        request.Headers.UserAgent.ToString().StartsWith("Mozilla/", StringComparison.Ordinal)
         && !string.Equals(RefererOf(request)?.Authority, request.Host.Value, StringComparison.OrdinalIgnoreCase);
 
     private static bool IsFrame(HttpRequest request) =>

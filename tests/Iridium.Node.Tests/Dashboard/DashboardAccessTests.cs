@@ -304,7 +304,8 @@ public sealed class DashboardAccessTests(DashboardHost host)
     [InlineData("Sec-Fetch-Site: cross-site", "Sec-Fetch-Dest: iframe", "Referer: https://evil.example/")]
     [InlineData("Sec-Fetch-Site: cross-site", "Sec-Fetch-Dest: iframe")]
     [InlineData("Sec-Fetch-Site: none", "Sec-Fetch-Dest: document", "Sec-Purpose: prefetch")]
-    [InlineData("Upgrade-Insecure-Requests: 1")]
+    [InlineData("User-Agent: Mozilla/5.0", "Upgrade-Insecure-Requests: 1")]
+    [InlineData("User-Agent: Mozilla/5.0", "Accept: image/*")]
     public async Task A_link_from_another_site_to_any_page_only_fills_in_a_form(params string[] headers)
     {
         using HttpClient client = await LogInAsync("admin");
