@@ -125,7 +125,9 @@ internal sealed class OutgoingRequest(HttpMethod method, Uri url, Headers header
     private static bool DescribesBody(string header) =>
         header.StartsWith("Content-", StringComparison.OrdinalIgnoreCase);
 
-    private static bool Is(string header, string other) => header.Equals(other, StringComparison.OrdinalIgnoreCase);
+    /// <remarks>Servers in the tradition of CGI read <c>X_Original_URL</c> as <c>X-Original-URL</c>.</remarks>
+    private static bool Is(string header, string other) =>
+        header.Replace('_', '-').Equals(other.Replace('_', '-'), StringComparison.OrdinalIgnoreCase);
 
     private static bool IsToken(string text) =>
         text.Length is > 0 and <= 256 && !text.AsSpan().ContainsAnyExcept(Token);

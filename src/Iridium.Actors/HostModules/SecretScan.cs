@@ -43,7 +43,9 @@ internal sealed class SecretScan(IReadOnlyCollection<string> blocks)
             value.StartsWith("eyJ", StringComparison.Ordinal) && value.Split('.') is [_, _, { Length: >= 32 } signature]
         )
             value = signature;
-        int length = value.Length < LongValueLength ? MinValueLength : 2 * MinValueLength;
+        // A few thousand responses of a host that echoes its input can hold every guess of eight hexadecimal digits.
+        bool isHexadecimal = value.Count(char.IsAsciiHexDigit) > value.Length * 3 / 4;
+        int length = value.Length >= LongValueLength || isHexadecimal ? 2 * MinValueLength : MinValueLength;
         int step = Math.Max(length, value.Length / MaxBlocks);
         yield return value[..Math.Min(value.Length, length + FirstBlockExtra)];
         for (int start = step; start + length <= value.Length; start += step)

@@ -57,7 +57,7 @@ internal sealed class SecretSource(NodeServices node, HostCallContext call, Canc
             )
             .ConfigureAwait(false);
         var keys = new SecretKeys(node.Options.Secrets);
-        return [.. stored.Select(secret => Decrypt(secret, keys))];
+        return call.Charge(() => stored.Select(secret => Decrypt(secret, keys)).ToArray());
     }
 
     private static OpenSecret Decrypt(StoredSecret stored, SecretKeys keys) =>

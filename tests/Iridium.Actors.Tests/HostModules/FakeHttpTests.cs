@@ -35,6 +35,24 @@ public sealed class FakeHttpTests
                 with mock.patch("iridium.http.get", return_value=http.Response(404)):
                     assert not http.get("https://a").ok
 
+            def test_encoding():
+                response = http.Response(content="größe".encode("latin-1"))
+                response.encoding = "latin-1"
+                assert response.text == "größe"
+
+            def test_truth():
+                assert http.Response(302) and not http.Response(500)
+
+            def test_exceptions():
+                with pytest.raises(http.exceptions.HTTPError):
+                    http.Response(404).raise_for_status()
+
+            def test_head():
+                http.fake(lambda request: http.Response(302 - 102 * request.follow_redirects))
+                assert http.head("https://a").status_code == 302
+                assert http.head("https://a", allow_redirects=True).status_code == 200
+                assert http.head("https://a", follow_redirects=True).status_code == 200
+
             def test_unfaked():
                 with pytest.raises(HostError, match="call http.fake"):
                     http.get("https://a")
@@ -42,7 +60,7 @@ public sealed class FakeHttpTests
 
         TestOutcome[] outcomes = [.. PythonTests.Compile(Tests).Run(host: PythonHost.Default.WithVirtualTime())];
 
-        Assert.Equal(5, outcomes.Length);
+        Assert.Equal(9, outcomes.Length);
         Assert.All(outcomes, outcome => Assert.Null(outcome.Traceback ?? outcome.Message));
     }
 }

@@ -45,6 +45,19 @@ public sealed class SecretScanTests
     public void A_known_part_of_the_value_does_not_confirm_a_guess_of_the_next_character() =>
         Assert.False(_scan.Finds(Key[9..17]) || _scan.Finds(Key[9..23]));
 
+    /// <summary>A host that echoes its input tests a million guesses at once. Eight digits have only 32 bits.</summary>
+    [Theory]
+    [InlineData("9f2c7be041d85a36c0e19b47f6a3d258")]
+    [InlineData("key-9f2c7be041d85a36c0e19b47f6a3d258")]
+    [InlineData("9f2c7be0-41d8-4a36-80e1-9b47f6a3d258")]
+    public void A_hexadecimal_key_confirms_no_guess_of_fewer_than_16_characters(string key)
+    {
+        var scan = new SecretScan([.. SecretScan.BlocksOf(key)]);
+
+        Assert.All(Enumerable.Range(0, key.Length - 14), at => Assert.False(scan.Finds(key.Substring(at, 15))));
+        Assert.All(Enumerable.Range(0, key.Length - 30), at => Assert.True(scan.Finds(key.Substring(at, 31))));
+    }
+
     [Theory]
     [InlineData("&#x0;")]
     [InlineData("&&&&&&&&;")]

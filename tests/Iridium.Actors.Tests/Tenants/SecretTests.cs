@@ -152,7 +152,7 @@ public sealed class SecretTests : IAsyncLifetime
         IProgramHandle app = await DeployWithSecretAsync(node);
         IProgramHandle neighbor = await node.DeployAsync("app", Source, tenant: "globex");
         string other = $"other.test:{_server.Port}";
-        var rewrite = new Dictionary<string, string> { ["x-original-url"] = "/keys" };
+        var rewrite = new Dictionary<string, string> { ["x-original_url"] = "/keys" };
 
         foreach (string url in (string[])[$"https://{other}/", $"http://{_server.Host}/", "https://api.test/"])
             Assert.Contains($"only to {Url}", await FailureAsync(app, "PermissionError", "fetch", url));

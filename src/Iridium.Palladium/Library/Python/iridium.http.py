@@ -26,6 +26,11 @@ class HTTPError(RequestException):
         self.response = response
 
 
+class exceptions:
+    """Code that was written for `requests` looks for them here."""
+    RequestException, ConnectionError, Timeout, HTTPError = RequestException, ConnectionError, Timeout, HTTPError
+
+
 class Headers(dict):
     """It is a dict, so that a function can return it. The keys keep the case in which they were first set."""
 
@@ -59,13 +64,20 @@ class Headers(dict):
 
 
 class _Message:
+    _encoding = None
+
     @property
     def encoding(self):
+        if self._encoding:
+            return self._encoding
         for part in self.headers.get("Content-Type", "").split(";")[1:]:
             name, _, value = part.partition("=")
             if name.strip().lower() == "charset":
                 return value.strip(" \"'")
         return "utf-8"
+
+    @encoding.setter
+    def encoding(self, name): self._encoding = name
 
     @property
     def text(self):
@@ -147,6 +159,7 @@ class Response(_Message):
         kind = "Client" if self.status_code < 500 else "Server"
         raise HTTPError(f"{self.status_code} {kind} Error: {self.reason} for url: {self.url}", response=self)
 
+    def __bool__(self): return self.ok
     def __enter__(self): return self
     def __exit__(self, *details): pass
     def __repr__(self): return f"<Response [{self.status_code}]>"
@@ -243,7 +256,9 @@ def get(url, params=None, **options): return Request("GET", url, params=params, 
 
 
 @_Sender
-def head(url, **options): return Request("HEAD", url, **options)
+def head(url, **options):
+    options.setdefault("allow_redirects", options.get("follow_redirects", False))
+    return Request("HEAD", url, **options)
 
 
 @_Sender
