@@ -52,6 +52,12 @@ internal sealed class GrantCheck(string tenant, Grants ofTenant, Grants ofDeploy
 
     public string? DenyStart() => Deny(grants => grants.StartPrograms, "start programs", "start-programs");
 
+    /// <summary>
+    /// Checks a name that a program chooses for its child. Clients may mean a deployment of that name, which has been
+    /// deleted or is yet to come, so a program that is kept from the others must not receive their calls.
+    /// </summary>
+    public string? DenyName() => Deny(grants => grants.CallPrograms, "choose the names of children", "call-programs");
+
     public string? DenyEnd() => Deny(grants => grants.EndPrograms, "end other programs", "end-programs");
 
     public string? DenyModule(string module)

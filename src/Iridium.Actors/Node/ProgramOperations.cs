@@ -30,6 +30,8 @@ internal sealed class ProgramOperations(
     /// <summary>Call this on the actor's thread. The operation itself runs on the pool.</summary>
     public Task<HostResultData> PerformAsync(StepEffect.CallHost call, CancellationToken stopped)
     {
+        if (call.Request is HostCallRequest.Start { Name.Length: > 0 } && activation.Grants.DenyName() is { } denial)
+            return Task.FromResult(HostResultData.Error("ValueError", denial));
         var code = new StoredVersion(activation.Template, activation.Image);
         if (call.Request is HostCallRequest.Start && activation.Template.Deployment.Length == 0)
             _hold ??= new SourceHold(Id.Tenant, session);

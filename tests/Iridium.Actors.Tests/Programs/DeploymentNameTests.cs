@@ -45,6 +45,24 @@ public sealed class DeploymentNameTests : IAsyncLifetime
         await AssertStartFailsAsync(StartAsync());
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_confined_program_takes_no_name_before_its_deploy_or_after_its_deletion(bool wasDeployed)
+    {
+        await Client.DeployAsync("confined", Rules, new DeployOptions { Grants = new() { CallPrograms = false } });
+        if (wasDeployed)
+        {
+            await _node.DeployAsync("billing", Billing);
+            await Client.DeleteDeploymentAsync("billing");
+        }
+
+        var raised = await Assert.ThrowsAsync<UncaughtException>(() =>
+            Client.GetProgram("confined").Call("go", "billing")
+        );
+
+        Assert.Matches("^ValueError: .*call-programs", raised.Message);
+        Assert.Equal("real", await (await _node.DeployAsync("billing", Billing)).Call<string>("charge"));
+    }
+
     [Fact]
     public async Task A_deploy_that_overtakes_the_commit_of_a_start_keeps_its_name()
     {
