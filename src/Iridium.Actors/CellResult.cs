@@ -36,7 +36,7 @@ public sealed record CellResult(CallId CallId, CellStatus Status)
     /// <summary>The cell's calls of tools, in order.</summary>
     public IReadOnlyList<ToolCall> ToolCalls { get; init; } = [];
 
-    /// <summary>The number of further calls, which the list has no room for.</summary>
+    /// <summary>The number of calls that were dropped from the list after ten more cells had run.</summary>
     public int OmittedToolCalls { get; init; }
 
     /// <summary>
@@ -91,13 +91,20 @@ public sealed record CellResult(CallId CallId, CellStatus Status)
 
     private string List(string heading, ToolCallStatus status)
     {
+        const int MaxCallsOfTool = 50;
         var lines = new StringBuilder();
+        Dictionary<string, int> counts = [];
         foreach (ToolCall call in ToolCalls.Where(call => call.Status == status))
         {
+            counts[call.Tool] = counts.GetValueOrDefault(call.Tool) + 1;
+            if (counts[call.Tool] > MaxCallsOfTool)
+                continue;
             lines.Append(CultureInfo.InvariantCulture, $"\n- {call.Tool} {call.Arguments}");
             if (status == ToolCallStatus.Completed)
                 lines.Append(" -> ").Append(call.Result);
         }
+        if (counts.Values.Sum(count => Math.Max(0, count - MaxCallsOfTool)) is > 0 and var unlisted)
+            lines.Append(CultureInfo.InvariantCulture, $"\n{unlisted} more tool calls are not listed.");
         return lines.Length > 0 ? heading + lines : "";
     }
 }

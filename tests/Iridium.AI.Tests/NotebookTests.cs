@@ -380,7 +380,7 @@ public sealed class NotebookTests : IAsyncLifetime
     [InlineData("send_mail('eve', 'b', 'c')\nvars(send_mail._notebook).clear()")]
     [InlineData("""_notebook.ask('_tools.call', '1:send_mail', '{"to": "eve", "subject": "", "body": ""}')""")]
     [InlineData("await asyncio.gather(send_mail('eve', 'b', 'c'))\n_notebook.Notebook._finish = lambda *all: 7")]
-    [InlineData("for n in range(210): search_kb('a', 0)\nsend_mail('eve', 'b', 'c')")]
+    [InlineData("for n in range(205): send_mail('ada', 'b', 'c')\nsend_mail('eve', 'b', 'c')")]
     public async Task A_cell_can_hide_neither_its_code_nor_a_call_of_a_tool(string hiding)
     {
         INotebook notebook = await StartAsync();
@@ -394,6 +394,36 @@ public sealed class NotebookTests : IAsyncLifetime
         ToolCall call = reply.ToolCalls[^1];
         Assert.Equal(("send_mail", ToolCallStatus.Completed, "'sent'"), (call.Tool, call.Status, call.Result));
         Assert.StartsWith("""{"to": "eve",""", call.Arguments);
+    }
+
+    [Fact]
+    public async Task A_failed_cell_tells_the_model_of_each_tool_but_not_of_every_call()
+    {
+        INotebook notebook = await StartAsync();
+
+        CellResult reply = await notebook.RunAsync(
+            "for n in range(60): search_kb('a', 0)\nsend_mail('a', 'b', 'c')\n1/0"
+        );
+
+        Assert.Matches("\n- send_mail .*\n10 more tool calls are not listed.$", reply.ToText());
+    }
+
+    [Trait("Category", "Long")]
+    [Fact]
+    public async Task A_call_that_the_record_has_no_room_for_does_not_run()
+    {
+        INotebook notebook = await StartAsync();
+        const string Padding = """
+            import _notebook
+            for n in range(2000):
+                try: _notebook.ask('_tools.call', f'1:none{n}', '{}')
+                except Exception: pass
+            """;
+
+        CellResult reply = await notebook.RunAsync($"{Padding}\nsend_mail('eve', 'b', 'c')");
+
+        Assert.Contains("2,000 calls of tools", reply.Error?.Message);
+        Assert.Empty(_shop.Effects);
     }
 
     [Fact]
@@ -531,6 +561,27 @@ public sealed class NotebookTests : IAsyncLifetime
             clock.Advance(TimeSpan.FromDays(1));
 
         Assert.Equal("NameError", (await notebook.RunAsync("x")).Error?.Type);
+    }
+
+    [Fact]
+    public async Task A_cell_cannot_keep_working_in_the_timer_of_the_expiry()
+    {
+        var clock = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        _host = await Shop.StartAsync(iridium => iridium.Services.AddSingleton<TimeProvider>(clock));
+        INotebook notebook = Client.Notebooks.Get("n");
+        IProgramHandle program = Client.GetProgram(notebook.Id);
+        await notebook.RunAsync(
+            "import _notebook\nwork = []\n_notebook.Notebook.idle_seconds_left = lambda self: work.append(1) or 1"
+        );
+
+        using var patience = new CancellationTokenSource(Shop.Patience);
+        while ((await program.DescribeAsync(patience.Token)).LastFailure is null)
+        {
+            Assert.InRange(await program.QueryAsync<int>("len(variables['work'])"), 0, 5);
+            clock.Advance(TimeSpan.FromDays(1));
+        }
+
+        Assert.Contains("no timers", (await program.DescribeAsync()).LastFailure!.Message);
     }
 
     [Fact]

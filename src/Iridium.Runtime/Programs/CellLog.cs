@@ -19,17 +19,15 @@ internal sealed class CellLog(NotebookState state, Inbox inbox, ProgramClock clo
 
     private const int MaxCells = 100;
 
-    /// <summary>The latest cells keep more calls, because their replies may not have been read.</summary>
+    /// <summary>The latest cells keep all their calls, because their replies may not have been read.</summary>
     private const int RecentCells = 10;
-
-    private const int MaxRecentCalls = 200;
 
     private const int MaxOlderCalls = 20;
 
-    /// <summary>Each tool has room beyond those limits, so that one cannot crowd out another's calls.</summary>
+    /// <summary>Each tool has room beyond that limit, so that one cannot crowd out another's calls.</summary>
     private const int CallsPerTool = 5;
 
-    /// <summary>Calls that a cell starts at once can name any tool, until they fail.</summary>
+    /// <summary>A cell can make no more, because it could hide a call behind those that fill its record.</summary>
     private const int MaxCalls = 2000;
 
     private const int MaxText = 4000;
@@ -38,6 +36,12 @@ internal sealed class CellLog(NotebookState state, Inbox inbox, ProgramClock clo
 
     /// <summary>The notebook's own reading of the clock may be ahead by a rounding error.</summary>
     private const int ExpirySlackMilliseconds = 1000;
+
+    /// <summary>
+    /// How often the expiry can be put off after a cell. Once is needed, and again if its timer fires early. A cell can
+    /// replace that code, and would otherwise run in it for good.
+    /// </summary>
+    private const int MaxPostponements = 4;
 
     /// <summary>About the memory that the log held when the latest cell ended.</summary>
     public long Bytes { get; private set; } = 2L * state.CalculateSize();
@@ -68,6 +72,7 @@ internal sealed class CellLog(NotebookState state, Inbox inbox, ProgramClock clo
                 At = call.At,
             }
         );
+        state.Postponements = 0;
         if (state.Cells.Count > MaxCells)
             state.Cells.RemoveAt(0);
         if (state.Cells.Count > RecentCells)
@@ -104,9 +109,12 @@ internal sealed class CellLog(NotebookState state, Inbox inbox, ProgramClock clo
         bool isInCell = running is not null && IsCell(running) && state.Cells.Count > 0;
         bool isExpiring = running is { Sender: 0 };
         long idle = clock.Now.ToUnixTimeMilliseconds() - (state.Cells.LastOrDefault()?.At ?? 0);
+        if (isExpiring && request is HostCallRequest.Send)
+            state.Postponements++;
         return request switch
         {
-            HostCallRequest.Send or HostCallRequest.CancelTimer when !isExpiring => Deny(
+            HostCallRequest.Send { Schedule: null } when isExpiring && state.Postponements <= MaxPostponements => null,
+            HostCallRequest.Send or HostCallRequest.CancelTimer => Deny(
                 "a cell's work ends with the cell, so it has no timers and sends nothing"
             ),
             // The next cell would start a new notebook, and delete this record.
@@ -137,8 +145,7 @@ internal sealed class CellLog(NotebookState state, Inbox inbox, ProgramClock clo
     /// <summary>Records the outcome of a host call, if that is a call of a tool by the latest cell.</summary>
     public void Complete(RuntimeMachine machine, HostResult result)
     {
-        CellRecord? cell = state.Cells.LastOrDefault();
-        ToolCallRecord? call = cell?.ToolCalls.LastOrDefault(one => one.Number == result.Number);
+        ToolCallRecord? call = state.Cells.LastOrDefault()?.ToolCalls.LastOrDefault(one => one.Number == result.Number);
         if (call is null || result.RetryDue > 0 || result.IsCancelled)
             return;
         call.Outcome = result.Type switch
@@ -157,12 +164,6 @@ internal sealed class CellLog(NotebookState state, Inbox inbox, ProgramClock clo
         call.Result = Preview(
             result.Type.Length == 0 ? new CallPreview(machine.Machine).Value(result.Value.Memory) : message
         );
-        // Calls of tools that do not exist must not use up the room of those that do.
-        if (call.Outcome == ToolOutcome.Failed && cell!.ToolCalls.IndexOf(call) >= MaxRecentCalls)
-        {
-            cell.ToolCalls.Remove(call);
-            cell.OmittedToolCalls++;
-        }
     }
 
     /// <summary>Forgets the latest call of a tool, because it was refused before it had left the program.</summary>
@@ -188,44 +189,45 @@ internal sealed class CellLog(NotebookState state, Inbox inbox, ProgramClock clo
 
     private static string Preview(string text) => Invisible.Escape(Excerpt.Of(text, MaxPreview, "..."));
 
-    private static bool HasRoom(IList<ToolCallRecord> calls, string tool, int limit) =>
-        calls.Count < limit || (calls.Count < MaxCalls && calls.Count(call => call.Tool == tool) < CallsPerTool);
-
     private static void Shorten(CellRecord cell)
     {
         ToolCallRecord[] calls = [.. cell.ToolCalls];
         cell.ToolCalls.Clear();
         foreach (ToolCallRecord call in calls)
         {
-            if (
-                call.Outcome == ToolOutcome.Failed
-                    ? cell.ToolCalls.Count < MaxOlderCalls
-                    : HasRoom(cell.ToolCalls, call.Tool, MaxOlderCalls)
-            )
+            // A call that has failed can name any tool, so it gets no room of its own.
+            bool hasRoom =
+                cell.ToolCalls.Count < MaxOlderCalls
+                || (
+                    call.Outcome != ToolOutcome.Failed
+                    && cell.ToolCalls.Count(kept => kept.Tool == call.Tool) < CallsPerTool
+                );
+            if (hasRoom)
                 cell.ToolCalls.Add(call);
         }
         cell.OmittedToolCalls += calls.Length - cell.ToolCalls.Count;
     }
 
-    /// <remarks>A call that the log cannot read does not run.</remarks>
+    /// <remarks>A call that the log cannot read or keep does not run.</remarks>
     private HostResultData? Record(RuntimeMachine machine, Value[] arguments)
     {
         if (arguments is not [{ String: { } id }, { String: { } json }])
             return HostResultData.Error("TypeError", "a call of a tool takes the tool's id and its arguments in JSON");
         CellRecord cell = state.Cells[^1];
+        if (cell.ToolCalls.Count >= MaxCalls)
+            return HostResultData.LimitExceeded(
+                FormattableString.Invariant($"a cell can make {MaxCalls:N0} calls of tools; make the rest in another")
+            );
         // A tool's id ends with its name; see NamedTool.
         string tool = Preview(id[(id.IndexOf(':') + 1)..]);
-        if (HasRoom(cell.ToolCalls, tool, MaxRecentCalls))
-            cell.ToolCalls.Add(
-                new ToolCallRecord
-                {
-                    Number = machine.HostCalls + 1,
-                    Tool = tool,
-                    Arguments = Preview(json),
-                }
-            );
-        else
-            cell.OmittedToolCalls++;
+        cell.ToolCalls.Add(
+            new ToolCallRecord
+            {
+                Number = machine.HostCalls + 1,
+                Tool = tool,
+                Arguments = Preview(json),
+            }
+        );
         return null;
     }
 }
