@@ -129,7 +129,11 @@ internal sealed class NodeFactory(
             CellRequests = new CellRequests(environment.Time),
             Upgrades = new UpgradeSource(session, catalog, tenants, hosts, host),
             Memory = new MemoryBudget(budget, options.Node.MaxActivePrograms, () => environment.Milliseconds),
-            Workers = new WorkerPool(options.Isolation, options.Vm, options.Node.MaxWorkerBytes, logger, environment),
+            Workers = new WorkerPool(options.Isolation, options.Vm, options.Node.MaxWorkerBytes, logger, environment)
+            {
+                StartProblemSet = pool =>
+                    membership.UpdateProfile(own => own with { CannotStartWorkers = pool.StartProblem is not null }),
+            },
             ProgramLogger = services.GetService<ILoggerFactory>()?.CreateLogger(ProgramLog.Category) ?? logger,
             OutputSinks = [.. services.GetServices<IProgramOutputSink>()],
             Ledger = new LedgerServices(session, clock, options.Store, notifier, id),

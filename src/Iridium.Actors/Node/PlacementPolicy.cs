@@ -192,11 +192,14 @@ internal static class PlacementPolicy
         IReadOnlyList<string> both = [.. needs.Functions, .. needs.NextFunctions];
         IReadOnlyList<string> functions = view.Nodes.Any(peer => CanHost(peer, both, view)) ? both : needs.Functions;
         Peer[] hosts = [.. view.Nodes.Where(peer => CanHost(peer, functions, view))];
+        // If no node can start workers, the program is tried anyway, and shows the reason.
+        if (Array.Exists(hosts, peer => !peer.Profile.CannotStartWorkers))
+            hosts = Array.FindAll(hosts, peer => !peer.Profile.CannotStartWorkers);
         Peer? preferred = needs.PreferredNode is { } alias ? view.Find(alias) : null;
         Peer? target =
-            preferred is not null && CanHost(preferred, functions, view) ? preferred
+            preferred is not null && hosts.Contains(preferred) ? preferred
             : Gather(request, needs.DedicatedPrograms, hosts, view.Self) is { } home ? home
-            : CanHost(view.Self, functions, view) ? view.Self
+            : Array.Exists(hosts, peer => peer.Profile.Id == view.Self.Profile.Id) ? view.Self
             : Rendezvous.HomeOf(request.Program, hosts);
         if (target is not null)
             return target.Profile.Id == view.Self.Profile.Id ? null : Redirect(target, request);

@@ -22,6 +22,9 @@ internal sealed record NodeProfile(long Id, string Alias, ImmutableArray<string>
     /// <summary>Whether it holds a lease on that store and is not draining.</summary>
     public bool AcceptsNamedPrograms { get; init; }
 
+    /// <summary>Whether its latest worker has failed to start.</summary>
+    public bool CannotStartWorkers { get; init; }
+
     /// <summary>Its <see cref="NodePorts"/>.</summary>
     public ImmutableArray<int> Ports { get; init; } = [];
 

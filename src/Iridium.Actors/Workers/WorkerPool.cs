@@ -76,7 +76,17 @@ internal sealed class WorkerPool(
     public WorkerReady? LatestReport { get; private set; }
 
     /// <summary>Why the latest worker that tried to start has failed to; null if it has started.</summary>
-    public string? StartProblem { get; private set; }
+    public string? StartProblem
+    {
+        get;
+        private set
+        {
+            field = value;
+            StartProblemSet?.Invoke(this);
+        }
+    }
+
+    public Action<WorkerPool>? StartProblemSet { get; init; }
 
     /// <summary>Sets who creates the <see cref="WorkerActor"/>s. Workers that were needed earlier start then.</summary>
     public void SetSupervisor(Action<WorkerActor.Start> start) => _supervisor.TrySetResult(start);

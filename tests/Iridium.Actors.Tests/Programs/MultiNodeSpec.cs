@@ -1,5 +1,8 @@
 using Akka.Actor;
 using Akka.TestKit.Xunit2;
+using Iridium.Actors.Cluster;
+using Iridium.Actors.Delivery;
+using Iridium.Actors.Tests.Workers;
 
 namespace Iridium.Actors.Tests.Programs;
 
@@ -52,6 +55,22 @@ public sealed class MultiNodeSpec : IAsyncLifetime
             ),
         ];
         Assert.Equal(["a", "b", "counter", "raced"], names.Select(name => name.Split('.')[0]).Order());
+    }
+
+    [Trait("Category", "Long")]
+    [Fact]
+    public async Task Programs_avoid_a_node_that_cannot_start_workers()
+    {
+        TestNode[] nodes = await FormAsync("a", "b");
+        await nodes[0].DeployIsolatedAsync("counter", Sources.Counter);
+        Peer home = Rendezvous.HomeOf(WorkerNode.Tenant, nodes[0].Services.Membership.View.Hosts)!;
+        TestNode broken = nodes.Single(node => node.Services.Id == home.Profile.Id);
+        broken.Services.Workers.Launcher.Starting = start => start.FileName = "/nowhere/worker";
+
+        IProgramHandle counter = nodes[0].Client.ForTenant(WorkerNode.Tenant).GetProgram("counter");
+
+        Assert.Equal(1, await counter.Call<int>("add", 1));
+        Assert.Contains("cannot start workers", broken.Cluster.Status.Reason);
     }
 
     [Fact]
