@@ -43,6 +43,44 @@ public sealed class CallTests(TestApplication app) : IClassFixture<TestApplicati
     }
 
     [Fact]
+    public async Task A_call_that_does_not_bind_keeps_a_service_that_has_failed_to_start()
+    {
+        const string Source = "def get(value: int): return value\n";
+        var unplanned = new DeployOptions { SkipPlan = true };
+        await app.Client.DeployAsync("unstarted", new ProgramSource($"{Source}1 / 0", "main.py"), unplanned);
+        (await app.SendAsync("POST /call/unstarted/k/get", "[1]")).Is(422);
+        await app.Client.DeployAsync("unstarted", new ProgramSource(Source, "main.py"), unplanned);
+
+        (await app.SendAsync("POST /call/unstarted/k/get", "[[]]")).Is(400);
+
+        Assert.Equal(ProgramStatus.Failed, (await app.Client.GetProgram("unstarted", "k").DescribeAsync()).Status);
+        Task<Reply> refused = app.SendAsync("POST /call/unstarted/k/get", "[[]]");
+        Assert.Equal("1", (await app.SendAsync("POST /call/unstarted/k/get", "[1]")).Is(200).Text);
+        (await refused).Is(400);
+    }
+
+    [Theory]
+    [InlineData("float")]
+    [InlineData("str")]
+    public async Task A_call_that_is_repeated_with_its_key_gets_its_result_after_the_hints_have_changed(string hint)
+    {
+        const string Source = "def add(a: HINT, b: HINT): return a + b";
+        string name = $"repeated-{hint}";
+        string add = $"POST /call/{name}/k/add";
+        await app.Client.DeployAsync(name, new ProgramSource(Source.Replace("HINT", "int"), "main.py"));
+        Assert.Equal("3", (await app.SendAsync(add, """{"a": 1, "b": 2}""", "Idempotency-Key: named")).Is(200).Text);
+        Assert.Equal("3", (await app.SendAsync(add, "[1, 2]", "Idempotency-Key: listed")).Is(200).Text);
+        var changed = new ProgramSource(Source.Replace("HINT", hint), "main.py");
+        await app.Client.DeployAsync(name, changed, new DeployOptions { SkipPlan = true });
+
+        Assert.Equal("3", (await app.SendAsync(add, """{"b":2,"a":1}""", "Idempotency-Key: named")).Is(200).Text);
+        (await app.SendAsync(add, """{"a": 2, "b": 1}""", "Idempotency-Key: named")).Is(409);
+        (await app.SendAsync(add, "[2, 1]", "Idempotency-Key: listed")).Is(409);
+        var listed = new CallOptions { IdempotencyKey = "listed" };
+        Assert.Equal(3, await app.Client.GetProgram(name, "k").CallAsync<int>("add", [1, 2], listed));
+    }
+
+    [Fact]
     public async Task Arguments_are_bound_by_the_version_that_runs_the_call()
     {
         const string Source = "def kind(value: HINT): return type(value).__name__";

@@ -167,6 +167,39 @@ public sealed class AllocationTests(ITestOutputHelper output) : IAsyncLifetime, 
     }
 
     [Fact]
+    public async Task A_plan_takes_memory_linear_in_what_it_reports()
+    {
+        for (int key = 0; key < 20; key++)
+            await Client.GetProgram("plain", $"{key}").StartAsync();
+        string source = Service + string.Concat(Enumerable.Range(0, 4000).Select(n => $"v{n} = 0\n"));
+        string route = Routes.First(route => route.Path.EndsWith("/plan", StringComparison.Ordinal)).Path;
+        string address = new Stored("plain", "", "", "", 0).Fill(route, "");
+
+        Assert.Equal(200, await SendAsync("POST", address, Json(JsonSerializer.Serialize(new { source }))));
+
+        Assert.Contains("v0 = 0", Encoding.UTF8.GetString(_buffer, 0, _length));
+        Check();
+    }
+
+    [Fact]
+    public async Task A_history_that_is_open_keeps_none_of_its_records_on_the_node()
+    {
+        IProgramHandle program = Client.GetProgram("plain", "long");
+        for (int call = 0; call < 10; call++)
+            await program.CallAsync<string>("keep", [Repeat("a", Size)]);
+        List<IProgramHistory> open = [await program.OpenHistoryAsync()];
+        long before = GC.GetTotalMemory(forceFullCollection: true);
+
+        while (open.Count < 20)
+            open.Add(await program.OpenHistoryAsync());
+
+        Assert.InRange(GC.GetTotalMemory(forceFullCollection: true) - before, long.MinValue, 50 * Size);
+        // The worker has long dropped the first one, which must not show what has happened since.
+        await program.CallAsync<string>("keep", ["later"]);
+        Assert.Equal(open[^1].GetTimeline().Count(), open[0].GetTimeline().Count());
+    }
+
+    [Fact]
     public async Task Each_route_takes_memory_linear_in_its_request()
     {
         Stored target = await StoreAsync("target", [Service], "1", "");
@@ -268,7 +301,8 @@ public sealed class AllocationTests(ITestOutputHelper output) : IAsyncLifetime, 
 
     private static IEnumerable<string> Texts(int length) => Repetitions.Select(text => Repeat(text, length));
 
-    private static string Deep(int length) => $"{Repeat("[", 40)}{Repeat("0,", length)}0{Repeat("]", 40)}";
+    /// <summary>An approval takes no arguments that are much deeper.</summary>
+    private static string Deep(int length) => $"{Repeat("[", 30)}{Repeat("0,", length)}0{Repeat("]", 30)}";
 
     /// <summary>Large, deep and repetitive JSON values.</summary>
     private static IEnumerable<string> Values()
@@ -437,6 +471,7 @@ public sealed class AllocationTests(ITestOutputHelper output) : IAsyncLifetime, 
             select $"{one.Allocated:N0} bytes for {one.Input:N0}: {one.Request}",
         ];
         Assert.True(excessive.Length == 0, string.Join('\n', excessive));
+        Assert.DoesNotContain(_measured, one => one.Request.EndsWith(": 500", StringComparison.Ordinal));
     }
 
     private sealed record Stored(string Name, string Call, string Approval, string Failure, long Bytes)

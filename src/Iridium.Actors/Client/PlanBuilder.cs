@@ -13,7 +13,7 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
     /// <summary>Values can differ for each instance, so the entries of a kind have no natural bound.</summary>
     private const int MaxEntries = 40;
 
-    private readonly Dictionary<PlanItemKind, OrderedDictionary<string, long>> _entries = [];
+    private readonly Dictionary<PlanItemKind, OrderedDictionary<string, Entry>> _entries = [];
     private readonly OrderedDictionary<WaitingCode, long> _waiting = [];
     private readonly List<UpgradeRejection> _rejections = [];
     private readonly OrderedDictionary<string, List<ReplayDifference>> _differences = [];
@@ -175,35 +175,30 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
 
     private void Add(PlanItemKind kind, IEnumerable<string> texts)
     {
-        if (!_entries.TryGetValue(kind, out OrderedDictionary<string, long>? entries))
+        if (!_entries.TryGetValue(kind, out OrderedDictionary<string, Entry>? entries))
             _entries.Add(kind, entries = []);
-        // A new variable that starts from the key or a random number has another value in each instance; the first
-        // stands for all.
-        foreach (
-            string text in texts
-                .Select(text =>
-                    kind == PlanItemKind.New
-                        ? entries.Keys.FirstOrDefault(known => known.Split(" = ")[0] == text.Split(" = ")[0], text)
-                        : text
-                )
-                .ToList()
-        )
+        foreach (string text in texts)
         {
-            if (entries.Count < 100 * MaxEntries || entries.ContainsKey(text))
-                entries[text] = entries.GetValueOrDefault(text) + 1;
+            // A new variable that starts from the key or a random number has another value in each instance; the first
+            // stands for all.
+            string key = kind == PlanItemKind.New ? text.Split(" = ", 2)[0] : text;
+            if (entries.TryGetValue(key, out Entry known))
+                entries[key] = known with { Count = known.Count + 1 };
+            else if (entries.Count < 100 * MaxEntries)
+                entries.Add(key, new Entry(text, 1));
         }
     }
 
     private IEnumerable<PlanItem> Items()
     {
         foreach (
-            (PlanItemKind kind, OrderedDictionary<string, long> entries) in _entries.Where(one =>
+            (PlanItemKind kind, OrderedDictionary<string, Entry> entries) in _entries.Where(one =>
                 one.Key != PlanItemKind.Warning && one.Value.Count > 0
             )
         )
             yield return new PlanItem(
                 kind,
-                string.Join(", ", entries.Take(MaxEntries).Select(Counted))
+                string.Join(", ", entries.Values.Take(MaxEntries).Select(Counted))
                     + (entries.Count > MaxEntries ? Format($", and {entries.Count - MaxEntries:N0} more") : "")
             );
         foreach ((WaitingCode place, long count) in _waiting.OrderByDescending(one => one.Value).Take(MaxEntries))
@@ -232,8 +227,8 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
 
     private IEnumerable<PlanItem> Warnings()
     {
-        OrderedDictionary<string, long> entries = _entries.GetValueOrDefault(PlanItemKind.Warning) ?? [];
-        List<string> warnings = [.. entries.Take(MaxEntries).Select(Counted)];
+        OrderedDictionary<string, Entry> entries = _entries.GetValueOrDefault(PlanItemKind.Warning) ?? [];
+        List<string> warnings = [.. entries.Values.Take(MaxEntries).Select(Counted)];
         if (entries.Count > MaxEntries)
             warnings.Add(Format($"and {entries.Count - MaxEntries:N0} more"));
         if (candidate.Template.RolledBackTo > 0)
@@ -267,8 +262,10 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
     /// <summary>
     /// Says so if an entry applies to only some instances, such as a table that some have changed and so keep.
     /// </summary>
-    private string Counted(KeyValuePair<string, long> entry) =>
-        entry.Value >= _tried - _rejected
-            ? entry.Key
-            : Format($"{entry.Key} (in {entry.Value:N0} of {_tried - _rejected:N0})");
+    private string Counted(Entry entry) =>
+        entry.Count >= _tried - _rejected
+            ? entry.Text
+            : Format($"{entry.Text} (in {entry.Count:N0} of {_tried - _rejected:N0})");
+
+    private readonly record struct Entry(string Text, long Count);
 }

@@ -5,8 +5,8 @@ using Iridium.Actors.Workers;
 namespace Iridium.Actors.Client;
 
 /// <summary>
-/// A history that a worker replays. This side keeps the recorded bytes and the position, so it can open the history
-/// again in any worker, and needs no disposing.
+/// A history that a worker replays. This side keeps only the position, because a few stored kilobytes can unpack to
+/// many megabytes. If the worker has dropped the history, it is read again, so this needs no disposing.
 /// </summary>
 internal sealed class RemoteHistory : IProgramHistory
 {
@@ -16,15 +16,20 @@ internal sealed class RemoteHistory : IProgramHistory
 
     private readonly WorkerPool _pool;
     private readonly Tenant _tenant;
-    private readonly OpenHistory _open;
-    private HistoryMoved _state;
+    private readonly Func<Task<RecordedHistory>> _load;
+    private readonly long _reached;
+    private readonly long _instance;
+    private readonly long _session = Random.Shared.NextInt64();
+    private long? _lastSequence;
+    private HistoryMoved _state = null!;
 
-    private RemoteHistory(WorkerPool pool, Tenant tenant, OpenHistory open, HistoryMoved state)
+    private RemoteHistory(WorkerPool pool, Tenant tenant, Func<Task<RecordedHistory>> load, long reached, long instance)
     {
         _pool = pool;
         _tenant = tenant;
-        _open = open;
-        _state = state;
+        _load = load;
+        _reached = reached;
+        _instance = instance;
     }
 
     public long Start => _state.Start;
@@ -63,18 +68,9 @@ internal sealed class RemoteHistory : IProgramHistory
         CancellationToken cancellationToken
     )
     {
-        OpenHistory? open = null;
-        HistoryMoved state = await new TenantTools(pool, tenant)
-            .AskAsync<HistoryMoved>(PrepareAsync, cancellationToken)
-            .ConfigureAwait(false);
-        return new RemoteHistory(pool, tenant, open!, state);
-
-        async Task<WorkerRequest> PrepareAsync()
-        {
-            RecordedHistory history = await load().WaitAsync(cancellationToken).ConfigureAwait(false);
-            open = new OpenHistory(Random.Shared.NextInt64(), history, reached, instance, Position: null);
-            return open;
-        }
+        var history = new RemoteHistory(pool, tenant, load, reached, instance);
+        history._state = await history.SendAsync(position: null, cancellationToken).ConfigureAwait(false);
+        return history;
     }
 
     public void GoTo(long position) => Move(new HistoryCommand.GoTo(position), CancellationToken.None);
@@ -144,15 +140,41 @@ internal sealed class RemoteHistory : IProgramHistory
 
     private T Run<T>(HistoryCommand command, CancellationToken cancellationToken)
         where T : WorkerResponse =>
-        RunAsync<T>(new UseHistory(_open.Session, command), cancellationToken).GetAwaiter().GetResult();
+        RunAsync<T>(new UseHistory(_session, command), cancellationToken).GetAwaiter().GetResult();
 
     private Task<T> RunAsync<T>(UseHistory request, CancellationToken cancellationToken)
         where T : WorkerResponse
     {
-        WorkerKey key = _tenant.ToolsWorker;
-        return _pool.AskAsync<T>(key, _tenant.Name, request, cancellationToken, ReopenAsync);
+        return _pool.AskAsync<T>(_tenant.ToolsWorker, _tenant.Name, request, cancellationToken, ReopenAsync);
 
-        Task ReopenAsync() =>
-            _pool.AskAsync<HistoryMoved>(key, _tenant.Name, _open with { Position = Position }, cancellationToken);
+        async Task ReopenAsync()
+        {
+            if ((await SendAsync(Position, cancellationToken).ConfigureAwait(false)).Start > Position)
+                throw Expired();
+        }
     }
+
+    /// <summary>Gives the worker the history, without what has been added since it was first read.</summary>
+    private Task<HistoryMoved> SendAsync(long? position, CancellationToken cancellationToken)
+    {
+        return new TenantTools(_pool, _tenant).AskAsync<HistoryMoved>(PrepareAsync, cancellationToken);
+
+        async Task<WorkerRequest> PrepareAsync()
+        {
+            RecordedHistory history = await _load().WaitAsync(cancellationToken).ConfigureAwait(false);
+            long last = _lastSequence ??= history.Stored.LastSequence;
+            StoredHistory stored = history.Stored with
+            {
+                Snapshots = [.. history.Stored.Snapshots.Where(snapshot => snapshot.SequenceNr <= last)],
+                Entries = [.. history.Stored.Entries.Where(entry => entry.SequenceNr <= last)],
+                LastSequence = last,
+            };
+            return position is not null && stored is { Snapshots: [], Entries: [] }
+                ? throw Expired()
+                : new OpenHistory(_session, history with { Stored = stored }, _reached, _instance, position);
+        }
+    }
+
+    private static ProgramRejectedException Expired() =>
+        new("The program's history no longer has this position. Open the history again.");
 }

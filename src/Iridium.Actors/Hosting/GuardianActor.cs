@@ -73,6 +73,7 @@ internal sealed class GuardianActor : ReceiveActor
                 node.Catalog,
                 node.Upgrades,
                 node.Memory,
+                node.Workers,
                 node.Clock,
                 node.Logger
             ),

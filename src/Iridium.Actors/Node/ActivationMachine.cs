@@ -698,6 +698,12 @@ internal sealed class ActivationMachine
 
     private void SendStepIfDue()
     {
+        // The call for which it was placed is gone, and the others are repeated as requests for a missing program.
+        if (_program is null && _activation.IsNew && IsNamed && _requests.First is { Creation: null })
+        {
+            Deactivate();
+            return;
+        }
         bool mayGoLive = MayGoLive;
         // An offer must reach the worker before the requests that arrived after it.
         _inputs.NoteOffer(_row.State.HeldVersion);

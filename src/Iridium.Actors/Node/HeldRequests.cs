@@ -91,6 +91,8 @@ internal sealed class HeldRequests
             bool isOutdated = request.LatestDeletion < outdated.Deletion;
             return isOutdated && RankOf(request.Creation) == RankOf(_tried?.Creation) ? refusal : null;
         }
+        if (refusal is Failed { Kind: FailureKind.InvalidArguments or FailureKind.TooLarge })
+            return (request.Sender, request.Number) == (_tried?.Sender, _tried?.Number) ? refusal : null;
         if (refusal is Failed && RankOf(request.Creation) > RankOf(_tried?.Creation))
             return null;
         // The calls of a deployment must not fail because a start() has asked for its name.

@@ -275,7 +275,8 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
         if (waiting.Length == 0)
             return;
         object address = Start(activation).Address;
-        foreach (Requester requester in waiting)
+        // A new program's first request decides whether it is created, and a query must not.
+        foreach (Requester requester in waiting.OrderBy(one => activation.IsNew && one.Request.Creation is null))
             host.Tell(address, requester.Request, requester.Address);
     }
 

@@ -1,6 +1,7 @@
 using Iridium.Actors.Cluster;
 using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Persistence;
+using Iridium.Actors.Workers;
 using Microsoft.Extensions.Logging;
 using static Iridium.Actors.Node.PlacementPolicy;
 
@@ -17,6 +18,7 @@ internal sealed class ProgramPlacer(
     ProgramCatalog catalog,
     UpgradeSource upgrades,
     MemoryBudget memory,
+    WorkerPool workers,
     ClusterClock clock,
     ILogger logger
 )
@@ -109,6 +111,8 @@ internal sealed class ProgramPlacer(
                     await OverwriteAsync(store, record, overwrite.State).ConfigureAwait(false);
                     break;
                 case Placement.Delete:
+                    if (await FindMismatchAsync(request, tenant).ConfigureAwait(false) is { } mismatch)
+                        return new Placement.Refuse(mismatch);
                     await store.DeleteProgramAsync(record.Instance, isReplacement: true).ConfigureAwait(false);
                     break;
                 case Placement.Refuse { Response: Busy busy }:
@@ -118,6 +122,24 @@ internal sealed class ProgramPlacer(
             }
         }
         return Wait("other nodes keep changing it");
+    }
+
+    /// <summary>A call that does not bind has no effect, so it must not delete the program that it replaces.</summary>
+    private async Task<Failed?> FindMismatchAsync(Request request, Tenant tenant)
+    {
+        ProgramId id = request.Program;
+        if (
+            request.Body is not Invoke { IsJson: true } call
+            || await catalog.FindRolloutAsync(id.Tenant, id.Deployment).ConfigureAwait(false) is not { } rollout
+        )
+            return null;
+        Blob image = await catalog.GetImageAsync(id.Tenant, rollout.For(id).Image.Hex).ConfigureAwait(false);
+        var bind = new BindArguments(image, call.Function, call.Arguments, tenant.ProgramLimits.PayloadBytes);
+        ArgumentsBound bound = await new TenantTools(workers, tenant)
+            .AskBesideProgramsAsync<ArgumentsBound>(bind, CancellationToken.None)
+            .ConfigureAwait(false);
+        tenant.FuelRate?.Spend(Math.Clamp(bound.Fuel, 0, StepCheck.MaxIncrease));
+        return bound.Failure;
     }
 
     private async Task OverwriteAsync(IProgramStore store, ProgramRecord record, CatalogState state)

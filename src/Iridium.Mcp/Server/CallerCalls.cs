@@ -88,8 +88,12 @@ internal sealed class CallerCalls(
     {
         if (IsCell(id))
             return Replies.Of(await client.Notebooks.WaitAsync(id, wait, cancellationToken).ConfigureAwait(false));
-        if (wait.Timeout is { Ticks: > 0 } timeout)
-            await WaitForChangeAsync(id, timeout, wait.WaitsForApprovals, cancellationToken).ConfigureAwait(false);
+        if (
+            wait.Timeout is { Ticks: > 0 } timeout
+            && await WaitForChangeAsync(id, timeout, wait.WaitsForApprovals, cancellationToken).ConfigureAwait(false)
+                is { } ended
+        )
+            return ended;
         if (await client.IsCompletedAsync(id, cancellationToken).ConfigureAwait(false))
             return await ReadResultAsync(id, cancellationToken).ConfigureAwait(false);
         List<PendingCall> approvals = await client
@@ -148,7 +152,8 @@ internal sealed class CallerCalls(
             ? client.Notebooks.Get(_notebookPrefix + name)
             : throw new ArgumentException($"A notebook's name can have {MaxNotebookName} characters.", nameof(name));
 
-    private async Task WaitForChangeAsync(
+    /// <returns>Null unless the result has arrived.</returns>
+    private async Task<CallProgress?> WaitForChangeAsync(
         CallId id,
         TimeSpan timeout,
         bool waitsForApprovals,
@@ -157,12 +162,13 @@ internal sealed class CallerCalls(
     {
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         waiting.CancelAfter(timeout);
-        Task ended = client.GetResultAsync<JsonElement>(id, waiting.Token);
+        Task<CallProgress> ended = ReadResultAsync(id, waiting.Token);
         Task paused = waitsForApprovals ? ended : WaitForApprovalAsync(id, waiting.Token);
         await Task.WhenAny(ended, paused).ConfigureAwait(false);
         await waiting.CancelAsync().ConfigureAwait(false);
         // The caller looks at the call again, and then meets whatever has made these fail.
         await Task.WhenAll(ended, paused).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return ended.IsCompletedSuccessfully ? await ended.ConfigureAwait(false) : null;
     }
 
     private async Task WaitForApprovalAsync(CallId id, CancellationToken cancellationToken)

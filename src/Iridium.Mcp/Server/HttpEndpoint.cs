@@ -2,6 +2,7 @@ using System.Security.Claims;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Iridium.AspNetCore;
+using Iridium.Palladium.Errors;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -144,7 +145,15 @@ internal sealed class HttpEndpoint
     {
         bool isSessionless = string.CompareOrdinal(context.Request.Headers[VersionHeader], SessionlessVersion) >= 0;
         context.Features.Set(isSessionless ? ServeAlone(context, calls) : await ServeInSessionAsync(context, calls));
-        await _transport(context);
+        try
+        {
+            await _transport(context);
+        }
+        // The SDK reads the parameters of initialize before any handler has them.
+        catch (JsonException invalid)
+        {
+            throw new BadHttpRequestException($"The parameters are invalid: {Excerpt.Of(invalid.Message, 300)}");
+        }
     }
 
     private ToolServer ServeAlone(HttpContext context, CallerCalls calls)

@@ -7,6 +7,9 @@ namespace Iridium.Node.Text;
 internal sealed class TextTable(params TextTable.Column[] columns)
 {
     private const string Gap = "  ";
+
+    /// <summary>A wider cell overflows its column. Otherwise one long name would pad every row.</summary>
+    private const int MaxWidth = 120;
     private readonly List<TextSpan[]> _rows = [];
 
     /// <param name="Heading">Shown above the column.</param>
@@ -37,7 +40,7 @@ internal sealed class TextTable(params TextTable.Column[] columns)
         for (int index = 0; index < row.Length; index++)
         {
             bool isLast = index == row.Length - 1;
-            string padding = new(' ', widths[index] - Width(row[index].Text));
+            string padding = new(' ', Math.Max(0, Math.Min(widths[index], MaxWidth) - Width(row[index].Text)));
             string text = row[index].Text;
             text =
                 columns[index].IsNumber ? padding + text

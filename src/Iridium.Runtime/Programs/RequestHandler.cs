@@ -131,6 +131,7 @@ internal sealed class RequestHandler(
             Mode = (int)invoke.Mode,
             TraceParent = invoke.TraceParent ?? "",
             IdempotencyKey = invoke.IdempotencyKey ?? "",
+            Request = invoke.JsonHash == 0 ? 0 : HashOf(invoke),
             Cause = Causes.ToBytes(invoke.Cause),
             IsRetained = invoke.Mode == CallMode.Send || invoke.IdempotencyKey is not null,
             Due =
@@ -219,6 +220,18 @@ internal sealed class RequestHandler(
 
     private static Decision Respond(IResponse response) => new(null, response);
 
+    /// <summary>
+    /// The lower half identifies a call by its converted arguments, and the upper half by its JSON if it has any.
+    /// Either shows a repetition, because the same JSON is converted differently once an upgrade has changed a hint.
+    /// </summary>
+    private static ulong HashOf(Invoke invoke)
+    {
+        ulong converted = Call.HashOf(invoke.Function, invoke.Arguments);
+        return invoke.JsonHash == 0 ? converted : ((ulong)invoke.JsonHash << 32) | (uint)converted;
+    }
+
+    private static bool SharesHalf(ulong one, ulong other) => one >> 32 == other >> 32 || (uint)one == (uint)other;
+
     private bool IsDuplicate(Request request) => request.Number <= inbox.Deduplication.Latest(request.Sender);
 
     private Decision OnDuplicate(Requester requester, Invoke invoke, CallKey key, CallResult? stored)
@@ -230,8 +243,7 @@ internal sealed class RequestHandler(
         bool reusesKey =
             key.IdempotencyKey is not null
             && result is not { IsCorrupt: true }
-            && Call.HashOf(invoke.Function, invoke.Arguments)
-                != (pending is null ? result!.Request : pending.RequestHash);
+            && !SharesHalf(HashOf(invoke), pending is null ? result!.Request : pending.RequestHash);
         if (reusesKey)
         {
             return Respond(

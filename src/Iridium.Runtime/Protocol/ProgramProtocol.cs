@@ -135,6 +135,9 @@ internal sealed record Invoke(string Function, byte[] Arguments, CallMode Mode) 
     /// </summary>
     public bool IsJson { get; init; }
 
+    /// <summary>For a converted call with an idempotency key: a hash of its JSON. Otherwise 0.</summary>
+    public uint JsonHash { get; init; }
+
     /// <summary>
     /// The programs that are blocked on this call, for deadlock detection. Together with <see cref="Cancels"/>, nothing
     /// is cancelled: they have begun to wait for that earlier call.

@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using System.Text.Json;
 using Iridium.Palladium;
 using Iridium.Palladium.Signatures;
@@ -19,6 +20,28 @@ internal static class CallBinder
 
     /// <summary>Deeper than programs exchange data, so that the converter reports the limit.</summary>
     private static readonly JsonDocumentOptions Format = new() { MaxDepth = 128 };
+
+    /// <summary>Identifies a call's function and JSON, whatever the spacing and the order of named arguments.</summary>
+    public static uint HashOf(Invoke call)
+    {
+        var lenient = new JsonReaderOptions
+        {
+            MaxDepth = int.MaxValue,
+            AllowTrailingCommas = true,
+            CommentHandling = JsonCommentHandling.Skip,
+        };
+        var reader = new Utf8JsonReader(call.Arguments, lenient);
+        ulong sum = Call.HashOf(call.Function, []);
+        ulong argument = 0;
+        while (call.Arguments.Length > 0 && reader.Read())
+        {
+            // A named argument begins a hash of its own, and addition has no order.
+            if (reader is { CurrentDepth: 1, TokenType: JsonTokenType.PropertyName } or { CurrentDepth: 0 })
+                (sum, argument) = (sum + argument, 0);
+            argument = XxHash3.HashToUInt64(reader.ValueSpan, (long)argument + (int)reader.TokenType);
+        }
+        return (uint)sum;
+    }
 
     /// <summary>A program that was started from a module runs none of the main module's functions.</summary>
     public static ArgumentsBound Bind(ImageCache images, ProgramVersion code, Invoke call, int maxBytes) =>

@@ -257,9 +257,13 @@ internal sealed class HostedProgram
             _runtime.Refuse(requester, failure);
             return;
         }
-        if (bound is { Failure: null })
-            request = request with { Body = call with { Arguments = bound.Arguments, IsJson = false } };
-        _runtime.Handle(new Requester(request, requester.Address), now, stored);
+        Invoke converted = call with
+        {
+            Arguments = bound?.Arguments ?? [],
+            IsJson = false,
+            JsonHash = call.IdempotencyKey is null ? 0 : CallBinder.HashOf(call),
+        };
+        _runtime.Handle(new Requester(request with { Body = converted }, requester.Address), now, stored);
     }
 
     private IResponse RunBatch(BatchRequest batch, CallResult? stored, Step step)

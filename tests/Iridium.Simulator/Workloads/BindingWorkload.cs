@@ -4,8 +4,8 @@ using Iridium.Simulator.World;
 namespace Iridium.Simulator.Workloads;
 
 /// <summary>
-/// Clients call new instances with JSON arguments, of which some do not bind. Such a call must create no instance, and
-/// must not harm a valid call that arrives together with it.
+/// Clients call new instances with JSON arguments, of which some do not bind. Such a call must create no instance, even
+/// beside a query, and must not harm a valid call that arrives together with it.
 /// </summary>
 internal sealed class BindingWorkload(Simulation world, Clients clients) : Workload(world, clients)
 {
@@ -23,12 +23,7 @@ internal sealed class BindingWorkload(Simulation world, Clients clients) : Workl
     public override async Task CheckAsync()
     {
         foreach (ProgramId id in _refused)
-        {
-            bool isMissing = await Clients.RetryAsync(id.Name, "the description", node =>
-                ThrowsAsync<ProgramNotFoundException>(Clients.HandleOf(node, id).DescribeAsync())
-            );
-            Check(isMissing, id, "A call that does not bind has created an instance.");
-        }
+            await CheckMissingAsync(id, program => program.DescribeAsync());
     }
 
     private static JsonArguments Json(string arguments) => new(JsonElement.Parse(arguments));
@@ -47,6 +42,14 @@ internal sealed class BindingWorkload(Simulation world, Clients clients) : Workl
         }
     }
 
+    private async Task CheckMissingAsync(ProgramId id, Func<IProgramHandle, Task> read)
+    {
+        bool isMissing = await Clients.RetryAsync(id.Name, "the absence", node =>
+            ThrowsAsync<ProgramNotFoundException>(read(Clients.HandleOf(node, id)))
+        );
+        Check(isMissing, id, "A call that does not bind has created an instance.");
+    }
+
     private async Task CallAsync()
     {
         var id = ProgramId.Create(Tenant, "typed", $"{_keys++}");
@@ -61,6 +64,7 @@ internal sealed class BindingWorkload(Simulation world, Clients clients) : Workl
         else
         {
             _refused.Add(id);
+            await CheckMissingAsync(id, program => program.QueryAsync<int>("1"));
         }
         Check(await refusal, id, "A call that does not bind was accepted.");
     }
