@@ -92,7 +92,10 @@ internal sealed class BatchOptions(string action, string done)
                 await Confirmation.RequireAsync(session, $"{Capitalize(action)} {Programs(preview.Number("count"))}");
         }
         JsonElement job = await JobCommands.StartAsync(session, HttpMethod.Post, "/jobs", body, idempotencyKey);
-        await JobCommands.FollowAsync(session, job, words.GetValue(_noWait), ended => ReportAsync(session, ended));
+        bool resumesFailures = action == "retry" && details?["waiting"]?.GetValue<bool>() != true;
+        await JobCommands.FollowAsync(session, job, words.GetValue(_noWait), ended =>
+            ReportAsync(session, ended, resumesFailures ? target.Split('/')[0] : null)
+        );
     }
 
     private static string Programs(long count) => count == 1 ? "1 program" : $"{count:N0} programs";
@@ -191,11 +194,13 @@ internal sealed class BatchOptions(string action, string done)
             throw new CommandFailedException();
     }
 
-    private async Task ReportAsync(ClientSession session, JsonElement job)
+    /// <param name="resumed">The deployment whose failed calls go on after the batch; otherwise null.</param>
+    private async Task ReportAsync(ClientSession session, JsonElement job, string? resumed)
     {
+        string failed = resumed is null ? "failed" : "failed at once";
         List<string> lines =
         [
-            $"{done} {Programs(job.Number("succeeded"))}; {job.Number("failed"):N0} failed, and "
+            $"{done} {Programs(job.Number("succeeded"))}; {job.Number("failed"):N0} {failed}, and "
                 + $"{job.Number("skipped"):N0} skipped (job {job.Text("id")}).",
         ];
         foreach (string status in ((string[])["failed", "skipped"]).Where(one => job.Number(one) > 0 && !session.Json))
@@ -204,6 +209,10 @@ internal sealed class BatchOptions(string action, string done)
                 $"/jobs/{ApiClient.Segment(job.Text("id"))}/outcomes?status={status}&limit={MaxShownOutcomes}";
             lines.AddRange((await session.Api.GetAsync(path)).Items("items").Select(LineOf));
         }
+        if (resumed is not null && job.Number("succeeded") > 0)
+            lines.Add($"The calls go on, and can still fail: `iridium ps {resumed} --status failed` lists those.");
+        if (resumed is not null && job.Number("failed") > 0)
+            lines.Add("For one that has failed, `iridium retry PROGRAM --dry-run` says what you can do.");
         session.Print(job, string.Join('\n', lines));
     }
 }

@@ -9,6 +9,10 @@ namespace Iridium.Node.Client;
 /// <summary><c>retry</c>.</summary>
 internal static class RetryCommand
 {
+    private const string AfterFailure =
+        "Deploy a fix, and retry again. If the code is right, --again sends the call anew, and repeats its effects; "
+        + "`iridium dismiss` closes the failure.";
+
     public static Command Create(ClientCommands commands)
     {
         var target = new Argument<string>("call")
@@ -96,6 +100,7 @@ internal static class RetryCommand
             .. Rows("Repeats", retry.Texts("repeatedEffects")),
             .. Rows("Continues at", retry.Texts("next")),
             .. Rows(failsAgain ? "Fails again" : "Returns", outcome is null ? [] : [outcome]),
+            .. failsAgain ? [AfterFailure] : (string[])[],
             .. isDryRun ? ["Nothing was changed."]
             : outcome is null ? WaitHint(retry)
             : [],

@@ -99,6 +99,9 @@ internal sealed class CallReplay
 
         public HostResult? Result { get; set; }
 
+        /// <summary>Whether its caller has cancelled it.</summary>
+        public bool IsCancelled { get; set; }
+
         /// <summary>The index of the event that has its result.</summary>
         public int CompletedAt { get; set; }
     }
@@ -361,7 +364,11 @@ internal sealed class CallReplay
 
     private bool HasResult(Exchange made) =>
         made.Effect is ProgramEffect.Send { Invoke.Mode: CallMode.OneWay }
-        || (made.Match ?? made) is { Result: not null } source && source.CompletedAt <= _position;
+        || ((made.Match ?? made) is { Result: not null } source && source.CompletedAt <= _position && !Outwaits(made));
+
+    /// <summary>Whether the new code still waits for a call that the old code cancelled, as after a timeout.</summary>
+    private static bool Outwaits(Exchange made) =>
+        made is { IsCancelled: false, Match: { IsCancelled: true, Result.IsCancelled: true } };
 
     private bool Complete(Exchange made)
     {
@@ -436,6 +443,9 @@ internal sealed class CallReplay
                     Runtime.HostCallOf(send),
                     effect
                 );
+                break;
+            case ProgramEffect.Send { Invoke.Cancels: var message }:
+                _pending.Find(made => (made.Effect as ProgramEffect.Send)?.Number == message)?.IsCancelled = true;
                 break;
         }
     }

@@ -262,7 +262,23 @@ internal sealed class FailedAttempt
         // A wait whose timeout has ended the call is made again, with all of its time.
         if (first < 0 && slept > _start && (_blame == Blame.Last ? FollowsTimeout : Mentions("TimeoutError", "")))
             slept = FindEndOfSleep(slept);
-        return Math.Max(slept, _items.FindLastIndex(before, IsWakeUp));
+        int turn = Math.Max(slept, _items.FindLastIndex(before, IsWakeUp));
+        // The first reading after a retry only resumes the turn at which that retry has stopped. If it counted, each
+        // retry without a fix would move the turn on, until a copy failed before it.
+        while (FindRetryResumedAt(turn) is { } retry)
+            turn = Math.Max(FindEndOfSleep(retry), _items.FindLastIndex(retry, IsWakeUp));
+        return turn;
+    }
+
+    /// <summary>Returns the index of the retry after which an item is the first reading of the clock.</summary>
+    private int? FindRetryResumedAt(int index)
+    {
+        if (index <= _start || _items[index] is not Happening.TimeRead)
+            return null;
+        int previous = _items.FindLastIndex(index - 1, item =>
+            item is not (Happening.Taken or Happening.Woke or Happening.TimerFired)
+        );
+        return _items[previous] is Happening.Postponed ? previous : null;
     }
 
     /// <summary>

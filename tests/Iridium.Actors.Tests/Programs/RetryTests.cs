@@ -539,26 +539,130 @@ public sealed class RetryTests : IAsyncLifetime
     [InlineData("raise group.exceptions[0] from None")]
     public async Task The_steps_that_a_task_group_has_cancelled_are_made_again_with_the_failed_one(string handler)
     {
+        const string Go = "def go(): log.append('go')\n";
+        IProgramHandle parcel = await StartParcelAsync(
+            $"{Go}async def label():\n    await until(lambda: log)\n    return 'labelled'"
+        );
+        await parcel.Call("state");
         _shop.Break("post");
-        CallId call = await FailAsync(
+        CallId call = await SendAsync(
             $"""
-            async def run(function, what): return await call(function, what)
+            {Go}
+            async def label(): return await call(instance("parcel").label)
+            async def post():
+                await until(lambda: log)
+                await call(host.step, "post")
             async def place():
                 try:
                     async with asyncio.TaskGroup() as tasks:
-                        label = tasks.create_task(run(host.slow, "label"))
-                        tasks.create_task(run(host.step, "post"))
+                        labelling = tasks.create_task(label())
+                        tasks.create_task(post())
                 except ExceptionGroup as group: {handler}
-                return label.result()
+                return labelling.result()
             """
         );
+        await TestNode.Until(parcel, one => one.Status == ProgramStatus.Waiting);
+        await Order.Call("go");
+        await UntilFailedAsync();
+        await TestNode.Until(parcel, one => one.Status == ProgramStatus.Idle);
         _shop.Repair();
-        _shop.Slow.SetResult();
 
         await Order.RetryAsync();
+        await parcel.Call("go");
 
-        Assert.Equal("did label", await _shop.ResultAsync<string>(call));
-        _shop.AssertKeysAreStable();
+        Assert.Equal("labelled", await _shop.ResultAsync<string>(call));
+        Assert.Equal(["post"], _shop.Effects());
+    }
+
+    [Fact]
+    public async Task The_calls_of_a_task_group_to_a_shared_program_are_made_anew_after_its_outage()
+    {
+        IProgramHandle parcel = await StartParcelAsync(
+            """
+            async def post(what):
+                if not log: raise ConnectionError("down")
+                return host.step(what)
+            def repair(): log.append("up")
+            """
+        );
+        CallId call = await FailAsync(
+            """
+            async def place():
+                try:
+                    async with asyncio.TaskGroup() as tasks:
+                        for what in "ab": tasks.create_task(call(instance("parcel").post, what))
+                except* ConnectionError as error: raise OSError("not sent") from error
+                return "sent"
+            """
+        );
+        await parcel.Call("repair");
+
+        Assert.False((await Order.RetryAsync()).FailsAgain);
+
+        Assert.Equal("sent", await _shop.ResultAsync<string>(call));
+        Assert.Equal(["a", "b"], _shop.Effects().Order());
+    }
+
+    [Theory]
+    [InlineData("await call(host.step, 'charge')")]
+    [InlineData("await call(instance('parcel').charge)")]
+    [InlineData("host.step('charge'); await asyncio.sleep(0.01)")]
+    [InlineData("host.step('charge'); time.sleep(0.01)")]
+    public async Task Retries_without_a_fix_do_not_prevent_the_retry_with_one(string step)
+    {
+        string source = $"""
+            async def place():
+                {step}
+                raise KeyError("sku")  # bug
+                return await asyncio.wait_for(call(host.step, "ship"), 60)
+            """;
+        await StartParcelAsync("def charge(): host.step('charge')");
+        CallId call = await FailAsync(source);
+
+        for (int failures = 2; failures <= 5; failures++)
+        {
+            Assert.True((await Order.RetryAsync()).FailsAgain);
+            await TestNode.Until(Order, order => order.Failures == failures && order.OpenFailures == 1);
+        }
+        await FixAsync(source);
+        await Order.RetryAsync();
+
+        Assert.Equal("did ship", await _shop.ResultAsync<string>(call));
+        Assert.Equal(["charge", "ship"], _shop.Effects());
+    }
+
+    [Theory]
+    [InlineData("raise")]
+    [InlineData("raise OSError('too late') from None")]
+    public async Task A_call_that_has_timed_out_in_a_shared_program_is_made_anew_with_a_longer_timeout(string handler)
+    {
+        string source = $"""
+            async def place():
+                try: return await asyncio.wait_for(call(instance("parcel").post), 0.2)
+                except TimeoutError: {handler}
+            """;
+        IProgramHandle parcel = await StartParcelAsync(
+            """
+            async def post():
+                log.append("began")
+                await until(lambda: "go" in log)
+                return host.step("post")
+            def go(): log.append("go")
+            """
+        );
+        await parcel.Call("state");
+        CallId call = await FailAsync(source);
+        await TestNode.Until(parcel, one => one.Status == ProgramStatus.Idle);
+        await parcel.Call("go");
+        var fix = new ProgramSource(Header + source.Replace("0.2", "3600"), "order.py");
+        Deployment deployed = await _shop.Client.DeployAsync("order", fix);
+
+        Assert.True(deployed.Plan is { ReplayedCalls: 1, NewlyFailingCalls: 0 }, deployed.Plan?.ToText());
+        await RejectedAsync(RetryRejection.StepWouldRepeat, "parcel changed log");
+        await Order.RetryAsync(new RetryOptions { RepeatStep = true });
+
+        Assert.Equal("did post", await _shop.ResultAsync<string>(call));
+        Assert.Equal(["post"], _shop.Effects());
     }
 
     [Theory]

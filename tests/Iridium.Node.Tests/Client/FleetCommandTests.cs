@@ -39,7 +39,10 @@ public sealed class FleetCommandTests(Daemon node) : IClassFixture<Daemon>
     public async Task A_failed_call_is_retried_or_sent_again()
     {
         await PlaceAsync("retry", -1, -2, -3, -4);
-        Assert.Contains("Fails again:  ValueError", (await node.RunAsync("retry", "retry/0", "--dry-run")).Output);
+        Assert.Matches(
+            "(?s)Fails again:  ValueError.*Deploy a fix.*--again",
+            (await node.RunAsync("retry", "retry/0", "--dry-run")).Output
+        );
         await PlaceFixAsync();
 
         Assert.Contains("Nothing was changed.", await RunAsync("retry", "retry/0", "--dry-run"));
@@ -58,7 +61,10 @@ public sealed class FleetCommandTests(Daemon node) : IClassFixture<Daemon>
 
         Assert.Contains("2 succeeded and 0 failed", await RunAsync("retry", "retry", "--all", "--dry-run"));
         Assert.Contains("--yes", (await node.RunAsync("retry", "retry", "--all")).Errors);
-        Assert.Contains("Retried 2 programs", await RunAsync("retry", "retry", "--status", "failed", "--yes"));
+        Assert.Matches(
+            "(?s)Retried 2 programs; 0 failed at once.*can still fail: `iridium ps retry --status failed`",
+            await RunAsync("retry", "retry", "--status", "failed", "--yes")
+        );
         Assert.Empty(await IdsAsync("ps", "retry", "--status", "failed"));
 
         Task PlaceFixAsync() =>
