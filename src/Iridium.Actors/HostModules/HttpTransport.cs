@@ -173,7 +173,8 @@ internal sealed class HttpTransport(HttpOptions options, HttpNetwork network) : 
         {
             HostException ofProxy => ofProxy.Message,
             SocketException socket => socket.Message,
-            AuthenticationException tls => $"TLS: {tls.Message}",
+            AuthenticationException tls => $"TLS: {tls.Message} (the node must trust the server's certificate; "
+                + "on Linux, SSL_CERT_FILE names its authorities)",
             _ => "the connection was closed, or the response is not valid HTTP",
         };
         return Unreachable($"the request to {host} failed: {reason}");

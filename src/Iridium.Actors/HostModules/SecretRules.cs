@@ -42,10 +42,12 @@ internal static class SecretRules
     {
         bool isOwnPort = use.Host.Contains(':', StringComparison.Ordinal) || url.IsDefaultPort;
         if (url.Scheme != Uri.UriSchemeHttps || !isOwnPort || !HostPattern.Matches(use.Host, url))
-            return $"the secret '{name}' is sent only to https://{use.Host}";
+            return $"the secret '{name}' is sent only to https://{use.Host}; to change its host or port, set it again "
+                + "with --host HOST:PORT";
         string path = url.AbsolutePath;
         if (use.Paths is { } paths && (CanClimb(path) || !paths.Any(prefix => IsBelow(path, prefix))))
-            return $"the secret '{name}' is sent only to the paths {string.Join(", ", paths)}, and to those below them";
+            return $"the secret '{name}' is sent only to the paths {string.Join(", ", paths)}, and to those below "
+                + "them; to add one, set it again with --path";
         return null;
     }
 

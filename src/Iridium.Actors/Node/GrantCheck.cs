@@ -76,7 +76,7 @@ internal sealed class GrantCheck(string tenant, Grants ofTenant, Grants ofDeploy
         if (ofTenant.HttpHosts is null && !Reaches(defaultHosts, url))
             return $"programs may not {action}: it is not in iridium.modules.http.allowed-hosts, and tenant {tenant} "
                 + $"has no grant http-hosts; an operator can allow it with `iridium tenants grants {tenant} "
-                + $"http-hosts=...`";
+                + "http-hosts=...`, or with private-hosts if its address is private";
         return Deny(grants => grants.HttpHosts is null || Reaches(grants.HttpHosts, url), action, "http-hosts");
     }
 

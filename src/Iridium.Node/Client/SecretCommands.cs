@@ -14,7 +14,7 @@ internal static class SecretCommands
         var name = new Argument<string>("name") { Description = "The name that programs pass as secret=" };
         var host = new Option<string>("--host")
         {
-            Description = "The only host that it is sent to, such as api.stripe.com",
+            Description = "The only host and port that it is sent to, such as api.stripe.com or example.com:8443",
             Required = true,
             HelpName = "host",
         };

@@ -39,6 +39,8 @@ public sealed class StoredBytesTests : IDisposable
         "iridium_usage_sample",
         // A row takes the place of a billed one until the program's data is purged.
         "iridium_tombstone",
+        // A row of a few numbers takes the place of a billed program until the retention of its name has passed.
+        "iridium_deletion",
     ];
 
     private readonly TestStore _store = new();

@@ -63,6 +63,8 @@ internal sealed class ScenarioRun : IDisposable
     public async Task<ScenarioProgram> StartAsync(string name, string source)
     {
         ScenarioProgram program = await DeployAsync(name, source);
+        // The start of an earlier program can have been the commit after which its node crashes.
+        await UntilNodesAreUpAsync();
         await program.Handle.StartAsync(HomeOfPrograms);
         return Follow(program);
     }
@@ -89,6 +91,7 @@ internal sealed class ScenarioRun : IDisposable
             Node = HomeOfPrograms,
             Restart = restart,
         };
+        await UntilNodesAreUpAsync();
         await Client.SpawnAsync(image, options);
         return Follow(new ScenarioProgram(this, options.Name));
     }
