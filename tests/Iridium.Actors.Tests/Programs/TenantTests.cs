@@ -387,7 +387,7 @@ public sealed class TenantTests : IDisposable
         caller.Send(node.Services.Routes.LocalNode, request with { Attempt = 3 });
 
         var duplicate = (Reply)await caller.ReceiveAsync(TestNode.Patience);
-        Assert.Equal((3, new Busy("waiting for memory")), (duplicate.Attempt, duplicate.Body));
+        Assert.Equal((3, new Busy("waiting for memory") { HasMetProgram = true }), (duplicate.Attempt, duplicate.Body));
         await script.TerminateAsync();
         Assert.True(await caller.ReceiveAsync(TestNode.Patience) is Reply { Attempt: 2, Body: not Busy });
     }
