@@ -252,8 +252,6 @@ public sealed class SharedResourceTests
         await using TestNode node = await WorkerNode.StartAsync(options =>
             options.Isolation.Deadline = TimeSpan.FromSeconds(4)
         );
-        IProgramHandle counter = await node.DeployIsolatedAsync("counter", Sources.Counter);
-        IProgramHandle busy = await node.SpawnIsolatedAsync("while input(): sum(range(500_000))");
         int keeps = 0;
         var kept = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         node.Tamper(
@@ -264,6 +262,9 @@ public sealed class SharedResourceTests
                     ? []
                     : WorkerNode.Encode(answer)
         );
+        // Only workers that start from now on are tampered with.
+        IProgramHandle counter = await node.DeployIsolatedAsync("counter", Sources.Counter);
+        IProgramHandle busy = await node.SpawnIsolatedAsync("while input(): sum(range(500_000))");
         await counter.Call("add", 0);
         keeps = 1;
         Task<int> call = counter.Call<int>("add", 1);
