@@ -110,9 +110,9 @@ public sealed class StoreOutageStories(ITestOutputHelper output) : StoreStories(
         await AssertLedger(api, "ledger/alarms", "first", "rang", "rang");
         Assert.Equal(2, await inDoubt);
         Assert.NotEqual("node1", await api.NodeOf("ledger/node1"));
-        // The node has not cached this deployment, and does not read it through the others.
+        // The node does not read through the others. A call needs no read, so it could pass one on to them.
         await api.Deploy("late", Ledger);
-        Reply refused = await nodes[0].Api.Send(HttpMethod.Post, "call/late/append", (string[])["first"]);
+        Reply refused = await nodes[0].Api.Send(HttpMethod.Get, "deployments/late");
         Assert.Equal(HttpStatusCode.ServiceUnavailable, refused.Status);
         // No new program is placed on it.
         int[] created = await Task.WhenAll(
