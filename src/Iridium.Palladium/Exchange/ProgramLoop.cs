@@ -273,10 +273,20 @@ internal sealed class ProgramLoop
 
     /// <summary>Converts a time of the loop's clock to microseconds on the monotonic clock.</summary>
     /// <returns>Null if it is too far away.</returns>
-    internal long? DeadlineOf(Value when) =>
-        Seconds(when) - Seconds(Instance!.GetAttribute("_skipped")) is var seconds and < Never
-            ? (long)Math.Ceiling(Math.Max(0, seconds) * 1e6)
-            : null;
+    /// <remarks>
+    /// It is the first microsecond at which <c>time.monotonic()</c> has reached that time. An earlier one would let a
+    /// loop that sleeps until a deadline spin. A later one, such as the product rounded up, would keep a program asleep
+    /// when a test's clock has advanced by exactly the length of its sleep.
+    /// </remarks>
+    internal long? DeadlineOf(Value when)
+    {
+        double seconds = Math.Max(0, Seconds(when) - Seconds(Instance!.GetAttribute("_skipped")));
+        if (seconds is not < Never)
+            return null;
+        long nearest = (long)Math.Round(seconds * 1e6);
+        double clockThen = nearest / 1000.0 / 1000;
+        return clockThen < seconds ? nearest + 1 : nearest;
+    }
 
     internal bool IsTaskOfCall(InstanceObject task) =>
         Instance?.GetAttribute("_calls").Ref is DictObject calls

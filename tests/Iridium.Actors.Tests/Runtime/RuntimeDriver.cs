@@ -16,7 +16,7 @@ internal sealed class RuntimeDriver
 
     private const int MaxSteps = 200_000;
 
-    private static readonly TimeSpan StepDuration = TimeSpan.FromMicroseconds(250);
+    public static readonly TimeSpan StepDuration = TimeSpan.FromMicroseconds(250);
 
     private readonly Dictionary<string, DrivenProgram> _programs = [];
     private readonly List<DrivenRequest> _submitted = [];

@@ -23,10 +23,10 @@ def report_uncaught(exception):
 
 
 def describe_part(exception, texts):
-    place = exception.__traceback__
-    while place and place.tb_next:
-        place = place.tb_next
-    return (f"line {place.tb_lineno}  " if place else "") + describe_exception(exception, texts)
+    line, place = 0, exception.__traceback__
+    while place:
+        line, place = place.tb_lineno or line, place.tb_next       # the library's frames have no line
+    return (f"line {line}  " if line else "") + describe_exception(exception, texts)
 
 
 def describe_exception(exception, texts):
