@@ -89,6 +89,9 @@ internal sealed class MembershipChecks(Simulation world)
     public void CheckRevocation(long id)
     {
         SimulatedNode node = world.AllNodes.First(one => one.Id == id);
+        // Each rewind of the store can bring back the lease of a process that has ended.
+        if (node.Process.HasEnded)
+            return;
         _revocations.RemoveAll(earlier => world.Timeline.Now - earlier.At > Settings.Lease);
         _revocations.Add((node, world.Timeline.Now));
         int count = _revocations.Count(one => one.Node == node);
