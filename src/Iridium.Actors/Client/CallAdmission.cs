@@ -91,6 +91,20 @@ internal sealed class CallAdmission(string name, ClientContext context)
         Interlocked.Add(ref backlog.Abandoned, -PermitsFor(bytes));
     }
 
+    /// <summary>Waits until the requests that have been made so far have reached the outbox, or have failed.</summary>
+    public async Task WaitForSubmissionsAsync(CancellationToken cancellationToken)
+    {
+        ProgramId[] programs;
+        lock (_backlogs)
+            programs = [.. _backlogs.Keys];
+        foreach (ProgramId program in programs)
+        {
+            using Backlog backlog = Enter(program);
+            await backlog.Order.WaitAsync(cancellationToken).ConfigureAwait(false);
+            backlog.Order.Release();
+        }
+    }
+
     private int PermitsFor(int bytes) => Math.Min(1 + bytes / BytesPerPermit, MaxPermits);
 
     private async Task<NodeServices> SubmitInOrderAsync(

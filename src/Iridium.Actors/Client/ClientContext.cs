@@ -55,6 +55,8 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
         return accessor.Current?.Tenants[tenant].Requests ?? Requests.Operators;
     }
 
+    public IEnumerable<CallAdmission> Admissions => _admissions.Values;
+
     public CallAdmission AdmissionOf(string tenant)
     {
         if (_admissions.TryGetValue(tenant, out CallAdmission? known))

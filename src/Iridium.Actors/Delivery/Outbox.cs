@@ -25,6 +25,8 @@ internal sealed class Outbox(long node, int actors, NodeEnvironment environment)
 
     public LatestDeletion LatestDeletion { get; init; } = new(() => null);
 
+    public IEnumerable<IActorRef> Actors => _lanes.Select(lane => lane.Actor);
+
     /// <summary>Starts the actors as children of the guardian. Nothing may be submitted before.</summary>
     public void Start(IActorRefFactory guardian, Routes routes, Membership membership)
     {

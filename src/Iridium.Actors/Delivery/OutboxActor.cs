@@ -16,6 +16,8 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers, IOutboxHost
     private readonly LatestDeletion _deletion;
     private readonly NodeEnvironment _environment;
     private readonly OutboxMachine _machine;
+    private RestWatch _rest;
+    private long _probedProgress;
 
     public OutboxActor(Routes routes, Membership membership, LatestDeletion deletion, NodeEnvironment environment)
     {
@@ -32,6 +34,7 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers, IOutboxHost
         Receive<AskAgain>(ask => _machine.OnAskAgain(ask.Request));
         Receive<Tick>(_ => _machine.OnTick());
         Receive<ClusterView>(_machine.OnClusterChanged);
+        Receive<RestProbe>(OnProbe);
     }
 
     public sealed record Detach(PendingRequest Request);
@@ -51,6 +54,24 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers, IOutboxHost
     protected override void PreStart() => Context.System.EventStream.Subscribe<ClusterView>(Self);
 
     protected override void PostStop() => _machine.Stop();
+
+    protected override bool AroundReceive(Receive receive, object message)
+    {
+        bool isHandled = base.AroundReceive(receive, message);
+        if (_rest.Probe is null)
+            return isHandled;
+        if (_probedProgress != _machine.Progress)
+            _rest.NoteAction();
+        _probedProgress = _machine.Progress;
+        _rest.Report(Self, _machine.FindWork());
+        return isHandled;
+    }
+
+    private void OnProbe(RestProbe probe)
+    {
+        _rest.Probe = probe;
+        _machine.AskEndingPrograms();
+    }
 
     void IOutboxHost.SendToActivation(object activation, Request request) => ((IActorRef)activation).Tell(request);
 

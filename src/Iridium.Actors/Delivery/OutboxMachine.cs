@@ -65,6 +65,19 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
 
     private bool IsFailingOver => Now < _failoverUntil;
 
+    /// <summary>Counts acceptances and final responses. A repetition that changes nothing does not count.</summary>
+    public long Progress { get; private set; }
+
+    /// <summary>Describes a request that is under way; null if each only waits for what its program waits for.</summary>
+    public string? FindWork() =>
+        _pending.Values.FirstOrDefault(request => !request.IsParked) is { } request
+            ? $"A request to '{request.Program}' is under way{(request.BusyReason is { } why ? $": {why}" : "")}."
+            : null;
+
+    /// <summary>Repeats the requests of <c>end()</c> now, because nothing tells them that their programs have ended.</summary>
+    public void AskEndingPrograms() =>
+        Retransmit([.. _pending.Values.Where(request => request is { Body: Terminate, IsParked: true })]);
+
     /// <summary>The actor has stopped.</summary>
     public void Stop()
     {
@@ -221,6 +234,8 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
     {
         Channel? channel = request.Channel;
         channel?.Accepted(request);
+        if (!request.IsAccepted)
+            Progress++;
         request.IsAccepted = true;
         bool isNews = request.Instance == 0 || (wakesCaller && !request.WakesCaller);
         request.Instance = instance;
@@ -498,6 +513,7 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
     {
         if (!_pending.Remove(request.Correlation))
             return;
+        Progress++;
         Recipient recipient = request.Recipient!;
         recipient.Remove(request);
         request.Complete(response);

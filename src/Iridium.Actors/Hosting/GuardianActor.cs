@@ -130,7 +130,8 @@ internal sealed class GuardianActor : ReceiveActor
                 node.Session,
                 node.Outbox,
                 node.Watches,
-                node.Options.Limits
+                node.Options.Limits,
+                submitted: () => actor.Tell(new ActivationCommand.Continue(), ActorRefs.NoSender)
             );
             return new HostCallRunner(activation, functions, operations, node.Outbox, settings, node.Clock, actor);
         }

@@ -164,6 +164,9 @@ internal sealed class ActivationMachine
     /// <summary>Whether the activation has given up its program, and only turns requests away.</summary>
     public bool IsClosed => _phase >= Phase.Releasing;
 
+    /// <summary>When the program's next timer fires; null if none will.</summary>
+    public DateTimeOffset? NextWakeUp => IsClosed || _activation.Tenant.IsSuspended ? null : _program?.NextWakeUp;
+
     /// <summary>A named program is durable. An unnamed script or a prompt has no row and no journal.</summary>
     private bool IsNamed => _activation.Id.Node is null;
 
@@ -547,6 +550,17 @@ internal sealed class ActivationMachine
         else if (!failure.IsPermanent)
             _node.Logger.ProgramStalled(_activation.Id.Tenant, _activation.Id.Name, Log.Escape(failure.Reason));
         Fail(failure, Backoff);
+    }
+
+    /// <summary>Says what the program is doing; null if only an input or a later time can make it continue.</summary>
+    public string? FindWork()
+    {
+        bool isWaiting = IsLive && IsSettled && !_program!.CanRun && _requests.IsEmpty && !(NextWakeUp <= _host.Now);
+        if (_phase == Phase.Retired || (_phase == Phase.Running && isWaiting))
+            return null;
+        return _activation.Published is { Status: ProgramStatus.Stalled or ProgramStatus.Throttled } held
+            ? $"is held back: {held.Detail ?? "it prints too much"}"
+            : "is still running";
     }
 
     /// <summary>The actor has stopped.</summary>
@@ -1092,9 +1106,11 @@ internal sealed class ActivationMachine
         ProgramState program = _program!;
         if (_step is null && !_activation.Tenant.IsSuspended && program.NextWakeUp is { } due)
         {
-            // A schedule stays due while a limit holds it back.
-            TimeSpan? heldFor = due <= _host.Now ? _host.FindLimit()?.Retry : null;
-            _timers.SetAlarm((_host.Now + heldFor) ?? due);
+            // A schedule stays due while a limit holds it back. Limits follow the node's clock, not the programs'.
+            if (due <= _host.Now && _host.FindLimit()?.Retry is { } heldFor)
+                _timers.ContinueAfter(heldFor);
+            else
+                _timers.SetAlarm(due);
         }
         if (program.HasUnstoredOutput)
             _timers.NoteUnstoredOutput();

@@ -37,7 +37,7 @@ internal sealed class HostCallRunner(
     private readonly Dictionary<long, PendingRequest> _messages = [];
     private readonly Dictionary<long, PendingRequest> _denied = [];
     private readonly HashSet<long> _abandoned = [];
-    private readonly Dictionary<long, CancellationTokenSource> _functions = [];
+    private readonly Dictionary<long, (string Name, CancellationTokenSource Source)> _functions = [];
     private readonly Action<PendingRequest> _tellAccepted = request =>
         actor.Tell(
             new StepInput.MessageAccepted(request.Number, request.Instance, request.WakesCaller),
@@ -72,7 +72,7 @@ internal sealed class HostCallRunner(
                 activation,
                 function,
                 call,
-                (_functions[call.Number] = new CancellationTokenSource()).Token
+                (_functions[call.Number] = (function.Name, new CancellationTokenSource())).Source.Token
             )
             : operations.PerformAsync(call, _stopped.Token);
         outcome.PipeTo(actor, success: result => new StepInput.HostCallCompleted(call.Number, result));
@@ -82,8 +82,20 @@ internal sealed class HostCallRunner(
     public void Cancel(long number)
     {
         // Callbacks that host functions have registered must not run on the actor's thread.
-        if (_functions.Remove(number, out CancellationTokenSource? call))
-            _ = call.CancelAsync();
+        if (_functions.Remove(number, out (string, CancellationTokenSource Source) call))
+            _ = call.Source.CancelAsync();
+    }
+
+    /// <summary>Says which outcome will arrive by itself; null if none will. The outbox speaks for its requests.</summary>
+    public string? FindWork()
+    {
+        if (_stopped.IsCancellationRequested)
+            return null;
+        if (_functions.Count > 0)
+            return $"waits for the host function {_functions.Values.First().Name}(), which has not returned";
+        bool isOutcomeNear =
+            _callBytes.Count > (operations.IsInOutbox ? 1 : 0) || _messages.Values.Any(request => request.IsCompleted);
+        return isOutcomeNear ? "waits for an operation on another program" : null;
     }
 
     /// <summary>Notes that an outcome has reached the actor.</summary>

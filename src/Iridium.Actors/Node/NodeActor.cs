@@ -24,6 +24,8 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
     private readonly ActivationTable _programs;
     private readonly PlacementMachine _machine;
     private long _workers;
+    private RestWatch _rest;
+    private RestProbe? _latestProbe;
 
     public NodeActor(Parts parts, int maxEndedScripts)
     {
@@ -32,7 +34,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
         _machine = new PlacementMachine(_programs, this);
         Receive<Request>(request => request.Program.Node is null, request => _machine.OnRequest(new(request, Sender)));
         Receive<Placed>(placed => _machine.OnPlaced(placed.Program, placed.Placement));
-        Receive<ActivationEnded>(_machine.OnEnded);
+        Receive<ActivationEnded>(OnEnded);
         Receive<Request>(IsForPredecessor, TurnAway);
         Receive<Request>(request => request.Program.Name.Length > 0, ForwardToScript);
         Receive<Request>(OnNodeRequest);
@@ -49,6 +51,7 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
         Receive<OrphansWoken>(woken => _machine.OnOrphansWoken(woken.IsSettled));
         Receive<Acknowledgement>(done => ((IActorRef)done.Address).Tell(done.Message, ActorRefs.NoSender));
         Receive<WorkerActor.Start>(OnStartWorker);
+        Receive<RestProbe>(OnProbe);
         Receive<Tick>(_ => OnTick());
     }
 
@@ -124,6 +127,23 @@ internal sealed class NodeActor : ReceiveActor, IWithTimers, IPlacementHost
     {
         _parts.Resources.Maintain();
         _machine.OnTick();
+    }
+
+    private void OnEnded(ActivationEnded ended)
+    {
+        _machine.OnEnded(ended);
+        // Its wake-up time is now in its row, which a probe's sender may have read too early.
+        _rest.NoteAction();
+        _latestProbe?.Answer(ended.Address, hasActed: true);
+    }
+
+    /// <remarks>A placement is not reported as work, because the outbox whose request it holds does that.</remarks>
+    private void OnProbe(RestProbe probe)
+    {
+        _latestProbe = probe;
+        _rest.Probe = probe;
+        probe.Visit(_programs.All.Select(program => (IActorRef)program.Address));
+        _rest.Report(Self, work: null);
     }
 
     private void OnTenantChanged(Tenant tenant)

@@ -136,6 +136,9 @@ internal sealed class ProgramEffects(
         }
     }
 
+    /// <inheritdoc cref="HostCallRunner.FindWork"/>
+    public string? FindWork() => _hostCalls?.FindWork();
+
     public void DeliverWatches() => outlets.Watches.Nudge(activation.Id.Tenant);
 
     public void AskAgain(long message) => _hostCalls?.AskAgain(message);

@@ -10,6 +10,7 @@ namespace Iridium.Actors.Node;
 /// Starts, finds, watches and ends other programs for one activation. The next activation can repeat each operation
 /// without its taking effect twice.
 /// </summary>
+/// <param name="submitted">Called when <see cref="IsInOutbox"/> has become true.</param>
 internal sealed class ProgramOperations(
     Activation activation,
     ModuleTemplates modules,
@@ -17,10 +18,15 @@ internal sealed class ProgramOperations(
     StoreSession session,
     Outbox outbox,
     WatchDelivery watches,
-    LimitOptions limits
+    LimitOptions limits,
+    Action submitted
 )
 {
     private SourceHold? _hold;
+    private volatile PendingRequest? _request;
+
+    /// <summary>Whether the latest operation waits for a program to start or end, which can involve its timers.</summary>
+    public bool IsInOutbox => _request is { IsCompleted: false };
 
     /// <summary>The history of the store that the program acts in; null for an unnamed script.</summary>
     public long? Generation { get; } = activation.Id.Node is null ? session.Generation : null;
@@ -194,8 +200,12 @@ internal sealed class ProgramOperations(
         return HostResultData.None;
     }
 
-    private async Task<IResponse> SendAsync(PendingRequest request, TimeSpan timeout, CancellationToken stopped) =>
-        await outbox.SendAsync(request, timeout, stopped).ConfigureAwait(false) switch
+    private async Task<IResponse> SendAsync(PendingRequest request, TimeSpan timeout, CancellationToken stopped)
+    {
+        Task<IResponse> sending = outbox.SendAsync(request, timeout, stopped);
+        _request = request;
+        submitted();
+        return await sending.ConfigureAwait(false) switch
         {
             Failed { Kind: FailureKind.NodeUnavailable } stopping => throw new NodeUnavailableException(
                 stopping.Message
@@ -203,4 +213,5 @@ internal sealed class ProgramOperations(
             Failed { Kind: FailureKind.StoreUnavailable } outage => throw new StoreUnavailableException(outage.Message),
             var response => response,
         };
+    }
 }

@@ -139,7 +139,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
 
     void ISchedulerHost.Sweep() =>
         Run(new Swept(HasMore: false), async store => new Swept(
-            await store.SweepAsync(_clock.Now).ConfigureAwait(false)
+            await store.SweepAsync(_clock.Now, _clock.StoreNow).ConfigureAwait(false)
         ));
 
     /// <summary>Runs an operation on the store, and sends its result to this actor.</summary>

@@ -27,6 +27,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
     private readonly IActorRef _self;
     private readonly Parts _parts;
     private readonly ActivationMachine _machine;
+    private RestWatch _rest;
 
     private VmActor(Activation activation, ActivationSettings settings, PartsFactory createParts)
     {
@@ -108,6 +109,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
         }
         if (message is Committed || !_machine.IsCommitting)
             _parts.Worker.ReleaseAnswers();
+        if (_rest.Probe is not null)
+            _rest.Report(_self, FindWork() is { } work ? $"'{_activation.Id}' {work}." : null, _machine.NextWakeUp);
     }
 
     private void Handle(object message)
@@ -173,6 +176,12 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
             case ActivationCommand.Drop:
                 _machine.OnDrop();
                 break;
+            case RestProbe probe:
+                _rest.Probe = probe;
+                // The alarm is rounded up to a millisecond, and a test's clock stops at the exact time.
+                if (_machine.NextWakeUp <= _parts.Clock.Now)
+                    _machine.OnTimer(ActivationTimer.Alarm);
+                break;
 
             // Failures, after which it gives up the program's row.
             case CommitFailed failed:
@@ -192,6 +201,8 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
                 break;
         }
     }
+
+    private string? FindWork() => _parts.Effects.FindWork() ?? _machine.FindWork();
 
     private void OnContinue()
     {
@@ -216,10 +227,13 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     void IActivationHost.Distrust(string reason) => _parts.Worker.Distrust(reason);
 
-    void IActivationHost.Write(ProgramCommit commit) =>
+    void IActivationHost.Write(ProgramCommit commit)
+    {
+        _rest.NoteAction();
         _parts
             .Storage.WriteAsync(commit)
             .PipeTo(_self, success: outcome => new Committed(outcome), failure: cause => new CommitFailed(cause));
+    }
 
     void IActivationHost.Release(Func<CatalogState, CatalogState> change) =>
         _parts
@@ -259,7 +273,11 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     void IActivationHost.Tell(object address, object message) => ((IActorRef)address).Tell(message, _self);
 
-    void IActivationHost.Perform(StepEffect effect) => _parts.Effects.Perform(effect);
+    void IActivationHost.Perform(StepEffect effect)
+    {
+        _rest.NoteAction();
+        _parts.Effects.Perform(effect);
+    }
 
     void IActivationHost.DeliverWatches() => _parts.Effects.DeliverWatches();
 

@@ -38,6 +38,9 @@ internal sealed class ClusterClock(TimeProvider? provider, NodeEnvironment envir
         }
     }
 
+    /// <summary>About what the database's clock says, which does not follow a clock that the host has registered.</summary>
+    public DateTimeOffset StoreNow => Provider == environment.Time ? Now : environment.Time.GetUtcNow();
+
     /// <param name="databaseTime">
     /// What the database's clock said, at some point within <paramref name="roundTrip"/> before now.
     /// </param>

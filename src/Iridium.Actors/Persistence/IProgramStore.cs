@@ -239,5 +239,9 @@ internal interface IProgramStore : IAsyncDisposable
     /// system.
     /// </summary>
     /// <returns>Whether more work is waiting.</returns>
-    Task<bool> SweepAsync(DateTimeOffset now);
+    /// <param name="storeNow">
+    /// The database's time, if the programs have another. It dates the holds on blobs, so after a jump of a test's
+    /// clock a deploy would otherwise lose the image that it has just stored.
+    /// </param>
+    Task<bool> SweepAsync(DateTimeOffset now, DateTimeOffset? storeNow = null);
 }

@@ -209,7 +209,8 @@ internal sealed class SqlProgramStore : IProgramStore
 
     public Task<IReadOnlyList<(long Instance, ProgramId Id)>> ListOwnedAsync(long node) => Leases.ListOwnedAsync(node);
 
-    public Task<bool> SweepAsync(DateTimeOffset now) => _sweeper.SweepAsync(now);
+    public Task<bool> SweepAsync(DateTimeOffset now, DateTimeOffset? storeNow = null) =>
+        _sweeper.SweepAsync(now, storeNow);
 
     public async ValueTask DisposeAsync()
     {

@@ -21,8 +21,8 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
 
     private readonly UsageSamples _usage = new(database);
 
-    /// <returns>Whether more work is waiting.</returns>
-    public async Task<bool> SweepAsync(DateTimeOffset now)
+    /// <inheritdoc cref="IProgramStore.SweepAsync"/>
+    public async Task<bool> SweepAsync(DateTimeOffset now, DateTimeOffset? storeNow = null)
     {
         // A program's idempotency keys are deleted with it, and a client's retry would then run in a new instance.
         TimeSpan endedRetention =
@@ -43,7 +43,7 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
             () => FailureInbox.SweepAsync(database),
             () => FailureTable.SweepAsync(database, now),
             () => _usage.SweepAsync(now),
-            () => BlobTable.SweepAsync(database, now),
+            () => BlobTable.SweepAsync(database, storeNow ?? now),
             // Moving pages takes longer than deleting their rows, so it waits until the backlog is gone.
             async () => !hasMore && await database.ReclaimSpaceAsync().ConfigureAwait(false),
         ];

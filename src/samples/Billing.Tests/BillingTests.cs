@@ -1,10 +1,10 @@
 using System.Net;
 using System.Net.Http.Json;
 using Iridium.Actors;
+using Iridium.Testing;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Billing.Tests;
 
@@ -12,12 +12,10 @@ namespace Billing.Tests;
 /// <summary>The real application, with an in-memory store and a clock that tests advance.</summary>
 public sealed class BillingApplication : WebApplicationFactory<Program>
 {
-    public FakeTimeProvider Time { get; } = new(DateTimeOffset.UtcNow);
+    public IridiumTestClock Clock => Services.GetRequiredService<IridiumTestClock>();
 
     protected override void ConfigureWebHost(IWebHostBuilder builder) =>
-        builder
-            .UseSetting("Iridium:Store:Location", ":memory:")
-            .ConfigureServices(services => services.AddSingleton<TimeProvider>(Time));
+        builder.ConfigureServices(services => services.AddIridiumTesting());
 }
 
 // end-snippet
@@ -33,12 +31,10 @@ public sealed class BillingTests(BillingApplication application) : IClassFixture
         string source = (await File.ReadAllTextAsync("Scripts/subscription.py")).Replace("\"9.00\"", "\"12.00\"");
         (await merchant.PutAsJsonAsync("/iridium/deployments/subscription", new { source })).EnsureSuccessStatusCode();
 
-        application.Time.Advance(TimeSpan.FromDays(30));
-        // Timers that are due run before this call does.
-        (await merchant.PostAsync("/subscriptions/ada?plan=basic", null)).EnsureSuccessStatusCode();
+        await application.Clock.AdvanceAsync(TimeSpan.FromDays(60));
 
         Charge[]? charges = await merchant.GetFromJsonAsync<Charge[]>("/charges");
-        Assert.Equal([9m, 12m], charges!.Select(charge => charge.Amount).Order());
+        Assert.Equal([9m, 12m, 12m], charges!.Select(charge => charge.Amount).Order());
     }
 
     // end-snippet
@@ -69,15 +65,9 @@ public sealed class BillingTests(BillingApplication application) : IClassFixture
         const string source = "import asyncio\nasync def subscribe(name): await asyncio.Event().wait()";
         (await merchant.PutAsJsonAsync("/iridium/deployments/subscription", new { source })).EnsureSuccessStatusCode();
 
-        Task<HttpResponseMessage> reply = merchant.PostAsync("/subscriptions/ada?plan=basic", null);
-        using var polls = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-        while (!reply.IsCompleted)
-        {
-            application.Time.Advance(TimeSpan.FromSeconds(1));
-            await polls.WaitForNextTickAsync();
-        }
+        HttpResponseMessage reply = await merchant.PostAsync("/subscriptions/ada?plan=basic", null);
 
-        Assert.Equal(HttpStatusCode.Accepted, (await reply).StatusCode);
+        Assert.Equal(HttpStatusCode.Accepted, reply.StatusCode);
     }
 
     [Trait("Category", "Long")]

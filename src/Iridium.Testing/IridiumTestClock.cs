@@ -1,0 +1,148 @@
+using System.Diagnostics;
+using Iridium.Actors.Client;
+using Iridium.Actors.Delivery;
+using Iridium.Actors.Node;
+using Iridium.Actors.Persistence;
+using Iridium.Runtime.Protocol;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Iridium.Testing;
+
+/// <summary>The clock of a node under test. It stands still, except in <see cref="AdvanceAsync"/>.</summary>
+/// <remarks>
+/// The node is <i>at rest</i> when no program can run, no host function is running, no request is on its way to a
+/// program, and nothing in the store is due. Only a later time, or the test, can then make a program continue.
+/// </remarks>
+public sealed class IridiumTestClock
+{
+    private const int MaxWaking = 256;
+
+    private readonly FakeTimeProvider _time;
+    private readonly ClientContext _clients;
+
+    /// <summary>A probe compares with the previous one, so there must be one at a time.</summary>
+    private readonly SemaphoreSlim _turn = new(1);
+
+    internal IridiumTestClock(FakeTimeProvider time, ClientContext clients)
+    {
+        _time = time;
+        _clients = clients;
+    }
+
+    /// <summary>The time that programs, and the application's <see cref="TimeProvider"/>, see.</summary>
+    public DateTimeOffset UtcNow => _time.GetUtcNow();
+
+    /// <summary>
+    /// How long, in real time, the node may take to come to rest after each timer. The default is 20 seconds, or no
+    /// limit in a debugger.
+    /// </summary>
+    public TimeSpan RestTimeout { get; set; } =
+        Debugger.IsAttached ? Timeout.InfiniteTimeSpan : TimeSpan.FromSeconds(20);
+
+    /// <summary>
+    /// Moves the clock from timer to timer, and waits at each until the node is at rest. It then applies retention.
+    /// </summary>
+    /// <param name="time">How far to move. <see cref="TimeSpan.Zero"/> only waits for rest.</param>
+    /// <param name="cancellationToken">Leaves the clock at the timer that it has reached.</param>
+    /// <exception cref="TimeoutException">
+    /// The node was not at rest within <see cref="RestTimeout"/>. The message names the host function or the program.
+    /// </exception>
+    public async Task AdvanceAsync(TimeSpan time, CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(time, TimeSpan.Zero);
+        (NodeServices node, IProgramStore store) = await _clients
+            .GetStoreAsync(cancellationToken)
+            .ConfigureAwait(false);
+        await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            DateTimeOffset end = UtcNow + time;
+            while (true)
+            {
+                DateTimeOffset next = await WaitForRestAsync(node, store, cancellationToken).ConfigureAwait(false);
+                if (UtcNow >= end)
+                    break;
+                _time.SetUtcNow(next < end ? next : end);
+            }
+            // The scheduler sweeps in real time, so what a test sees of ended programs would be a matter of luck.
+            while (await store.SweepAsync(UtcNow, node.Clock.StoreNow).ConfigureAwait(false))
+                cancellationToken.ThrowIfCancellationRequested();
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    /// <returns>When the next timer is due.</returns>
+    private async Task<DateTimeOffset> WaitForRestAsync(
+        NodeServices node,
+        IProgramStore store,
+        CancellationToken cancellationToken
+    )
+    {
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        patience.CancelAfter(RestTimeout);
+        var probe = new RestProbe();
+        string cause = "Calls of the test wait to be admitted.";
+        try
+        {
+            foreach (CallAdmission admission in _clients.Admissions)
+                await admission.WaitForSubmissionsAsync(patience.Token).ConfigureAwait(false);
+            // The store is read between two probes. If the second finds no action, that reading is still current.
+            await ProbeAsync().ConfigureAwait(false);
+            while (true)
+            {
+                (DateTimeOffset stored, string? due) = await StartDueAsync(node, store, patience.Token)
+                    .ConfigureAwait(false);
+                cause = due ?? "Programs keep calling each other or the host, and never wait for a later time.";
+                await ProbeAsync().ConfigureAwait(false);
+                if (due is null && !probe.HasFoundAction)
+                    return stored < probe.NextWakeUp ? stored : probe.NextWakeUp;
+            }
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            string[] work = probe.ListWork();
+            throw new TimeoutException(
+                $"The clock stays at {UtcNow:u}, because the node has not come to rest within "
+                    + $"{RestTimeout.TotalSeconds:0.###} s. {(work.Length > 0 ? string.Join(' ', work.Order().Take(5)) : cause)} "
+                    + "No time passes while a program or a host function runs, so neither may wait for the clock. If "
+                    + $"the work is only slow, raise {nameof(RestTimeout)}."
+            );
+        }
+
+        Task ProbeAsync()
+        {
+            patience.Token.ThrowIfCancellationRequested();
+            probe = new RestProbe();
+            probe.Visit([.. node.Outbox.Actors, node.Routes.LocalNode]);
+            return probe.Answered.WaitAsync(patience.Token);
+        }
+    }
+
+    /// <summary>Does now what the scheduler would do at its next tick.</summary>
+    /// <returns>When the store next has work, and a sentence about the work that was due; null if there was none.</returns>
+    private async Task<(DateTimeOffset Next, string? Due)> StartDueAsync(
+        NodeServices node,
+        IProgramStore store,
+        CancellationToken cancellationToken
+    )
+    {
+        if (await store.ListTenantsWithDueWatchesAsync().ConfigureAwait(false) is [string tenant, ..])
+        {
+            await node.Watches.DeliverAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
+            return (UtcNow, $"A program of tenant {tenant} cannot be told that what it waits for has ended.");
+        }
+        IReadOnlyList<DueProgram> programs = await store
+            .ListDueProgramsAsync(DateTimeOffset.MaxValue, null, MaxWaking)
+            .ConfigureAwait(false);
+        DueProgram[] due = [.. programs.TakeWhile(program => program.WakeAt <= UtcNow)];
+        if (due.Length == 0)
+            return (programs.Count > 0 ? programs[0].WakeAt : DateTimeOffset.MaxValue, null);
+        // The outbox repeats these until they succeed, and the next probe waits for that.
+        foreach (DueProgram program in due)
+            node.Outbox.Submit(new PendingRequest(program.Id, new Wake()));
+        return (UtcNow, $"'{due[0].Id}' is due, but cannot run. Describe it to see why.");
+    }
+}

@@ -1,0 +1,47 @@
+using Akka.Actor;
+using Akka.Hosting;
+using Iridium.Actors;
+using Iridium.Actors.Client;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Iridium.Testing;
+
+/// <summary>Prepares an application's node for tests.</summary>
+public static class IridiumTestingExtensions
+{
+    /// <summary>
+    /// Keeps the node's store in memory, runs its programs in this process, and makes an <see cref="IridiumTestClock"/>
+    /// the application's <see cref="TimeProvider"/>. Call it after the application's own registrations.
+    /// </summary>
+    /// <param name="services">The application's services. If they have no actor system, they get one.</param>
+    /// <param name="startTime">The clock's first reading. The default is the current time.</param>
+    /// <returns>The services.</returns>
+    public static IServiceCollection AddIridiumTesting(
+        this IServiceCollection services,
+        DateTimeOffset? startTime = null
+    )
+    {
+        services.AddIridium();
+        services.PostConfigure<IridiumOptions>(options =>
+        {
+            options.Store.Location = ":memory:";
+            options.Isolation.Default = TenantIsolation.InProcess.ToString();
+            options.Isolation.Confinement = Confinement.Preferred;
+            options.Isolation.KeepsSpare = false;
+        });
+        if (!services.Any(service => service.ServiceType == typeof(ActorSystem)))
+        {
+            services.AddAkka("iridium", akka =>
+                akka.AddHocon("akka.stdout-loglevel = off", HoconAddMode.Prepend)
+                    .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
+                    .WithIridium()
+            );
+        }
+        DateTimeOffset now = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds());
+        var time = new FakeTimeProvider(startTime?.ToUniversalTime() ?? now);
+        return services
+            .AddSingleton<TimeProvider>(time)
+            .AddSingleton(provider => new IridiumTestClock(time, provider.GetRequiredService<ClientContext>()));
+    }
+}
