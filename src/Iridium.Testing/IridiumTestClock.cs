@@ -103,10 +103,10 @@ public sealed class IridiumTestClock
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            string[] work = probe.ListWork();
+            string work = string.Join(' ', probe.ListWork().Order().Take(5).DefaultIfEmpty(cause));
             throw new TimeoutException(
                 $"The clock stays at {UtcNow:u}, because the node has not come to rest within "
-                    + $"{RestTimeout.TotalSeconds:0.###} s. {(work.Length > 0 ? string.Join(' ', work.Order().Take(5)) : cause)} "
+                    + $"{RestTimeout.TotalSeconds:0.###} s. {work} "
                     + "No time passes while a program or a host function runs, so neither may wait for the clock. If "
                     + $"the work is only slow, raise {nameof(RestTimeout)}."
             );
@@ -122,7 +122,7 @@ public sealed class IridiumTestClock
     }
 
     /// <summary>Does now what the scheduler would do at its next tick.</summary>
-    /// <returns>When the store next has work, and a sentence about the work that was due; null if there was none.</returns>
+    /// <returns>When the store next has work, and a sentence about what was due, if anything was.</returns>
     private async Task<(DateTimeOffset Next, string? Due)> StartDueAsync(
         NodeServices node,
         IProgramStore store,

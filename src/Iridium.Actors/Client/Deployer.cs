@@ -13,7 +13,11 @@ internal sealed record Candidate(StoredVersion Code, Rollout? Current, StoredVer
 {
     public Template Template => Code.Template;
 
-    public bool IsUnchanged => Template.RolledBackTo == 0 && Previous?.Template.IsEquivalentTo(Template) == true;
+    /// <remarks>After going back to an older release, the same source replaces a version that it cannot run.</remarks>
+    public bool IsUnchanged =>
+        Template.RolledBackTo == 0
+        && Previous?.Template is { OldestLevel: <= Compatibility.Level } previous
+        && previous.IsEquivalentTo(Template);
 
     public Blob Image => Code.Image!;
 }

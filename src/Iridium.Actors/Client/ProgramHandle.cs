@@ -203,6 +203,10 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             throw new NodeUnavailableException(
                 $"Node {node} cannot host '{id}': it is drained, has another store, or lacks a host function."
             );
+        if (target.Profile.Level < template.OldestLevel)
+            throw new NodeUnavailableException(
+                $"Node {node} needs {Compatibility.Describe(template.OldestLevel)}, for '{id}'."
+            );
         await store.SetPreferredNodeAsync(record.Instance, node).WaitAsync(cancellationToken).ConfigureAwait(false);
         await context.RequestAsync(id, new MoveTo(node), cancellationToken).ConfigureAwait(false);
     }

@@ -3,19 +3,20 @@ using System.IO.Hashing;
 using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Serialization;
+using Hyperion;
 using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Delivery;
 
 /// <summary>
-/// Serializes Iridium's messages with Hyperion. It is used for no other messages, and creates no object outside
-/// <see cref="MessageTypes"/>, whatever type a peer names.
+/// Serializes Iridium's messages, and no others. Hyperion writes the plain data of <see cref="MessageCodec"/>, and
+/// creates nothing else, whatever type a peer names.
 /// </summary>
 /// <remarks>
 /// A checksum follows each message, because Hyperion allocates whatever a corrupt length asks for, which can stall a
 /// node for seconds.
 /// </remarks>
-internal sealed class IridiumSerializer(ExtendedActorSystem system) : Serializer(system)
+internal sealed class IridiumSerializer(ExtendedActorSystem system) : Akka.Serialization.Serializer(system)
 {
     public const int Id = 4077;
 
@@ -23,7 +24,7 @@ internal sealed class IridiumSerializer(ExtendedActorSystem system) : Serializer
     private readonly Lazy<HyperionSerializer> _hyperion = new(() =>
         new HyperionSerializer(
             system,
-            HyperionSerializerSettings.Default.WithPreserveObjectReference(false).WithTypeFilter(MessageTypes.Instance)
+            HyperionSerializerSettings.Default.WithPreserveObjectReference(false).WithTypeFilter(new PlainData())
         )
     );
 
@@ -44,7 +45,7 @@ internal sealed class IridiumSerializer(ExtendedActorSystem system) : Serializer
 
     public override byte[] ToBinary(object obj)
     {
-        byte[] bytes = AppendChecksum(_hyperion.Value.ToBinary(obj));
+        byte[] bytes = AppendChecksum(_hyperion.Value.ToBinary(MessageCodec.Encode((IIridiumMessage)obj)));
         if (bytes.Length <= LargeBodies.MaxInlineBytes)
             return bytes;
         return obj switch
@@ -64,10 +65,9 @@ internal sealed class IridiumSerializer(ExtendedActorSystem system) : Serializer
                 == XxHash3.HashToUInt64(bytes.AsSpan(..^sizeof(ulong)));
         if (!isIntact)
             throw new SerializationException("A message is corrupt: its checksum does not match.");
-        object message;
         try
         {
-            message = _hyperion.Value.FromBinary(bytes, type);
+            return MessageCodec.Decode(_hyperion.Value.FromBinary(bytes, typeof(object)));
         }
         // Hyperion throws whatever corrupt bytes lead it to, and Akka.Remote closes the connection for most other
         // exceptions.
@@ -75,10 +75,11 @@ internal sealed class IridiumSerializer(ExtendedActorSystem system) : Serializer
         {
             throw new SerializationException($"A message could not be read: {corrupt.Message}", corrupt);
         }
-        return message is IIridiumMessage && MessageTypes.Instance.IsComplete(message)
-            ? message
-            : throw new SerializationException(
-                $"A message of type {message?.GetType()} is incomplete, or is not one of Iridium's."
-            );
+    }
+
+    /// <summary>Hyperion asks about no primitive type, so this allows only arrays of objects beside those.</summary>
+    private sealed class PlainData : ITypeFilter
+    {
+        public bool IsAllowed(string typeName) => typeName.Split(',')[0] is "System.Object" or "System.Object[]";
     }
 }

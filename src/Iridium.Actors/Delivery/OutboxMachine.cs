@@ -68,13 +68,13 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
     /// <summary>Counts acceptances and final responses. A repetition that changes nothing does not count.</summary>
     public long Progress { get; private set; }
 
-    /// <summary>Describes a request that is under way; null if each only waits for what its program waits for.</summary>
+    /// <summary>Describes a request that is under way; null if all are parked in their programs.</summary>
     public string? FindWork() =>
         _pending.Values.FirstOrDefault(request => !request.IsParked) is { } request
             ? $"A request to '{request.Program}' is under way{(request.BusyReason is { } why ? $": {why}" : "")}."
             : null;
 
-    /// <summary>Repeats the requests of <c>end()</c> now, because nothing tells them that their programs have ended.</summary>
+    /// <summary>Repeats the requests of <c>end()</c> now. Only a repetition learns of the program's end.</summary>
     public void AskEndingPrograms() =>
         Retransmit([.. _pending.Values.Where(request => request is { Body: Terminate, IsParked: true })]);
 
@@ -482,12 +482,32 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
             LatestDeletion = request.LatestDeletion ?? 0,
             Creation = request.IsAccepted ? null : request.Creation,
         };
-        if (request.Recipient!.Activation is { } activation)
+        if (RefusalByOlderNode(request.Program, body) is { } refusal)
+            host.Answer(envelope.ReplyWith(refusal));
+        else if (request.Recipient!.Activation is { } activation)
             host.SendToActivation(activation, envelope);
         else if (request.Program.Node is { } alias)
             SendToNode(alias, request, envelope);
         else
             host.SendToNode(Rendezvous.HomeOf(request.Program, host.View.Hosts) ?? host.View.Self, envelope);
+    }
+
+    /// <summary>
+    /// Keeps a request from a node whose release does not know it. A named program can be on any node, or move there,
+    /// so its request waits until all have been upgraded.
+    /// </summary>
+    /// <returns>Null if the request may be sent.</returns>
+    private IResponse? RefusalByOlderNode(ProgramId program, IRequest body)
+    {
+        int level = MessageTypes.LevelOf(body);
+        foreach (Peer node in host.View.Nodes)
+        {
+            if (node.Profile.Level >= level || (program.Node is { } alias && alias != node.Profile.Alias))
+                continue;
+            string need = $"{node.Profile.Alias} needs {Compatibility.Describe(level)}, for this request";
+            return program.Node is null ? new Busy($"node {need}") : new Failed(FailureKind.Rejected, $"Node {need}.");
+        }
+        return null;
     }
 
     private void SendToNode(string alias, PendingRequest request, Request envelope)

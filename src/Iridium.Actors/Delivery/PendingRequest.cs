@@ -149,7 +149,7 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
         (!IsDetached || _retries is { Count: > 0 })
         && Body is Invoke { Mode: CallMode.Call } or GetResult { Waits: true } or ReadUpdates;
 
-    /// <summary>Whether its program has answered the latest transmission, and has said that the outcome takes time.</summary>
+    /// <summary>Whether its program has answered the latest transmission by saying that it takes time.</summary>
     public bool IsParked =>
         HasReply && Resends == 0 && (Body is Terminate ? BusyReason is not null : IsAccepted && BusyReason is null);
 

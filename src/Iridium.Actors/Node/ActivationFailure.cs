@@ -5,8 +5,8 @@ namespace Iridium.Actors.Node;
 
 /// <summary>
 /// Classifies an exception that ended an activation. A shortage of memory or an outage never counts against the
-/// program; a journal that cannot be replayed faults it at once; and anything else is a bug that faults it if it
-/// recurs.
+/// program; a journal that cannot be replayed faults it at once, unless a newer release has written that; and
+/// anything else is a bug that faults it if it recurs.
 /// </summary>
 /// <param name="MemoryBytes">What to reserve for the next activation, if this one ran out of memory.</param>
 internal sealed record ActivationFailure(
@@ -18,6 +18,9 @@ internal sealed record ActivationFailure(
 {
     /// <summary>The end of the program's worker, if that is the failure.</summary>
     public WorkerLost? Lost { get; init; }
+
+    /// <inheritdoc cref="CrashRecord.NeededLevel"/>
+    public int NeededLevel { get; init; }
 
     public static ActivationFailure Of(WorkerLost lost) =>
         new(lost.HadStarted ? $"its worker has ended, because {lost.Reason}" : $"no worker is available: {lost.Reason}")
@@ -36,6 +39,12 @@ internal sealed record ActivationFailure(
             StoreUnavailableException or NodeUnavailableException or OperationCanceledException => new(
                 cause.Message.TrimEnd('.')
             ),
+            ReplayDivergenceException { Level: > Compatibility.Level and var level } => new(
+                $"it needs {Compatibility.Describe(level)}"
+            )
+            {
+                NeededLevel = level,
+            },
             ReplayDivergenceException or InvalidDataException => new(cause.Message, IsPermanent: true),
             _ => new($"{cause.GetType().Name}: {cause.Message}", IsBug: true),
         };
@@ -54,6 +63,11 @@ internal sealed record ActivationFailure(
     {
         if (IsPermanent)
             return Quarantine.Fault(state, Reason, now);
+        if (NeededLevel > 0)
+        {
+            CrashRecord before = state.Crashes ?? new CrashRecord(0, now, 0, IsOnProbation: false, SkipsCall: false);
+            return state with { Crashes = before with { NeededLevel = NeededLevel } };
+        }
         if (Lost is { WasRunning: true, End: not WorkerEnd.Killed } lost)
             return Quarantine.OnWorkerDeath(state, lost.WasAlone, lost.Reason, now);
         if (!IsBug)

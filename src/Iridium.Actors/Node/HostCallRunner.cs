@@ -86,7 +86,7 @@ internal sealed class HostCallRunner(
             _ = call.Source.CancelAsync();
     }
 
-    /// <summary>Says which outcome will arrive by itself; null if none will. The outbox speaks for its requests.</summary>
+    /// <summary>Says which outcome is still to arrive, apart from what the outbox awaits; null if none.</summary>
     public string? FindWork()
     {
         if (_stopped.IsCancellationRequested)

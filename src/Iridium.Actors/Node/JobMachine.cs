@@ -63,8 +63,9 @@ internal sealed class JobMachine(IJobHost host)
         Invariant.Require(_isReading, "Jobs are read on request.");
         _isReading = false;
         bool hasLease = host.Store.HasLease;
+        // A job of a kind that a newer release has added waits until a node of that release runs the jobs.
         if (jobs is not null)
-            _queue.Update(jobs.Where(job => job.IsDeletion || hasLease));
+            _queue.Update(jobs.Where(job => Enum.IsDefined(job.Description.Action) && (job.IsDeletion || hasLease)));
         StartDueSteps();
         if (_isReadStale)
             Refresh();

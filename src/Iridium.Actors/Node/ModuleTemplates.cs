@@ -63,6 +63,7 @@ internal sealed class ModuleTemplates(ProgramCatalog catalog, StoreSession sessi
         template.Deployment = parent.Deployment;
         template.Version = parent.Version;
         template.Grants = parent.Grants;
+        template.OldestLevel = parent.OldestLevel;
         BlobOwner owner = hold?.Owner ?? new BlobOwner(starter.Tenant, parent.Deployment);
         owner = owner with { RequiresTenant = starter.Node is null };
         BlobHash hash = await catalog.PutAsync(owner, template, image.Bytes).ConfigureAwait(false);

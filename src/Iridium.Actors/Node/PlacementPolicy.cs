@@ -54,6 +54,9 @@ internal static class PlacementPolicy
         /// If its tenant costs a process on each node: the tenant's active programs on this node. Otherwise null.
         /// </summary>
         public int? DedicatedPrograms { get; init; }
+
+        /// <summary>The oldest compatibility level that can run its image and continue its history.</summary>
+        public int Level { get; init; }
     }
 
     /// <summary>Decides for a program that has a row.</summary>
@@ -189,6 +192,10 @@ internal static class PlacementPolicy
     /// <returns>Null if it belongs on this node.</returns>
     public static Placement? FindOtherNode(Request request, Needs needs, ClusterView view)
     {
+        if (DescribeOutdated(needs.Level, view) is { } outdated)
+            return Wait(outdated);
+        if (needs.Level > 0)
+            view = view with { Nodes = view.Nodes.RemoveAll(peer => peer.Profile.Level < needs.Level) };
         IReadOnlyList<string> both = [.. needs.Functions, .. needs.NextFunctions];
         IReadOnlyList<string> functions = view.Nodes.Any(peer => CanHost(peer, both, view)) ? both : needs.Functions;
         Peer[] hosts = [.. view.Nodes.Where(peer => CanHost(peer, functions, view))];
@@ -206,10 +213,10 @@ internal static class PlacementPolicy
         return Wait(DescribeMissing(functions, view) ?? "no node accepts named programs at the moment");
     }
 
-    /// <summary>Returns the row of a program whose host functions no node has; null if it need not change.</summary>
+    /// <summary>Returns the row of a program that no node can run; null if it need not change.</summary>
     public static CatalogState? Stall(CatalogState state, Needs needs, ClusterView view, DateTimeOffset now)
     {
-        string? reason = DescribeMissing(needs.Functions, view);
+        string? reason = DescribeOutdated(needs.Level, view) ?? DescribeMissing(needs.Functions, view);
         if (reason is null || reason == state.Detail || state.Status >= ProgramStatus.Faulted)
             return null;
         DateTimeOffset? wakeAt = state.Owner is null ? state.WakeAt : now;
@@ -311,6 +318,12 @@ internal static class PlacementPolicy
             return request.Hops == 0 && programsHere == 0 ? home : null;
         return programsHere >= SpreadPrograms && request.Hops <= 1 ? Rendezvous.HomeOf(request.Program, hosts) : null;
     }
+
+    /// <summary>Says that no member has a compatibility level; null if one has.</summary>
+    private static string? DescribeOutdated(int level, ClusterView view) =>
+        level > 0 && view.Nodes.Where(view.HasLease).Max(peer => (int?)peer.Profile.Level) < level
+            ? $"it needs {Compatibility.Describe(level)}, which no node has"
+            : null;
 
     /// <summary>Says which host functions the best-equipped member lacks; null if it lacks none.</summary>
     private static string? DescribeMissing(IReadOnlyList<string> functions, ClusterView view)

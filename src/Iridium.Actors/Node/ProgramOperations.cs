@@ -25,7 +25,7 @@ internal sealed class ProgramOperations(
     private SourceHold? _hold;
     private volatile PendingRequest? _request;
 
-    /// <summary>Whether the latest operation waits for a program to start or end, which can involve its timers.</summary>
+    /// <summary>Whether the latest operation waits for a program to start or end, which can take timers.</summary>
     public bool IsInOutbox => _request is { IsCompleted: false };
 
     /// <summary>The history of the store that the program acts in; null for an unnamed script.</summary>

@@ -216,6 +216,7 @@ internal sealed class ProgramPlacer(
                 .FindAsync(record.Id, template.Deployment, template.Version)
                 .ConfigureAwait(false);
             Needs needs = await NeedsOfAsync(tenant, template, record.PreferredNode, offer).ConfigureAwait(false);
+            needs = needs with { Level = Math.Max(needs.Level, record.State.Crashes?.NeededLevel ?? 0) };
             ClusterView view = membership.View;
             if (Stall(record.State, needs, view, clock.Now) is { } stalled)
                 return new Placement.Overwrite(stalled);
@@ -278,6 +279,7 @@ internal sealed class ProgramPlacer(
         {
             NextFunctions = [.. await hosts.ListRequiredAsync(tenant, next).ConfigureAwait(false)],
             DedicatedPrograms = CountDedicated(tenant),
+            Level = template.OldestLevel,
         };
     }
 }

@@ -27,7 +27,10 @@ internal sealed class UpgradeSource(
         StoredVersion target = await catalog
             .GetVersionAsync(id.Tenant, rollout.For(id).Template.Hex)
             .ConfigureAwait(false);
-        return await OfferAsync(id, target).ConfigureAwait(false);
+        // The program stays on its version, without rejecting the other, until it is on a node that can run that.
+        return target.Template.OldestLevel > Compatibility.Level
+            ? null
+            : await OfferAsync(id, target).ConfigureAwait(false);
     }
 
     public async Task<OfferedVersion> OfferAsync(ProgramId id, StoredVersion target)

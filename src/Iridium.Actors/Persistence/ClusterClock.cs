@@ -38,7 +38,7 @@ internal sealed class ClusterClock(TimeProvider? provider, NodeEnvironment envir
         }
     }
 
-    /// <summary>About what the database's clock says, which does not follow a clock that the host has registered.</summary>
+    /// <summary>About what the database's clock says. It ignores a clock that the host has registered.</summary>
     public DateTimeOffset StoreNow => Provider == environment.Time ? Now : environment.Time.GetUtcNow();
 
     /// <param name="databaseTime">

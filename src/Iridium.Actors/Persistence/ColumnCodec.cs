@@ -69,6 +69,7 @@ internal static class ColumnCodec
             writer.Write(crashes.SkipsCall);
             writer.Write(crashes.Group);
             writer.Write(crashes.IsAtRest);
+            writer.Write(crashes.NeededLevel);
         });
 
     public static CrashRecord? DecodeCrashes(byte[]? bytes) => Read(bytes, static reader =>
@@ -87,6 +88,7 @@ internal static class ColumnCodec
                 {
                     Group = reader.ReadInt32(),
                     IsAtRest = reader.ReadBoolean(),
+                    NeededLevel = reader.BaseStream.Position < reader.BaseStream.Length ? reader.ReadInt32() : 0,
                 };
         });
 

@@ -173,6 +173,12 @@ internal sealed record CrashRecord(
 
     /// <summary>Whether it had nothing to run at its latest commit, and so cannot have crashed its node.</summary>
     public bool IsAtRest { get; init; }
+
+    /// <summary>
+    /// The compatibility level that has written a history which an older node could not continue; otherwise 0. Like the
+    /// rest, it ends with a graceful passivation, whose snapshot the older release may be able to read.
+    /// </summary>
+    public int NeededLevel { get; init; }
 }
 
 /// <summary>Everything that one activation writes at once. It commits entirely or not at all.</summary>

@@ -57,6 +57,12 @@ internal sealed record UsageRecount(long Tenant, long Repairs, TenantUsage Count
                 string sum = $"SELECT CAST({table.Sum()} AS BIGINT) FROM iridium_tenant t WHERE t.id = $1";
                 bytes += (await transaction.QueryAsync(sum, row => row.Long(), id).ConfigureAwait(false))[0];
             }
+            // A newer release may bill tables that this one cannot count, and a repair would take those bytes away.
+            List<int> schema = await transaction
+                .QueryAsync("SELECT MAX(version) FROM iridium_schema", row => row.Int())
+                .ConfigureAwait(false);
+            if (schema[0] > StoreSchema.Version)
+                bytes = counted.StoredBytes;
             TenantUsage actual = counted with { Programs = programs, StoredBytes = bytes };
             return cancellationToken.IsCancellationRequested ? null : new UsageRecount(id, repairs, counted, actual);
         });

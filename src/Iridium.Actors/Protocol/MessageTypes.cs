@@ -1,98 +1,85 @@
-using System.Collections;
 using System.Collections.Frozen;
-using System.Collections.Immutable;
-using System.Reflection;
-using Akka.Actor;
-using Hyperion;
 
 namespace Iridium.Actors.Protocol;
 
 /// <summary>
-/// The allow-list of the types that messages between nodes consist of, derived from the messages themselves.
+/// The messages that can travel between nodes, by the names that they have there. Nodes of two releases share a
+/// cluster, so a name never changes, whatever becomes of its type.
 /// </summary>
-internal sealed class MessageTypes : ITypeFilter
+internal static class MessageTypes
 {
-    private readonly Dictionary<Type, ImmutableArray<Part>> _types = [];
-    private readonly FrozenSet<string> _names;
-
-    private MessageTypes()
-    {
-        foreach (Type type in Messages)
-            Add(type);
-        // An actor reference travels as its path.
-        TypeFilterBuilder builder = TypeFilterBuilder.Create().Include<ActorRefBase.Surrogate>();
-        foreach (Type type in _types.Keys)
-            builder.Include(type);
-        // Hyperion asks by the full name when it writes, and by a short one when it reads.
-        _names = builder
-            .Build()
-            .FilteredTypes.Concat(_types.Keys.Select(type => type.AssemblyQualifiedName!))
-            .ToFrozenSet();
-    }
-
-    private readonly record struct Part(PropertyInfo Property, bool MayBeNull);
-
-    /// <summary>The messages that can travel between nodes.</summary>
-    public static IEnumerable<Type> Messages =>
-        typeof(IIridiumMessage)
-            .Assembly.GetTypes()
-            .Concat(typeof(MessageTypes).Assembly.GetTypes())
-            .Where(type =>
-                type.IsClass
-                && type.IsAssignableTo(typeof(IIridiumMessage))
-                && !type.IsAssignableTo(typeof(ILocalMessage))
-            );
-
-    public static MessageTypes Instance { get; } = new();
-
-    public bool IsAllowed(string typeName) => _names.Contains(typeName);
-
     /// <summary>
-    /// Whether every member that must not be null is present. Hyperion calls no constructor, and an older node does not
-    /// send what a newer one expects.
+    /// The <see cref="Compatibility.Level"/> that has added each later request. A new response needs no entry, because
+    /// it may only answer a new request.
     /// </summary>
-    public bool IsComplete(object value) =>
-        value switch
+    private static readonly Dictionary<Type, int> Levels = [];
+
+    public static IReadOnlyDictionary<Type, string> Names { get; } =
+        new Dictionary<Type, string>
         {
-            string or byte[] => true,
-            Array array => array.Cast<object?>().All(item => item is not null),
-            IEnumerable array => !IsDefault(array)
-                && array.Cast<object?>().All(item => item is not null && IsComplete(item)),
-            _ => !_types.TryGetValue(value.GetType(), out ImmutableArray<Part> parts)
-                || parts.All(part => part.Property.GetValue(value) is { } inner ? IsComplete(inner) : part.MayBeNull),
+            [typeof(Accepted)] = "accepted",
+            [typeof(BatchReceipt)] = "batch-receipt",
+            [typeof(BatchRequest)] = "batch-request",
+            [typeof(Busy)] = "busy",
+            [typeof(CancelCall)] = "cancel-call",
+            [typeof(CancelCellRequest)] = "cancel-cell-request",
+            [typeof(CellOfRequest)] = "cell-of-request",
+            [typeof(CheckCall)] = "check-call",
+            [typeof(CheckHostCall)] = "check-host-call",
+            [typeof(Deactivated)] = "deactivated",
+            [typeof(Describe)] = "describe",
+            [typeof(Descriptions)] = "descriptions",
+            [typeof(Done)] = "done",
+            [typeof(Drain)] = "drain",
+            [typeof(Evict)] = "evict",
+            [typeof(EvictDeleted)] = "evict-deleted",
+            [typeof(EvictScripts)] = "evict-scripts",
+            [typeof(Failed)] = "failed",
+            [typeof(FetchPiece)] = "fetch-piece",
+            [typeof(GetActivity)] = "get-activity",
+            [typeof(GetResult)] = "get-result",
+            [typeof(GetUsage)] = "get-usage",
+            [typeof(Hello)] = "hello",
+            [typeof(HelloAck)] = "hello-ack",
+            [typeof(HelloRejected)] = "hello-rejected",
+            [typeof(Inspect)] = "inspect",
+            [typeof(Inspected)] = "inspected",
+            [typeof(Invoke)] = "invoke",
+            [typeof(LargeBody)] = "large-body",
+            [typeof(ListScripts)] = "list-scripts",
+            [typeof(MoveTo)] = "move-to",
+            [typeof(Outdated)] = "outdated",
+            [typeof(Piece)] = "piece",
+            [typeof(Query)] = "query",
+            [typeof(ReadCells)] = "read-cells",
+            [typeof(ReadUpdates)] = "read-updates",
+            [typeof(ReadVariables)] = "read-variables",
+            [typeof(RecentActivity)] = "recent-activity",
+            [typeof(RefreshDeployment)] = "refresh-deployment",
+            [typeof(RefreshTenant)] = "refresh-tenant",
+            [typeof(Release)] = "release",
+            [typeof(Reply)] = "reply",
+            [typeof(Request)] = "request",
+            [typeof(Resend)] = "resend",
+            [typeof(Returned)] = "returned",
+            [typeof(Spawn)] = "spawn",
+            [typeof(Spawned)] = "spawned",
+            [typeof(Terminate)] = "terminate",
+            [typeof(Unsubscribe)] = "unsubscribe",
+            [typeof(Updates)] = "updates",
+            [typeof(Upgrade)] = "upgrade",
+            [typeof(Usage)] = "usage",
+            [typeof(Variables)] = "variables",
+            [typeof(Wake)] = "wake",
+            [typeof(WriteLine)] = "write-line",
         };
 
-    private static bool IsDefault(IEnumerable immutableArray) =>
-        immutableArray.GetType().GetProperty(nameof(ImmutableArray<int>.IsDefault))!.GetValue(immutableArray) is true;
+    public static FrozenDictionary<string, Type> ByName { get; } =
+        Names.ToFrozenDictionary(one => one.Value, one => one.Key);
 
-    private void Add(Type type)
-    {
-        bool isLeaf = type == typeof(string) || type.IsArray || type.IsInterface;
-        if (isLeaf || !_types.TryAdd(type, []))
-            return;
-        foreach (Type argument in type.GetGenericArguments())
-            Add(argument);
-        bool isOurs = type.Assembly.GetName().Name?.StartsWith("Iridium.", StringComparison.Ordinal) ?? false;
-        if (!isOurs || type.IsEnum)
-            return;
-        var nullability = new NullabilityInfoContext();
-        _types[type] =
-        [
-            .. type.GetProperties(BindingFlags.Public | BindingFlags.Instance)
-                .Where(property =>
-                    property.CanWrite
-                    || type.GetField(
-                        $"<{property.Name}>k__BackingField",
-                        BindingFlags.NonPublic | BindingFlags.Instance
-                    )
-                        is not null
-                )
-                .Select(property => new Part(
-                    property,
-                    nullability.Create(property).ReadState == NullabilityState.Nullable
-                )),
-        ];
-        foreach (Part part in _types[type])
-            Add(part.Property.PropertyType);
-    }
+    /// <summary>The properties that have been renamed, with the names that their fields keep in a message.</summary>
+    public static Dictionary<(Type Type, string Property), string> FormerNames { get; } = [];
+
+    /// <summary>Returns the oldest compatibility level that knows a request.</summary>
+    public static int LevelOf(IRequest request) => Levels.GetValueOrDefault(request.GetType(), 1);
 }

@@ -10,6 +10,9 @@ internal sealed record NodeProfile(long Id, string Alias, ImmutableArray<string>
     /// <summary>Increases with each change, so that a delayed Hello cannot undo a later one.</summary>
     public int Revision { get; init; }
 
+    /// <summary>Its <see cref="Compatibility.Level"/>, which limits the messages and programs that it gets.</summary>
+    public int Level { get; init; } = Compatibility.Level;
+
     /// <summary>Whether it has opened a store, or is still expected to.</summary>
     public bool HasStore { get; init; }
 

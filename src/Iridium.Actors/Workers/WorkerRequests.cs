@@ -105,15 +105,15 @@ internal static class WorkerRequests
             WorkerLost lost => new NodeUnavailableException(
                 $"The worker for this request has ended, because {lost.Reason}. Try again."
             ),
-            RequestFailed failed => ToException(failed.Kind, Log.Shorten(failed.Message)),
+            RequestFailed failed => ToException(failed, Log.Shorten(failed.Message)),
             _ => new InvalidOperationException($"A worker has answered with {failure.GetType().Name}."),
         };
 
-    private static Exception ToException(RequestFailure kind, string message) =>
-        kind switch
+    private static Exception ToException(RequestFailed failed, string message) =>
+        failed.Kind switch
         {
             RequestFailure.InvalidData => new InvalidDataException(message),
-            RequestFailure.Divergence => new ReplayDivergenceException(message),
+            RequestFailure.Divergence => new ReplayDivergenceException(message, failed.Level),
             RequestFailure.InvalidArgument => new ArgumentException(message),
             RequestFailure.Rejected => new ProgramRejectedException(message),
             RequestFailure.UnknownHistory => new NodeUnavailableException($"{message} Try again."),

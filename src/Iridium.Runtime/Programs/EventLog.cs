@@ -238,6 +238,7 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
                             + "Restore the program to an earlier event, which undoes the later ones, or delete it."
                         : $"{Engine.Current.ToText()}. Resume the program on the version that wrote it and stop "
                             + $"that node gracefully, or delete the program."
-                )
+                ),
+            Engine.Level
         );
 }

@@ -43,6 +43,7 @@ internal sealed partial class Template
             Module = module,
             Kind = (int)kind,
             WasDurable = true,
+            OldestLevel = Compatibility.OldestForImages,
             SourceHash = image.SourceHash,
             HostFunctions = { image.HostFunctions },
             Migrations = { image.Migrations },
@@ -55,7 +56,10 @@ internal sealed partial class Template
     /// <param name="sourceHash">For a started module, its source hash in the target.</param>
     public Template UpgradedTo(Template target, string? linkedImage, string sourceHash)
     {
-        Template upgraded = linkedImage is null ? target : new Template(target) { Image = linkedImage };
+        // A linked image also has the old code of suspended frames.
+        Template upgraded = linkedImage is null
+            ? target
+            : new Template(target) { Image = linkedImage, OldestLevel = Math.Max(OldestLevel, target.OldestLevel) };
         if (Module.Length == 0)
             return upgraded;
         upgraded = new Template(upgraded)
@@ -94,6 +98,7 @@ internal sealed partial class Engine
         new()
         {
             Version = typeof(Engine).Assembly.GetName().Version!.ToString(3),
+            Level = Compatibility.Level,
             Build = Crc32.HashToUInt32([
                 .. typeof(Machine).Module.ModuleVersionId.ToByteArray(),
                 .. typeof(PythonScript).Module.ModuleVersionId.ToByteArray(),

@@ -114,4 +114,8 @@ internal sealed record RuntimeCommit(
 internal sealed record CallWatch(string Caller, long Sender, long Number, bool IsDue);
 
 /// <summary>A replay did not do what the journal records. The program must not continue on this engine.</summary>
-internal sealed class ReplayDivergenceException(string message) : Exception(message);
+/// <param name="level">The <see cref="Compatibility.Level"/> that wrote the journal; 0 if unknown.</param>
+internal sealed class ReplayDivergenceException(string message, int level = 0) : Exception(message)
+{
+    public int Level => level;
+}

@@ -325,6 +325,7 @@ internal sealed class ProgramRuntime
     /// <exception cref="InvalidDataException">
     /// The data is corrupt, or this engine cannot restore the snapshot.
     /// </exception>
+    /// <exception cref="ReplayDivergenceException">A newer release has written what this one cannot read.</exception>
     public static ProgramRuntime Recover(
         ProgramContext context,
         ReadOnlyMemory<byte>? snapshot,
@@ -333,6 +334,7 @@ internal sealed class ProgramRuntime
         long storedOutputEnd
     )
     {
+        int level = 0;
         try
         {
             JournalEntry[] parsed = [.. entries.Select(entry => JournalEntry.Parser.ParseFrom(entry.Span))];
@@ -341,6 +343,11 @@ internal sealed class ProgramRuntime
                 : new ProgramSnapshot { Identity = parsed.FirstOrDefault()?.Events.FirstOrDefault()?.Created };
             if (state.Identity is not { Limits: not null, Engine: not null })
                 throw new InvalidDataException("The journal does not start with the program's creation.");
+            level = parsed.SelectMany(entry => entry.Events).Max(recorded => recorded.EngineChanged?.Level) ?? 0;
+            level = Math.Max(level, state.Identity.Engine.Level);
+            // Protobuf skips what it does not know, and the program would continue without that event or that state.
+            if (level > Compatibility.Level && parsed.Append<IMessage>(state).Any(HasUnknownFields))
+                throw new InvalidDataException("It has data that this release does not know.");
             var runtime = new ProgramRuntime(context.For(state.Identity), state, sequenceNr, storedOutputEnd);
             foreach (JournalEntry entry in parsed)
                 runtime._log.Load(entry);
@@ -350,6 +357,14 @@ internal sealed class ProgramRuntime
         {
             throw new InvalidDataException($"The journal or snapshot is corrupt: {corrupt.Message}", corrupt);
         }
+        catch (InvalidDataException unreadable) when (level > Compatibility.Level)
+        {
+            string message = $"The program needs {Compatibility.Describe(level)}. {unreadable.Message}";
+            throw new ReplayDivergenceException(message, level);
+        }
+
+        static bool HasUnknownFields(IMessage message) =>
+            !message.Equals(message.Descriptor.Parser.WithDiscardUnknownFields(true).ParseFrom(message.ToByteArray()));
     }
 
     /// <summary>

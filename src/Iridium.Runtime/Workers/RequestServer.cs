@@ -60,7 +60,7 @@ internal sealed class RequestServer(ImageCache images, IEngine engine)
         {
             OutOfMemoryException or { InnerException: OutOfMemoryException } => new(RequestFailure.OutOfMemory, ""),
             InvalidDataException or InvalidProtocolBufferException => new(RequestFailure.InvalidData, failure.Message),
-            ReplayDivergenceException => new(RequestFailure.Divergence, failure.Message),
+            ReplayDivergenceException diverged => new(RequestFailure.Divergence, failure.Message, diverged.Level),
             RequestRejectedException => new(RequestFailure.Rejected, failure.Message),
             OperationCanceledException when !isStep => new(RequestFailure.Cancelled, failure.Message),
             ArgumentException when !isStep => new(RequestFailure.InvalidArgument, failure.Message),

@@ -56,7 +56,8 @@ internal sealed record RecordedHistory(
 internal sealed record WorkerReady(string Engine, string? Unconfined) : WorkerResponse;
 
 /// <summary>The answer to a request that has failed. After a failed step, the worker has dropped the program.</summary>
-internal sealed record RequestFailed(RequestFailure Kind, string Message) : WorkerResponse;
+/// <param name="Level">The <see cref="ReplayDivergenceException.Level"/> of a divergence.</param>
+internal sealed record RequestFailed(RequestFailure Kind, string Message, int Level = 0) : WorkerResponse;
 
 internal enum RequestFailure
 {

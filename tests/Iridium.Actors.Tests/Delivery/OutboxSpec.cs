@@ -167,6 +167,30 @@ public sealed class OutboxSpec : TestKit
         Assert.Equal(Failed.Deleted(lines[1].Program), await lines[1].Response);
     }
 
+    /// <summary>Level 0 lacks today's requests, as today's level lacks those of the next.</summary>
+    [Fact]
+    public void A_request_is_not_sent_while_it_could_reach_a_node_that_does_not_know_it()
+    {
+        Peer older = _view.Self with { Profile = new NodeProfile(2, "old", []) { Level = 0 } };
+        var host = new OutboxRecorder(_view with { Nodes = [_view.Self, older] });
+        var machine = new OutboxMachine(host, firstCorrelation: 0);
+
+        machine.OnSubmit(new PendingRequest(new ProgramId("tenant", "", "old"), new GetUsage()));
+        machine.OnSubmit(new PendingRequest(new ProgramId("tenant", "", "a"), new GetActivity()));
+        machine.OnSubmit(new PendingRequest(ProgramId.Create("tenant", "p"), new Wake()));
+
+        Assert.Equal([new GetActivity()], host.Sent.Select(request => request.Body));
+        Assert.StartsWith("Node old needs a newer release", Assert.IsType<Failed>(host.Answers[0].Body).Message);
+        Assert.StartsWith("node old needs a newer release", Assert.IsType<Busy>(host.Answers[1].Body).Reason);
+
+        host.Answers.ForEach(reply => machine.OnReply(reply, TestActor));
+        host.View = _view;
+        host.Milliseconds += 500;
+        machine.OnTick();
+
+        Assert.Equal([new GetActivity(), new Wake()], host.Sent.Select(request => request.Body));
+    }
+
     private PendingRequest Submit(string? key, string function = "add") =>
         _outbox.Submit(
             new PendingRequest(
@@ -209,7 +233,9 @@ public sealed class OutboxSpec : TestKit
 
         public long Milliseconds { get; set; }
 
-        public ClusterView View => view;
+        public List<Reply> Answers { get; } = [];
+
+        public ClusterView View { get; set; } = view;
 
         public void SendToActivation(object activation, Request request) => Sent.Add(request);
 
@@ -217,7 +243,7 @@ public sealed class OutboxSpec : TestKit
 
         public void NoteDeletion(long number) { }
 
-        public void Answer(Reply reply) { }
+        public void Answer(Reply reply) => Answers.Add(reply);
 
         public void Fetch(Reply reply, LargeBody body, object sender) { }
 

@@ -14,7 +14,14 @@ internal sealed class SampleMessages
 {
     private const BindingFlags Instance = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
 
-    private static readonly Type[] Types = [.. MessageTypes.Messages];
+    private static readonly Type[] Types =
+    [
+        .. typeof(IIridiumMessage)
+            .Assembly.GetTypes()
+            .Concat(typeof(MessageTypes).Assembly.GetTypes())
+            .Where(type => type.IsClass && type.IsAssignableTo(typeof(IIridiumMessage)))
+            .Where(type => !type.IsAssignableTo(typeof(ILocalMessage))),
+    ];
 
     private int _count;
 

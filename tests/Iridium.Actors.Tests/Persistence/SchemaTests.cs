@@ -10,8 +10,9 @@ public sealed class SchemaTests : StoreTest
         "pre-release"
     )]
     [InlineData(
-        "CREATE TABLE iridium_schema (version BIGINT); INSERT INTO iridium_schema VALUES (99)",
-        "schema version 99"
+        "CREATE TABLE iridium_schema (version BIGINT); INSERT INTO iridium_schema VALUES (99); "
+            + "CREATE TABLE iridium_store (oldest_level BIGINT); INSERT INTO iridium_store VALUES (42)",
+        "schema version 99, which needs a newer release of Iridium, with compatibility level 42"
     )]
     public async Task A_store_of_another_release_is_rejected_and_left_untouched(string tables, string message)
     {

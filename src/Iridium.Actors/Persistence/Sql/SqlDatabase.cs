@@ -209,7 +209,7 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     private async Task<bool> ConfigureAndMigrateAsync(int version)
     {
         await ConfigureAsync().ConfigureAwait(false);
-        if (version == StoreSchema.Version)
+        if (version >= StoreSchema.Version)
             return false;
         bool isMigrated = await RunAsync(transaction => StoreSchema.MigrateAsync(transaction, location), isWrite: true)
             .ConfigureAwait(false);

@@ -3,10 +3,13 @@ namespace Iridium.Actors.Persistence.Sql;
 /// <summary>
 /// The schema, as one script per version. Add a script for every change; never edit one that has been released.
 /// </summary>
-/// <remarks>Scripts use the placeholders of <see cref="SqlDialect"/>, and semicolons only between statements.</remarks>
+/// <remarks>
+/// Scripts use the placeholders of <see cref="SqlDialect"/>, and semicolons only between statements. They only add,
+/// because the previous release goes on using the store; <c>docs/CONTRIBUTING.md</c> has the rules.
+/// </remarks>
 internal static class StoreMigrations
 {
-    public static string[] All { get; } = [Version1, Version2, Version3, Version4, Version5];
+    public static string[] All { get; } = [Version1, Version2, Version3, Version4, Version5, Version6];
 
     // Large values are in the last column and outside the primary key's b-tree, so that SQLite finds a row without
     // reading them.
@@ -289,5 +292,10 @@ internal static class StoreMigrations
     private const string Version5 = """
         -- When the sweep last found a waiting program that may have run on the version.
         ALTER TABLE iridium_deployment ADD COLUMN awaited_at BIGINT;
+        """;
+
+    private const string Version6 = """
+        -- The oldest compatibility level that may use the store.
+        ALTER TABLE iridium_store ADD COLUMN oldest_level BIGINT NOT NULL DEFAULT 1;
         """;
 }

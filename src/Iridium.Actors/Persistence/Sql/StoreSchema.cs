@@ -4,7 +4,7 @@ namespace Iridium.Actors.Persistence.Sql;
 
 /// <summary>Reads the schema's version and applies the missing <see cref="StoreMigrations"/>.</summary>
 /// <remarks>
-/// DbUp is not used: it takes no lock against concurrent first starts, and accepts a schema that is newer than its
+/// DbUp is not used: it takes no lock against concurrent first starts, and accepts any schema that is newer than its
 /// scripts.
 /// </remarks>
 internal static class StoreSchema
@@ -14,7 +14,7 @@ internal static class StoreSchema
 
     public static int Version => StoreMigrations.All.Length;
 
-    /// <returns>0 for an empty database.</returns>
+    /// <returns>0 for an empty database. A newer release can have made it exceed <see cref="Version"/>.</returns>
     /// <exception cref="StoreUnavailableException">This release cannot use the schema.</exception>
     public static async ValueTask<int> ReadVersionAsync(SqlTransaction transaction, StoreLocation location)
     {
@@ -40,12 +40,16 @@ internal static class StoreSchema
                 .QueryAsync("SELECT COALESCE(MAX(version), 0) FROM iridium_schema", row => row.Int())
                 .ConfigureAwait(false)
         )[0];
-        return version <= Version
+        if (version <= Version)
+            return version;
+        List<int> oldest = await transaction
+            .QueryAsync("SELECT oldest_level FROM iridium_store", row => row.Int())
+            .ConfigureAwait(false);
+        return oldest[0] <= Compatibility.Level
             ? version
             : throw new StoreUnavailableException(
-                $"The store {location} has schema version {version}, and this release of Iridium supports "
-                    + $"versions up to {Version}. "
-                    + "It was not changed. Upgrade this node."
+                $"The store {location} has schema version {version}, which needs {Compatibility.Describe(oldest[0])}. "
+                    + $"This one has level {Compatibility.Level}. The store was not changed. Upgrade this node."
             );
     }
 
