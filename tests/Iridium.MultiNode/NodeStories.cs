@@ -53,6 +53,9 @@ public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
             ),
         };
 
+    /// <summary>The executable of the nodes that are started next.</summary>
+    private protected string Tool { get; set; } = "iridium";
+
     /// <summary>The store that the story's nodes share.</summary>
     private protected string SqliteFile => Path.Combine(_folder.FullName, "programs.db");
 
@@ -91,7 +94,7 @@ public abstract class NodeStories(ITestOutputHelper output) : IAsyncLifetime
 
     /// <summary>The tool with only these arguments and the story's data folder.</summary>
     private protected NodeProcess StartBare(string name, params string[] words) =>
-        Own(NodeProcess.Start(name, [.. words, $"--data-root-dir={_folder.FullName}"], Environment));
+        Own(NodeProcess.Start(name, [.. words, $"--data-root-dir={_folder.FullName}"], Environment, Tool));
 
     /// <summary>Starts the test application, and waits until it is ready.</summary>
     /// <param name="port">Its cluster port; 0 for a node without clustering.</param>

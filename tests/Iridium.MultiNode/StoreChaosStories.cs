@@ -11,42 +11,8 @@ namespace Iridium.MultiNode;
 [Trait("Category", "Long"), Trait("Category", "PostgreSQL")]
 public sealed class StoreChaosStories(ITestOutputHelper output) : StoreStories(output)
 {
-    private const int Accounts = 8;
+    private const int Accounts = Bank.Accounts;
     private const int Clients = 8;
-
-    /// <summary>A transfer debits one account, and credits another. Every fifth is declined, and refunded.</summary>
-    private const string Account = """
-        import asyncio
-        from iridium import call, instance, migration, send
-        debited, credited, completed, refunded, reminded, migrated = [], [], [], [], [], []
-
-        async def transfer(number, to):
-            debited.append(number)
-            send(_remind, number, after=1)
-            await asyncio.sleep(0.05)
-            try:
-                await call(instance("account", to).credit, number)
-            except ValueError:
-                refunded.append(number)
-                return False
-            completed.append(number)
-            return True
-
-        def credit(number):
-            if number % 5 == 0:
-                raise ValueError("declined")
-            credited.append(number)
-
-        def _remind(number):
-            reminded.append(number)
-
-        def ping():
-            pass
-
-        def books():
-            return dict(Debited=debited, Credited=credited, Completed=completed, Refunded=refunded,
-                        Reminded=reminded, Migrated=migrated)
-        """;
 
     private static readonly string[] Writes =
     [
@@ -92,7 +58,7 @@ public sealed class StoreChaosStories(ITestOutputHelper output) : StoreStories(o
         {
             _nodes = await FormOnPostgres(3);
             _started = _nodes.Length;
-            await _nodes[0].Api.Deploy("account", Account);
+            await _nodes[0].Api.Deploy("account", Bank.Account);
             await CallAllAccounts(_nodes[0]);
             await InjectFaultsDuringTransfers();
             await Deploy(_nodes[0]);
@@ -218,7 +184,7 @@ public sealed class StoreChaosStories(ITestOutputHelper output) : StoreStories(o
         IEnumerable<string> migrations = Enumerable
             .Range(0, _deploys)
             .Select(index => $"\n@migration\ndef step{index}(old): migrated.append({index})");
-        string source = Account + string.Concat(migrations);
+        string source = Bank.Account + string.Concat(migrations);
         return through.Api.Retry(HttpMethod.Put, "deployments/account", new { source, skipPlan = true });
     }
 
@@ -254,55 +220,15 @@ public sealed class StoreChaosStories(ITestOutputHelper output) : StoreStories(o
 
     private async Task CheckBooks()
     {
-        Books[] books = await Task.WhenAll(
-            Enumerable
-                .Range(0, Accounts)
-                .Select(key =>
-                    Wait.Until(
-                        $"account/{key} finishes its sagas, timers and migrations",
-                        () => _nodes[0].Api.Call<Books>($"account/{key}", "books"),
-                        own => own.IsSettled && own.Migrated.Length >= _deploys
-                    )
-                )
-        );
-        // An account that had settled early can have been credited since.
-        books = await Task.WhenAll(books.Select((_, key) => _nodes[0].Api.Call<Books>($"account/{key}", "books")));
-
-        int[] debited = All(own => own.Debited);
-        Assert.Distinct(debited);
-        Assert.Equal(debited, All(own => own.Reminded));
-        Assert.Equal(debited.Where(number => number % 5 == 0), All(own => own.Refunded));
-        Assert.Equal(debited.Where(number => number % 5 != 0), All(own => own.Completed));
-        Assert.Equal(All(own => own.Completed), All(own => own.Credited));
-        Assert.All(books, own => Assert.Equal(Enumerable.Range(0, _deploys), own.Migrated));
-
+        int[] debited = await Bank.CheckBooks(_nodes[0].Api, _deploys);
         Acknowledgment[] lost = [.. _acknowledged.Where(one => Array.BinarySearch(debited, one.Transfer) < 0)];
         Assert.All(lost, one => Assert.Contains(_lostHistory, gap => one.Received >= gap.From && one.Sent <= gap.To));
         _run.Note(
             $"{_transfers} transfers with {_retries} retries, and {_deploys} upgrades of each account; each ran once, "
                 + $"except for {lost.Length} transfers that {_lostHistory.Count} lagging replicas had not received"
         );
-
-        int[] All(Func<Books, int[]> numbers) => [.. books.SelectMany(numbers).Order()];
     }
 
     /// <param name="Sent">When the attempt began that got the result.</param>
     private sealed record Acknowledgment(int Transfer, TimeSpan Sent, TimeSpan Received);
-
-    private sealed record Books(
-        int[] Debited,
-        int[] Credited,
-        int[] Completed,
-        int[] Refunded,
-        int[] Reminded,
-        int[] Migrated
-    )
-    {
-        public bool IsSettled =>
-            Completed.Length + Refunded.Length >= Debited.Length && Reminded.Length >= Debited.Length;
-
-        public override string ToString() =>
-            $"unfinished: [{string.Join(' ', Debited.Except(Completed).Except(Refunded))}], "
-            + $"not reminded: [{string.Join(' ', Debited.Except(Reminded))}], migrations: {Migrated.Length}";
-    }
 }

@@ -45,6 +45,9 @@ public abstract class StoreStories(ITestOutputHelper output) : NodeStories(outpu
     /// <summary>Programs stay where a story has put them.</summary>
     private protected virtual string PassivateAfter => "10m";
 
+    /// <summary>Further configuration of the daemons, in HOCON.</summary>
+    private protected virtual string Settings => "";
+
     public override async Task DisposeAsync()
     {
         await base.DisposeAsync();
@@ -54,10 +57,11 @@ public abstract class StoreStories(ITestOutputHelper output) : NodeStories(outpu
     }
 
     /// <summary>Starts the server, and creates the tables as their owner.</summary>
-    private protected async Task StartServer()
+    private protected async Task StartServer(bool createsTables = true)
     {
         _server = await PostgresServer.StartAsync();
-        await Actors.IridiumStore.MigrateAsync(_server.Owner);
+        if (createsTables)
+            await Actors.IridiumStore.MigrateAsync(_server.Owner);
     }
 
     private protected PostgresProxy Connect(Route route)
@@ -106,6 +110,7 @@ public abstract class StoreStories(ITestOutputHelper output) : NodeStories(outpu
             iridium.node.passivate-after = {PassivateAfter}
             iridium.limits.call-timeout = 10m
             akka.cluster.failure-detector.acceptable-heartbeat-pause = {HeartbeatPause}
+            {Settings}
             """
         );
         NodeProcess process = StartBare(

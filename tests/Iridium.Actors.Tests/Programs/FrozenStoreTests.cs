@@ -1,7 +1,9 @@
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Iridium.Actors.Tests.Programs;
 
@@ -11,6 +13,9 @@ namespace Iridium.Actors.Tests.Programs;
 /// </summary>
 public sealed class FrozenStoreTests : IDisposable
 {
+    /// <summary>This one was frozen before the script added host calls, approvals and secrets.</summary>
+    private const string First = "1.0.0";
+
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("iridium-frozen-");
 
     public static TheoryData<string> FrozenFiles(string pattern) =>
@@ -33,19 +38,47 @@ public sealed class FrozenStoreTests : IDisposable
             await using var expire = new SqliteCommand("UPDATE iridium_node SET renewed_at = 0", connection);
             await expire.ExecuteNonQueryAsync();
         }
-        await using TestNode node = await TestNode.StartAsync(location);
+        await using TestNode node = await StartAsync(location);
         await UpgradeAndFinishAsync(node);
+        if (release == $"{First}.tar.gz")
+            return;
+        await ApproveAsync(node);
+        Assert.Equal(1, (await node.Tenants.RotateSecretsAsync()).Rotated);
     }
 
     [Trait("Category", "Long")]
     [Theory, MemberData(nameof(FrozenFiles), "*.archive")]
     public async Task Archived_workflows_are_imported_and_upgraded(string release)
     {
-        await using TestNode node = await TestNode.StartAsync(Path.Combine(_folder.FullName, "programs.db"));
+        await using TestNode node = await StartAsync(Path.Combine(_folder.FullName, "programs.db"));
         await using FileStream archive = File.OpenRead(Path.Combine(Sources(), release));
         await node.Client.ImportAsync(archive);
         await node.Client.ResumeAsync();
         await UpgradeAndFinishAsync(node);
+        if (release != $"{First}.archive")
+            await ApproveAsync(node);
+    }
+
+    /// <remarks>The script's key is the second, so a rotation must decrypt the secret.</remarks>
+    private static Task<TestNode> StartAsync(string location) =>
+        TestNode.StartAsync(
+            location,
+            configure: options =>
+                options.Secrets.Keys =
+                    $"{Convert.ToBase64String([1, .. new byte[31]])} {Convert.ToBase64String(new byte[32])}",
+            build: iridium => iridium.Services.AddSingleton<INotebookToolProvider, Refunds>()
+        );
+
+    private static async Task ApproveAsync(TestNode node)
+    {
+        const string Code = """print(first, refund(order="B"))""";
+        INotebook desk = node.Client.Notebooks.Get("desk");
+        var options = new CellOptions { IdempotencyKey = "second" };
+        await node.Client.PendingCalls.CompleteAsync((await desk.RunAsync(Code, options)).Pending.Single().Id);
+
+        CellResult result = await desk.RunAsync(Code, options with { WaitsForApprovals = true });
+
+        Assert.Equal("refunded A now refunded B\n", result.Output);
     }
 
     private static async Task UpgradeAndFinishAsync(TestNode node)
@@ -76,4 +109,20 @@ public sealed class FrozenStoreTests : IDisposable
 
     private static string Sources([CallerFilePath] string caller = "") =>
         Path.Combine(Path.GetDirectoryName(caller)!, "..", "FrozenStores");
+
+    private sealed class Refunds : INotebookToolProvider
+    {
+        private static readonly NotebookTool Refund = new("refund", (arguments, _, _) =>
+            Task.FromResult(JsonSerializer.SerializeToElement($"now refunded {arguments.GetProperty("order")}"))
+        )
+        {
+            ParameterSchema = JsonElement.Parse("""{"type":"object","properties":{"order":{"type":"string"}}}"""),
+            RequiresApproval = true,
+        };
+
+        public ValueTask<IEnumerable<NotebookTool>> GetToolsAsync(
+            NotebookContext notebook,
+            CancellationToken cancellationToken
+        ) => new([Refund]);
+    }
 }

@@ -1,0 +1,230 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using Iridium.Actors;
+using Xunit.Abstractions;
+
+namespace Iridium.MultiNode;
+
+/// <summary>
+/// Iridium itself is upgraded, one node at a time. <c>scripts/upgrade-test</c> runs this with an earlier build in
+/// <c>IRIDIUM_BASELINE</c>.
+/// </summary>
+[Trait("Category", "Long"), Trait("Category", "PostgreSQL"), Trait("Category", "Upgrade")]
+public sealed class UpgradeStories(ITestOutputHelper output) : StoreStories(output)
+{
+    private const int Clients = 4;
+
+    private const string Current = "iridium";
+
+    /// <summary>Each instance waits, with a schedule and a suspended coroutine, until the story ends.</summary>
+    private const string Order = """
+        import asyncio, time
+        from iridium import schedule
+        released = asyncio.Event()
+        ticks = []
+
+        async def place(number):
+            schedule(_tick, every=2)
+            await asyncio.wait_for(released.wait(), timeout=3600)
+            return number
+
+        def _tick():
+            ticks.append(time.time())
+
+        def release():
+            released.set()
+
+        def silence():
+            return time.time() - ticks[-1] if ticks else 3600
+        """;
+
+    private static readonly string Baseline = System.Environment.GetEnvironmentVariable("IRIDIUM_BASELINE") ?? Current;
+
+    private readonly (NodeProcess Process, NodeApi Api)[] _nodes = new (NodeProcess, NodeApi)[3];
+    private readonly ConcurrentDictionary<string, double> _longestPauses = [];
+    private readonly Queue<int> _unapproved = [];
+    private volatile string _phase = "";
+    private int _orders;
+    private int _transfers;
+
+    private protected override string PassivateAfter => "5s";
+
+    private protected override string Settings =>
+        $$"""mcpServers.refunds { command = "{{RefundsServer()}}", args = ["{{PathOf("refunds")}}"], requireApproval = true }""";
+
+    private NodeApi Api => _nodes[0].Api;
+
+    [Fact]
+    public async Task Three_nodes_roll_forward_back_and_forward_again_and_nothing_is_lost_or_repeated()
+    {
+        // The baseline creates the tables, and the first new node migrates them under load.
+        await StartServer(createsTables: false);
+        for (int node = 0; node < _nodes.Length; node++)
+            await StartAs(node, Baseline);
+        await Api.Deploy("account", Bank.Account);
+        await Api.Deploy("order", Order);
+        for (int key = 0; key < Bank.Accounts; key++)
+            await Api.Call<object>($"account/{key}", "ping");
+
+        using var stop = new CancellationTokenSource();
+        Task[] clients = [.. Enumerable.Range(0, Clients).Select(client => TransferRepeatedly(client, stop.Token))];
+        try
+        {
+            // Before the stop, a client ends only by failing.
+            await await Task.WhenAny([RollThreeTimes(), .. clients]);
+        }
+        finally
+        {
+            await stop.CancelAsync();
+        }
+        await Task.WhenAll(clients);
+
+        Assert.Equal(Enumerable.Range(1, _transfers), await Bank.CheckBooks(Api, migrations: 0));
+        await FinishOrders();
+        Assert.Equal(2, await Api.Call<int>("late", "add", 1));
+        await AssertNoneIsQuarantined();
+        Output.WriteLine($"{_transfers} transfers, {_orders} waiting orders and {_orders} approvals each ran once.");
+        foreach ((string phase, double seconds) in _longestPauses.Where(one => one.Key != "").OrderBy(one => one.Key))
+            Output.WriteLine($"The longest pause of a call, {phase}: {seconds:0.00} s");
+    }
+
+    private static string RefundsServer([CallerFilePath] string caller = "") =>
+        Path.Combine(Path.GetDirectoryName(caller)!, "..", "McpClients", "refunds-server");
+
+    private async Task RollThreeTimes()
+    {
+        await Roll("1. forward", from: Baseline, to: Current);
+        await Api.Deploy("late", Services.Counter);
+        Assert.Equal(1, await Api.Call<int>("late", "add", 1));
+
+        await Roll("2. back", from: Current, to: Baseline);
+        // What the new release has deployed may need that release.
+        Reply late = await Api.Send(HttpMethod.Post, "call/late/add?timeout=5s", (int[])[0]);
+        Assert.True(late.IsSuccess || late.Body.Contains("needs a newer release"), $"{late}");
+
+        await Roll("3. forward again", from: Baseline, to: Current);
+    }
+
+    private async Task Roll(string phase, string from, string to)
+    {
+        for (int node = 0; node < _nodes.Length; node++)
+        {
+            await OpenOrder(_nodes[node].Api);
+            _phase = phase;
+            await _nodes[node].Process.Send("TERM");
+            Assert.Equal(0, await _nodes[node].Process.Exits());
+            await StartAs(node, to);
+            if (_unapproved.Count > 2)
+                await Approve(_unapproved.Dequeue());
+            if (node == 1)
+                await CrashLastNode(from);
+            await AssertNoneIsQuarantined();
+        }
+    }
+
+    /// <summary>A crash leaves no snapshots, so each release must replay journals that the other has written.</summary>
+    private async Task CrashLastNode(string tool)
+    {
+        await Api.Move("account/0", "node3");
+        await Api.Call<object>("account/0", "ping");
+        _phase = "after kill -9 in a mixed cluster";
+        await _nodes[2].Process.Kill();
+        await StartAs(2, tool);
+    }
+
+    private async Task StartAs(int node, string tool)
+    {
+        Tool = tool;
+        _nodes[node] = await StartDaemon($"node{node + 1}", Server.Owner);
+        int started = _nodes.Count(one => one.Process is not null);
+        foreach ((NodeProcess process, NodeApi api) in _nodes[..started])
+            await Wait.Until($"{process.Name} sees all members", api.CountMembersUp, up => up == started);
+    }
+
+    private async Task AssertNoneIsQuarantined() =>
+        Assert.Equal(
+            0,
+            await Server.ScalarAsync(
+                $"SELECT COUNT(*) FROM iridium_program WHERE status = {(int)ProgramStatus.Faulted}"
+            )
+        );
+
+    /// <summary>Starts a workflow that waits, and a host call that waits for its approval.</summary>
+    private async Task OpenOrder(NodeApi api)
+    {
+        int number = _orders++;
+        await api.Retry(HttpMethod.Post, $"send/order/{number}/place", (int[])[number], "place");
+        Assert.Single((await RunRefund(api, number, waits: false)).GetProperty("pending").EnumerateArray());
+        _unapproved.Enqueue(number);
+    }
+
+    private async Task Approve(int number)
+    {
+        JsonElement pending = (await RunRefund(Api, number, waits: false)).GetProperty("pending")[0];
+        await Api.Retry(HttpMethod.Post, $"pending/{pending.GetProperty("id")}/complete", new { });
+        JsonElement cell = await RunRefund(Api, number, waits: true);
+        Assert.Equal($"refunded {number}\n", cell.GetProperty("output").GetString());
+    }
+
+    private static Task<JsonElement> RunRefund(NodeApi api, int number, bool waits) =>
+        api.Retry(
+            HttpMethod.Post,
+            $"notebooks/desk-{number}/cells?timeout=50s&waitForApprovals={(waits ? "true" : "false")}",
+            new { code = $"print(refund(order='{number}'))" },
+            "refund"
+        );
+
+    private async Task FinishOrders()
+    {
+        while (_unapproved.TryDequeue(out int number))
+            await Approve(number);
+        Assert.Equal(
+            Enumerable.Range(0, _orders),
+            (await System.IO.File.ReadAllLinesAsync(PathOf("refunds"))).Select(int.Parse)
+        );
+        for (int number = 0; number < _orders; number++)
+        {
+            string order = $"order/{number}";
+            await Wait.Until(
+                $"the schedule of {order} fires",
+                () => Api.Call<double>(order, "silence"),
+                seconds => seconds < 2
+            );
+            await Api.Call<object>(order, "release");
+            Assert.Equal(
+                number,
+                (await Api.Retry(HttpMethod.Post, $"call/{order}/place", (int[])[number], "place")).GetInt32()
+            );
+        }
+    }
+
+    /// <summary>Starts one transfer after another. A failed attempt goes to the next node at once.</summary>
+    private async Task TransferRepeatedly(int client, CancellationToken stop)
+    {
+        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
+        for (
+            int attempts = client;
+            !stop.IsCancellationRequested;
+            await pace.WaitForNextTickAsync(CancellationToken.None)
+        )
+        {
+            int number = Interlocked.Increment(ref _transfers);
+            object[] arguments = [number, $"{number / Bank.Accounts % Bank.Accounts}"];
+            string path = $"call/account/{number % Bank.Accounts}/transfer?timeout=10s";
+            long began = Stopwatch.GetTimestamp();
+            Reply reply = await Wait.Until($"transfer {number} has a result", TryTwoNodes, reply => !reply.IsTransient);
+            double seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
+            _longestPauses.AddOrUpdate(_phase, seconds, (_, longest) => Math.Max(longest, seconds));
+            Assert.True(reply.IsSuccess, $"transfer {number}: {reply}");
+            Assert.Equal(number % 5 != 0, reply.Json.GetBoolean());
+
+            async Task<Reply> TryTwoNodes() =>
+                await Attempt() is { IsTransient: false } first ? first : await Attempt();
+
+            Task<Reply> Attempt() =>
+                _nodes[++attempts % _nodes.Length].Api.Send(HttpMethod.Post, path, arguments, $"{number}");
+        }
+    }
+}
