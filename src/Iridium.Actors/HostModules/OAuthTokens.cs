@@ -10,11 +10,23 @@ namespace Iridium.Actors.HostModules;
 /// <summary>Gets the access tokens of OAuth secrets, and keeps them in this node's memory. It is thread-safe.</summary>
 internal sealed class OAuthTokens(TimeProvider time)
 {
-    /// <summary>A replaced token may still be valid, so responses are searched for this many.</summary>
-    private const int RememberedTokens = 8;
+    /// <summary>
+    /// A program can provoke a 401, and each valid token makes the search of a response longer. So with this many, a
+    /// token is no longer replaced before its time. The hourly ones of a day are fewer.
+    /// </summary>
+    private const int MaxValidTokens = 32;
 
-    /// <summary>The longest that a token is used, and the lifetime of one whose server names none.</summary>
-    private static readonly TimeSpan MaxLifetime = TimeSpan.FromHours(1);
+    /// <summary>Responses are also searched for this many tokens that a host may accept beyond their time.</summary>
+    private const int RecentTokens = 8;
+
+    /// <summary>A tenant gets no further token while its valid ones take this much of the node's memory.</summary>
+    private const int MaxBytesPerTenant = 16 << 20;
+
+    /// <summary>The longest that a token is used.</summary>
+    private static readonly TimeSpan MaxUse = TimeSpan.FromHours(1);
+
+    /// <summary>Responses are searched for a token until it expires, but no longer than this.</summary>
+    private static readonly TimeSpan MaxLifetime = TimeSpan.FromDays(1);
 
     /// <summary>The errors of RFC 6749, section 5.2. Any other text of the server could quote the secret.</summary>
     private static readonly string[] Errors =
@@ -28,11 +40,10 @@ internal sealed class OAuthTokens(TimeProvider time)
     ];
 
     private readonly ConcurrentDictionary<(string Tenant, string Name), Entry> _entries = [];
-    private long _sweptAt = time.GetTimestamp();
 
-    /// <summary>Returns the <see cref="SecretScan.BlocksOf"/> of a secret's latest tokens.</summary>
+    /// <summary>Returns the <see cref="SecretScan.BlocksOf"/> of a secret's tokens that may be valid.</summary>
     public IEnumerable<string> BlocksOf(OpenSecret secret) =>
-        _entries.GetValueOrDefault((secret.Tenant, secret.Name))?.Blocks.SelectMany(blocks => blocks) ?? [];
+        _entries.GetValueOrDefault((secret.Tenant, secret.Name))?.Issued.SelectMany(token => token.Blocks) ?? [];
 
     /// <summary>Returns a token. Concurrent calls for one secret share one request to its server.</summary>
     /// <param name="rejected">A token that the secret's host has refused.</param>
@@ -45,19 +56,28 @@ internal sealed class OAuthTokens(TimeProvider time)
         CancellationToken cancellationToken
     )
     {
-        RemoveUnused();
-        Entry entry = _entries.GetOrAdd((secret.Tenant, secret.Name), _ => new Entry { AskedAt = time.GetTimestamp() });
+        if (!_entries.TryGetValue((secret.Tenant, secret.Name), out Entry? entry))
+        {
+            RequireRoom(secret);
+            entry = _entries.GetOrAdd((secret.Tenant, secret.Name), new Entry { AskedAt = time.GetTimestamp() });
+        }
         await entry.Turn.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             bool isCurrent = entry.Ciphertext.AsSpan().SequenceEqual(secret.Ciphertext);
-            if (isCurrent && entry.Token != rejected && time.GetElapsedTime(entry.AskedAt) < entry.Lifetime)
+            bool isRefused = entry.Token == rejected && entry.Issued.Count(IsValid) < MaxValidTokens;
+            if (isCurrent && !isRefused && time.GetElapsedTime(entry.AskedAt) < entry.Use)
                 return (entry.Token, false);
-            entry.Lifetime = TimeSpan.Zero;
+            entry.Use = TimeSpan.Zero;
             entry.AskedAt = time.GetTimestamp();
-            (entry.Token, entry.Lifetime) = Read(await AskAsync(secret, send).ConfigureAwait(false), secret.Name);
+            RequireRoom(secret);
+            (entry.Token, TimeSpan lifetime) = Read(await AskAsync(secret, send).ConfigureAwait(false), secret.Name);
+            // A token must not expire on its way.
+            entry.Use = 0.9 * (lifetime < MaxUse ? lifetime : MaxUse);
             entry.Ciphertext = secret.Ciphertext;
-            entry.Blocks = [.. entry.Blocks.TakeLast(RememberedTokens - 1), [.. SecretScan.BlocksOf(entry.Token)]];
+            var issued = new KnownToken([.. SecretScan.BlocksOf(entry.Token)], time.GetTimestamp(), lifetime);
+            KnownToken[] older = [.. entry.Issued.SkipLast(RecentTokens).Where(IsValid)];
+            entry.Issued = [.. older, .. entry.Issued.TakeLast(RecentTokens), issued];
             return (entry.Token, true);
         }
         finally
@@ -89,7 +109,6 @@ internal sealed class OAuthTokens(TimeProvider time)
             );
     }
 
-    /// <returns>The token, and nine tenths of its lifetime, so that it does not expire on its way.</returns>
     private static (string Token, TimeSpan Lifetime) Read(HttpReply reply, string name)
     {
         Dictionary<string, string> fields = FieldsOf(reply.Content);
@@ -108,10 +127,7 @@ internal sealed class OAuthTokens(TimeProvider time)
             CultureInfo.InvariantCulture,
             out uint seconds
         );
-        return (
-            token,
-            0.9 * (expires && seconds < MaxLifetime.TotalSeconds ? TimeSpan.FromSeconds(seconds) : MaxLifetime)
-        );
+        return (token, expires && seconds < MaxLifetime.TotalSeconds ? TimeSpan.FromSeconds(seconds) : MaxLifetime);
     }
 
     /// <summary>Reads the strings and numbers of a JSON object, as far as it is valid.</summary>
@@ -140,14 +156,27 @@ internal sealed class OAuthTokens(TimeProvider time)
         return fields;
     }
 
-    private void RemoveUnused()
+    private bool IsValid(KnownToken token) => time.GetElapsedTime(token.At) < token.Lifetime;
+
+    /// <summary>Drops the entries that are no longer needed. It never forgets a valid token to make room.</summary>
+    private void RequireRoom(OpenSecret secret)
     {
-        if (time.GetElapsedTime(Volatile.Read(ref _sweptAt)) < MaxLifetime)
-            return;
-        Volatile.Write(ref _sweptAt, time.GetTimestamp());
-        foreach (var unused in _entries.Where(one => time.GetElapsedTime(one.Value.AskedAt) > 2 * MaxLifetime))
-            _entries.TryRemove(unused);
+        long bytes = 0;
+        foreach (((string Tenant, string Name) key, Entry entry) in _entries)
+        {
+            if (time.GetElapsedTime(entry.AskedAt) > 2 * MaxUse && !entry.Issued.Any(IsValid))
+                _entries.TryRemove(key, out _);
+            else if (key.Tenant == secret.Tenant)
+                bytes += entry.Bytes;
+        }
+        if (bytes >= MaxBytesPerTenant)
+            throw new HostException(
+                $"the secret '{secret.Name}' gets no access token, because those of its tenant take "
+                    + $"{MaxBytesPerTenant:N0} bytes on this node; try again when some have expired"
+            );
     }
+
+    private sealed record KnownToken(string[] Blocks, long At, TimeSpan Lifetime);
 
     private sealed class Entry
     {
@@ -160,8 +189,12 @@ internal sealed class OAuthTokens(TimeProvider time)
 
         public long AskedAt { get; set; }
 
-        public TimeSpan Lifetime { get; set; }
+        /// <summary>How long after <see cref="AskedAt"/> the token is used.</summary>
+        public TimeSpan Use { get; set; }
 
-        public ImmutableArray<string[]> Blocks { get; set; } = [];
+        public ImmutableArray<KnownToken> Issued { get; set; } = [];
+
+        /// <summary>An estimate, with two kilobytes for the entry itself and for the blocks of each token.</summary>
+        public long Bytes => Ciphertext.Length + sizeof(char) * Token.Length + 2048L * (1 + Issued.Length);
     }
 }

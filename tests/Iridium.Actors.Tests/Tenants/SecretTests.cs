@@ -222,6 +222,24 @@ public sealed class SecretTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_program_pays_for_decrypting_the_secrets_of_a_host()
+    {
+        await using TestNode node = await StartAsync(_key);
+        await SetAsync(node, "acme");
+        var clock = new FakeTimeProvider { AutoAdvanceAmount = TimeSpan.FromSeconds(1) };
+        TimeSpan charged = TimeSpan.Zero;
+        var call = new HostCallContext(new IdempotencyKey(Guid.NewGuid()) { Tenant = "acme" })
+        {
+            Meter = (clock, used => charged += used),
+        };
+
+        OpenSecret[] secrets = await new SecretSource(node.Services, call, default).OpenAllAsync(new Uri(Url));
+
+        Assert.Equal(Value, Assert.Single(secrets).Value);
+        Assert.Equal(TimeSpan.FromSeconds(1), charged);
+    }
+
+    [Fact]
     public async Task A_secret_of_an_earlier_build_is_the_whole_of_its_header()
     {
         await using TestNode node = await StartAsync(_key);
