@@ -48,7 +48,7 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         CancellationToken cancellationToken = default
     ) =>
         (
-            await AskBesideProgramsAsync<InterfaceRead>(version, image => new ReadInterface(image), cancellationToken)
+            await AskAsync<InterfaceRead>(version, image => new ReadInterface(image), cancellationToken)
                 .ConfigureAwait(false)
         ).Interface;
 
@@ -82,7 +82,7 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         CancellationToken cancellationToken = default
     )
     {
-        SourceRead read = await AskBesideProgramsAsync<SourceRead>(
+        SourceRead read = await AskAsync<SourceRead>(
                 version,
                 image => new ReadSource(image, IncludesFiles: false),
                 cancellationToken
@@ -275,30 +275,6 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
 
         async Task<WorkerRequest> PrepareAsync() =>
             request(await LoadImageAsync(node, version, cancellationToken).ConfigureAwait(false));
-    }
-
-    /// <summary>The same for a short request, which then needs no second process and never waits for a plan.</summary>
-    private async Task<T> AskBesideProgramsAsync<T>(
-        int? version,
-        Func<Blob, WorkerRequest> request,
-        CancellationToken cancellationToken
-    )
-        where T : WorkerResponse
-    {
-        NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
-        Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
-        await owner.ImageRead.WaitAsync(cancellationToken).ConfigureAwait(false);
-        try
-        {
-            Blob image = await LoadImageAsync(node, version, cancellationToken).ConfigureAwait(false);
-            return await new TenantTools(node.Workers, owner)
-                .AskBesideProgramsAsync<T>(request(image), cancellationToken)
-                .ConfigureAwait(false);
-        }
-        finally
-        {
-            owner.ImageRead.Release();
-        }
     }
 
     private async Task<Blob> LoadImageAsync(NodeServices node, int? version, CancellationToken cancellationToken)
