@@ -19,7 +19,7 @@ public sealed class IridiumAccess(IServiceProvider services)
     /// </summary>
     private const int BytesPerRequest = 128 << 10;
 
-    private readonly AccessGate _gate = new(services, new Admission(services).ChargeRejectionAsync);
+    private readonly AccessGate _gate = new(services, new Admission(services).ThrottleAsync);
     private readonly Admission _admission = new(services);
 
     /// <summary>Identifies the caller, and checks its role and tenant.</summary>
@@ -107,6 +107,17 @@ public sealed class IridiumAccess(IServiceProvider services)
                 rejected.WriteHeaders(context.Response);
             throw new BadHttpRequestException(rejected.Message, rejected.Status);
         }
+    }
+
+    /// <summary>
+    /// Waits for a turn for a cheap request that belongs to no tenant, such as one for a static file. All such requests
+    /// together count as one more tenant.
+    /// </summary>
+    /// <param name="context">The request. The wait ends early if its client leaves.</param>
+    public Task ThrottleAnonymousAsync(HttpContext context)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        return _admission.ThrottleAsync(context, tenant: null);
     }
 
     /// <summary>Writes a change to the audit log, with the request's method, path and status.</summary>

@@ -69,7 +69,7 @@ public static class IridiumEndpointExtensions
                 return;
             var gate = new AccessGate(
                 endpoint.ApplicationServices,
-                new Admission(endpoint.ApplicationServices).ChargeRejectionAsync
+                new Admission(endpoint.ApplicationServices).ThrottleAsync
             );
             endpoint.RequestDelegate = async context =>
             {

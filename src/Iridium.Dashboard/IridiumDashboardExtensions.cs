@@ -89,9 +89,11 @@ public static class IridiumDashboardExtensions
         Action("rollback", IridiumRoles.Deploy, RollbackActions.RollBackAsync);
         Action("plan", IridiumRoles.Deploy, DraftActions.PlanAsync, isAudited: false);
         Action("deploy", IridiumRoles.Deploy, DraftActions.DeployAsync);
-        group.MapGet("assets/{version}/{**file}", context => Assets.ServeAsync(context, options));
+        group.MapGet("assets/{version}/{**file}", context =>
+            pipeline.Value.RunAnonymousAsync(context, Assets.ServeAsync)
+        );
         if (options.AllowsTokenSignIn)
-            group.MapPost("sign-in", context => TokenSignIn.SubmitAsync(context, options));
+            group.MapPost("sign-in", context => pipeline.Value.RunAnonymousAsync(context, TokenSignIn.SubmitAsync));
         return group;
 
         void Page(string path, Func<Visit, Task<Html>> render, IridiumRoles roles = IridiumRoles.Read) =>

@@ -108,6 +108,9 @@ internal static class WorkerProgram
     /// </summary>
     private sealed class AnswerStream
     {
+        /// <summary>Beyond this, the threads that answer wait for a node that does not read.</summary>
+        private const int MaxUnwrittenBytes = 1 << 20;
+
         private readonly Stream _stream;
         private readonly int _maxFrameBytes;
         private readonly WireWriter _frames = new();
@@ -127,12 +130,14 @@ internal static class WorkerProgram
             if (answer.Response is RequestFailed { Kind: RequestFailure.OutOfMemory })
                 Exit(OutOfMemoryCode);
             bool isFirst;
+            bool isFull;
             lock (_frames)
             {
                 isFirst = _frames.Length == 0;
                 Append(answer);
+                isFull = _frames.Length > MaxUnwrittenBytes;
             }
-            if (!hasMore)
+            if (!hasMore || isFull)
                 Flush();
             else if (isFirst)
                 _flushRequested.Release();

@@ -1,4 +1,6 @@
 using System.IO.Pipelines;
+using Iridium.Actors.Client;
+using Iridium.Actors.Node;
 using Microsoft.AspNetCore.Http;
 
 namespace Iridium.AspNetCore.Tests;
@@ -31,34 +33,49 @@ public sealed class ChargingTests
         });
 
     [Fact]
-    public Task A_large_result_is_not_converted_if_its_response_has_no_room() =>
-        new TestApplication
-        {
-            Services = services => services.Configure<IridiumApiOptions>(options => options.MaxBufferedBytes = 2 << 20),
-        }.RunAsync(async app =>
+    public Task A_large_result_waits_in_its_program_while_earlier_ones_are_not_read() =>
+        new TestApplication().RunAsync(async app =>
         {
             await app.Client.DeployAsync("large", new ProgramSource("def get(): return 'x' * 300_000", "large.py"));
-            var access = new IridiumAccess(app.Application.Services);
-            Pipe[] clients = [.. Enumerable.Range(0, 3).Select(_ => new Pipe(new(null, null, null, 1, 1)))];
-            Task[] stalled = [.. clients.Select(client => RespondAsync(access, client))];
+            var client = new Pipe(new(null, null, null, 1, 1));
+            Task stalled = RespondAsync(
+                new IridiumAccess(app.Application.Services),
+                client,
+                RequestAccount.MaxResultBytes
+            );
 
-            var refused = await Assert.ThrowsAsync<NodeUnavailableException>(CallAsync);
+            Task<Reply> call = app.SendAsync("POST /call/large/get");
 
-            Assert.Contains("MaxBufferedBytes", refused.Message);
-            Array.ForEach(clients, client => client.Reader.Complete());
-            await Task.WhenAll(stalled).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await CallAsync();
-            Assert.Equal(0, (await UsageAsync(app)).BufferedBytes);
-
-            Task CallAsync() =>
-                access.AdmitAsync(
-                    new DefaultHttpContext(),
-                    "default",
-                    1,
-                    () => app.Client.GetProgram("large").CallAsync<string>("get", []),
-                    isCostly: true
-                );
+            await UntilAsync(() => NodeOf(app).RequestsOf("default").Results.HasWaiting);
+            await client.Reader.CompleteAsync();
+            await stalled.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Assert.Equal(300_002, (await call).Is(200).Text.Length);
         });
+
+    [Theory]
+    [InlineData(401, null)]
+    [InlineData(403, "acme")]
+    public Task A_rejection_waits_for_a_turn_of_its_sender(int status, string? tenant) =>
+        new TestApplication { Services = services => services.AddAuthentication().AddIridiumTokens() }.RunAsync(
+            async app =>
+            {
+                var tokens = app.Application.Services.GetRequiredService<IIridiumTokens>();
+                IssuedToken token = await tokens.CreateAsync("reader", IridiumRoles.Read, tenant: "acme");
+                RequestBudget budget = NodeOf(app).Requests;
+                RequestTurns.Party party = tenant is null ? budget.Anonymous : NodeOf(app).RequestsOf(tenant).Party;
+
+                (
+                    await app.SendAsync(
+                        "GET /tokens",
+                        null,
+                        $"Authorization: Bearer {(tenant is null ? "wrong" : token.Secret)}"
+                    )
+                ).Is(status);
+
+                // A turn expires only when another request looks at it.
+                Assert.Equal(1, party.Load);
+            }
+        );
 
     [Fact]
     public Task A_list_is_charged_for_its_time_and_its_reads() =>
@@ -71,18 +88,24 @@ public sealed class ChargingTests
             Assert.True(await UsageAsync(app) is { Count: 1, CpuSeconds: > 0, StoreSeconds: > 0, Rejected: 0 });
         });
 
+    private static ClientContext NodeOf(TestApplication app) =>
+        app.Application.Services.GetRequiredService<ClientContext>();
+
+    private static async Task UntilAsync(Func<bool> condition) =>
+        Assert.True(await Task.Run(() => SpinWait.SpinUntil(condition, TestApplication.Patience)));
+
     private static async Task<RequestUsage> UsageAsync(TestApplication app) =>
         (await app.Application.Services.GetRequiredService<IIridiumTenants>().GetAsync("default"))!.Requests;
 
-    /// <summary>Writes a small response to a client that does not read.</summary>
-    private static Task RespondAsync(IridiumAccess access, Pipe client)
+    /// <summary>Writes a response to a client that does not read.</summary>
+    private static Task RespondAsync(IridiumAccess access, Pipe client, int bytes = 100)
     {
         var context = new DefaultHttpContext { Response = { Body = client.Writer.AsStream() } };
         return access.AdmitAsync(
             context,
             "default",
             1,
-            () => context.Response.Body.WriteAsync(new byte[100]).AsTask(),
+            () => context.Response.Body.WriteAsync(new byte[bytes]).AsTask(),
             isCostly: true
         );
     }

@@ -370,7 +370,7 @@ internal sealed class BatchActions(
     private async Task<CallResult?> FindResultAsync(ProgramRecord row, string key)
     {
         // A result can be large, so a tenant's reads take turns.
-        await tenant.ResultTurn.WaitAsync().ConfigureAwait(false);
+        await tenant.ResultRead.WaitAsync().ConfigureAwait(false);
         try
         {
             StoredResult? stored = await store.FindResultAsync(row.Instance, key, node.Clock.Now).ConfigureAwait(false);
@@ -382,7 +382,7 @@ internal sealed class BatchActions(
         }
         finally
         {
-            tenant.ResultTurn.Release();
+            tenant.ResultRead.Release();
         }
     }
 }

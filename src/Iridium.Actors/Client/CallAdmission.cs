@@ -68,7 +68,6 @@ internal sealed class CallAdmission(string name, ClientContext context)
         bool isOutsideRequestByName = request.IsOrdered && !request.IsTrusted && request.Program.Node is null;
         if (isOutsideRequestByName && Names.FindInternalUse(request.Program.Name) is { } reserved)
             throw new ProgramRejectedException(reserved);
-        context.Requests.NotePresence(name);
         int permits = PermitsFor(bytes);
         bool mustQueue = cancellationToken.IsCancellationRequested || HasBacklog(request.Program);
         if (mustQueue || context.Node.Current is not { HasStopped: false, Session.Store: not null } node)
@@ -210,6 +209,8 @@ internal sealed class CallAdmission(string name, ClientContext context)
             request.Permit!.Dispose();
             throw;
         }
+        context.Requests.Turns.NotePresence(tenant.Requests.Party);
+        request.Window = tenant.Requests.Results;
         node.Outbox.Submit(request);
     }
 

@@ -1,12 +1,10 @@
 using System.Collections.Concurrent;
 using Iridium.Actors.Cluster;
 using Iridium.Actors.Delivery;
-using Iridium.Actors.Diagnostics;
 using Iridium.Actors.HostModules;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
-using Iridium.Actors.Workers;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
 using Iridium.Vm.Values;
@@ -240,10 +238,9 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
     /// Converts the result of a call or a query. A small request can have a large result, whose conversion takes much
     /// time and several times its size. A tenant's large results therefore take turns, and count against it meanwhile.
     /// </summary>
-    /// <exception cref="NodeUnavailableException">Too many of the tenant's results are waiting.</exception>
     /// <exception cref="InvalidResultException">The result does not fit the type.</exception>
     public ValueTask<T> ReadResultAsync<T>(string tenant, IResponse response, CancellationToken cancellationToken) =>
-        response is Returned { Value.Length: >= Worker.LargeFrameBytes } large && Node.Current is { } node
+        response is Returned { Value.Length: >= ResultSize.Large } large && Node.Current is { } node
             ? ReadLargeResultAsync<T>(node.Tenants[tenant], large, cancellationToken)
             : new(Deserialize<T>(response));
 
@@ -268,34 +265,16 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
         CancellationToken cancellationToken
     )
     {
-        bool fits = tenant.Hold(result.Value.Length);
+        using ByteWindow.Claim held = tenant.Requests.Results.Hold(result.Value.Length);
+        await tenant.ResultTurn.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            if (!fits)
-                throw TooManyWait(nameof(TenantLimits.MaxMemoryBytes));
-            await tenant.ResultTurn.WaitAsync(cancellationToken).ConfigureAwait(false);
-            try
-            {
-                // A result that its response has no room for would be converted only to be dropped.
-                return RequestMeter.Current?.HasRoomFor(2L * result.Value.Length) == false
-                    ? throw TooManyWait("MaxBufferedBytes")
-                    : Deserialize<T>(result);
-            }
-            finally
-            {
-                tenant.ResultTurn.Release();
-            }
+            return Deserialize<T>(result);
         }
         finally
         {
-            tenant.Hold(-result.Value.Length);
+            tenant.ResultTurn.Release();
         }
-
-        NodeUnavailableException TooManyWait(string limit) =>
-            new(
-                $"The request was carried out, but too many large results of tenant {tenant.Name} are waiting "
-                    + $"on this node ({limit}). Retry later; repeat a call only if it had an idempotency key."
-            );
     }
 
     /// <returns>Null if the node has failed, or has not replied in time.</returns>

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Google.Protobuf;
 using Iridium.Actors.Cluster;
+using Iridium.Actors.Delivery;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
@@ -432,8 +433,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         IRequest request = requestFor(id.Key);
         IResponse response = await node
             .Outbox.SendAsync(
-                program,
-                request,
+                new PendingRequest(program, request) { Window = node.Tenants[tenant].Requests.Results },
                 request is GetResult { Waits: true } ? Timeout.InfiniteTimeSpan : context.Options.Limits.CallTimeout,
                 cancellationToken
             )
@@ -450,13 +450,19 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         CancellationToken cancellationToken
     )
     {
-        SemaphoreSlim turn = node.Tenants[tenant].ResultTurn;
+        SemaphoreSlim turn = node.Tenants[tenant].ResultRead;
         await turn.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            return node.Session.ReachableStore is null
-                ? null
-                : await node.Session.ReadAsync(ReadAsync, cancellationToken).ConfigureAwait(false);
+            if (node.Session.ReachableStore is null)
+                return null;
+            IResponse? stored = await node.Session.ReadAsync(ReadAsync, cancellationToken).ConfigureAwait(false);
+            if (stored is not null && ResultSize.Of(stored) is >= ResultSize.Large and var bytes)
+            {
+                using ByteWindow.Claim room = node.Tenants[tenant].Requests.Results.Ask(bytes);
+                await room.Granted.WaitAsync(cancellationToken).ConfigureAwait(false);
+            }
+            return stored;
         }
         // The program's node has the result too, and may still reach the store.
         catch (StoreUnavailableException)

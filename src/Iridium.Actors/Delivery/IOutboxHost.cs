@@ -26,7 +26,7 @@ internal interface IOutboxHost
     void Answer(Reply reply);
 
     /// <summary>Calls <see cref="OutboxMachine.OnReply"/> with the whole reply, or with <see cref="Resend"/>.</summary>
-    void Fetch(Reply reply, LargeBody body, object sender);
+    void Fetch(PendingRequest request, Reply reply, LargeBody body, object sender);
 
     /// <summary>Calls <see cref="OutboxMachine.OnTick"/> after a delay.</summary>
     void ScheduleTick(TimeSpan delay);

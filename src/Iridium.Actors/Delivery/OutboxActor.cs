@@ -81,11 +81,18 @@ internal sealed class OutboxActor : ReceiveActor, IWithTimers, IOutboxHost
 
     void IOutboxHost.Answer(Reply reply) => Self.Tell(reply);
 
-    void IOutboxHost.Fetch(Reply reply, LargeBody body, object sender) =>
-        LargeBodies
-            .Of(Context.System)
-            .FetchAsync<Reply>(body)
-            .PipeTo(Self, (IActorRef)sender, fetched => fetched ?? reply with { Body = new Resend() });
+    void IOutboxHost.Fetch(PendingRequest request, Reply reply, LargeBody body, object sender)
+    {
+        LargeBodies bodies = LargeBodies.Of(Context.System);
+        FetchAsync().PipeTo(Self, (IActorRef)sender, fetched => fetched ?? reply with { Body = new Resend() });
+
+        async Task<Reply?> FetchAsync()
+        {
+            using ByteWindow.Claim? room = request.Window?.Ask(body.Length);
+            await Task.WhenAny(room?.Granted ?? Task.CompletedTask, request.Response).ConfigureAwait(false);
+            return request.IsCompleted ? null : await bodies.FetchAsync<Reply>(body).ConfigureAwait(false);
+        }
+    }
 
     void IOutboxHost.ScheduleTick(TimeSpan delay) => Timers.StartSingleTimer(nameof(Tick), new Tick(), delay);
 }

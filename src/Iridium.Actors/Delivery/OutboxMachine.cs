@@ -137,7 +137,7 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
                 // If the fetch fails, the Resend that stands in for this reply must not count as a refusal.
                 request.RefusedAttempts = -1;
                 request.RetryAt = Now + RetryMilliseconds + TransferMilliseconds(large.Length);
-                host.Fetch(reply, large, sender);
+                host.Fetch(request, reply, large, sender);
                 break;
             case Accepted accepted when request.AwaitsResult:
                 OnAccepted(request, reply.Instance, accepted.WakesCaller);
@@ -198,10 +198,32 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
                     }
                 );
                 break;
+            case var result
+                when request is { Owner: null, Channel: { } channel } && ResultSize.Of(result) >= ResultSize.Large:
+                Finish(request, result);
+                Acknowledge(request, channel, sender);
+                break;
             default:
                 Finish(request, reply.Body);
                 break;
         }
+    }
+
+    /// <summary>
+    /// Lets a program drop a large result now. The next call would do that too, but there is none while a burst is
+    /// answered. If this message is lost, the program only keeps the result longer.
+    /// </summary>
+    private void Acknowledge(PendingRequest answered, Channel channel, object activation)
+    {
+        _correlations++;
+        var acknowledgement = new Request(answered.Program, new Wake())
+        {
+            Correlation = _correlations,
+            Attempt = 1,
+            Sender = answered.Sender,
+            Acknowledged = channel.Requests.FirstOrDefault()?.Number ?? answered.Number + 1,
+        };
+        host.SendToActivation(activation, acknowledgement);
     }
 
     /// <summary>
@@ -241,7 +263,10 @@ internal sealed class OutboxMachine(IOutboxHost host, long firstCorrelation)
         request.Instance = instance;
         request.WakesCaller |= wakesCaller;
         if (isNews)
+        {
+            request.Meter?.EndTurn();
             request.WhenAccepted?.Invoke(request);
+        }
         request.RetryAt = Now + ReminderMilliseconds;
         request.BusyReason = null;
         request.Resends = 0;

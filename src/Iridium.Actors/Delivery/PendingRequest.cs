@@ -1,3 +1,4 @@
+using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Delivery;
@@ -71,6 +72,12 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
 
     /// <summary>Called on the outbox's thread when the request gets its <see cref="Instance"/>, or its watch.</summary>
     public Action<PendingRequest>? WhenAccepted { get; init; }
+
+    /// <summary>The meter of the client's request that has made this one; null if there is none.</summary>
+    public RequestMeter? Meter { get; } = RequestMeter.Current;
+
+    /// <summary>Where a large response from another node waits for room; null if it need not.</summary>
+    public ByteWindow? Window { get; set; }
 
     /// <summary>Released with the final response.</summary>
     public IDisposable? Permit { get; set; }

@@ -13,7 +13,7 @@ internal abstract class RequestMeter
     /// Reading a thread's CPU time is a system call, too slow for every switch (benchmark <c>instances</c>). So a
     /// stretch shorter than this is timed by the wall clock, and a longer one is overcharged by at most this.
     /// </summary>
-    protected static readonly TimeSpan Precision = TimeSpan.FromMilliseconds(0.5);
+    private static readonly TimeSpan Precision = TimeSpan.FromMilliseconds(1);
 
     private static readonly AsyncLocal<RequestMeter?> Ambient = new(OnSwitch);
 
@@ -31,6 +31,9 @@ internal abstract class RequestMeter
     /// </remarks>
     public static RequestMeter? Current => Ambient.Value is { _hasEnded: false } meter ? meter : null;
 
+    /// <summary>Whether the request is running on a thread. It is approximate if the request uses several.</summary>
+    public bool IsOnThread { get; private set; }
+
     protected bool HasEnded => _hasEnded;
 
     /// <summary>
@@ -39,20 +42,20 @@ internal abstract class RequestMeter
     /// </summary>
     public static void Exempt() => Ambient.Value = null;
 
-    /// <summary>Runs a read of the store in the tenant's turn, and charges its duration.</summary>
+    /// <summary>Runs a read of the store among its tenant's, and charges its duration.</summary>
     /// <param name="readers">The number of reads that the store runs at once.</param>
-    /// <exception cref="OperationCanceledException">The turn did not come within the timeout.</exception>
+    /// <exception cref="OperationCanceledException">The read did not start within the timeout.</exception>
     public abstract Task<T> ReadAsync<T>(Func<Task<T>> read, int readers, TimeSpan timeout);
 
-    /// <summary>Returns whether the request could have this much memory now.</summary>
-    public abstract bool HasRoomFor(long bytes);
+    /// <summary>Lets another request have its turn, because this one now waits for a program or its client.</summary>
+    public abstract void EndTurn();
 
-    protected void Measure() => Ambient.Value = this;
+    /// <summary>Measures the rest of the calling async method, and everything that it starts.</summary>
+    public void Measure() => Ambient.Value = this;
 
     /// <remarks>It must not throw, because .NET ends the process if it does.</remarks>
-    /// <param name="passed">How long the request has kept a thread.</param>
-    /// <param name="used">The CPU time that it has used meanwhile.</param>
-    protected abstract void Charge(TimeSpan passed, TimeSpan used);
+    /// <param name="used">The CPU time that the request has used since it came onto the thread.</param>
+    protected abstract void Charge(TimeSpan used);
 
     protected void End()
     {
@@ -67,10 +70,12 @@ internal abstract class RequestMeter
         if (change.PreviousValue is { _hasEnded: false } left)
         {
             TimeSpan passed = Stopwatch.GetElapsedTime(_enteredAt, now);
-            left.Charge(passed, passed <= Precision ? passed : CpuTimeOf(passed, now));
+            left.Charge(passed <= Precision ? passed : CpuTimeOf(passed, now));
+            left.IsOnThread = false;
         }
-        if (change.CurrentValue is not { _hasEnded: false })
+        if (change.CurrentValue is not { _hasEnded: false } entered)
             return;
+        entered.IsOnThread = true;
         _enteredAt = now;
         if (Stopwatch.GetElapsedTime(_reading.At, now) > Precision)
             _reading = (now, ThreadBackstop.ThreadTime);

@@ -555,7 +555,8 @@ internal sealed class ActivationMachine
     /// <summary>Says what the program is doing; null if only an input or a later time can make it continue.</summary>
     public string? FindWork()
     {
-        bool isWaiting = IsLive && IsSettled && !_program!.CanRun && _requests.IsEmpty && !(NextWakeUp <= _host.Now);
+        bool isBlocked = _program is { IsLive: true, CanRun: false, WantedRoom: 0 };
+        bool isWaiting = isBlocked && IsSettled && _requests.IsEmpty && !(NextWakeUp <= _host.Now);
         if (_phase == Phase.Retired || (_phase == Phase.Running && isWaiting))
             return null;
         return _activation.Published is { Status: ProgramStatus.Stalled or ProgramStatus.Throttled } held
@@ -581,6 +582,8 @@ internal sealed class ActivationMachine
             _timers.ContinueAfter(OverrunCheck);
             return;
         }
+        if (_phase == Phase.Running && _step is null && _gate.IsOpen)
+            FetchResults();
         if (_phase == Phase.Running && _step is null && !_gate.IsFull)
             SendStepIfDue();
         if (_phase == Phase.Passivating && _step is null && _gate.IsOpen)
@@ -708,6 +711,16 @@ internal sealed class ActivationMachine
             _host.StartTimer(ActivationTimer.Claim, ClaimDelay);
         }
         Continue();
+    }
+
+    /// <summary>
+    /// Fetches the large results that wait in the worker, once the node has room for them. The step neither runs nor
+    /// commits, so they are passed on as soon as they arrive.
+    /// </summary>
+    private void FetchResults()
+    {
+        if (_program is { WantedRoom: > 0 } && _host.ClaimRoom(_program.WantedRoom) is > 0 and var room)
+            Send(NextStep() with { Room = room });
     }
 
     private void SendStepIfDue()
@@ -897,6 +910,7 @@ internal sealed class ActivationMachine
     private void OnStepped(StepResult result)
     {
         bool isLast = _step!.Commit >= CommitRule.Passivation;
+        bool hadRoom = _step.Room > 0;
         _step = null;
         _program = result.State;
         if (_callers.EndStep(result.Handled) is { } unhandled && _phase == Phase.Running)
@@ -927,6 +941,8 @@ internal sealed class ActivationMachine
             Describe();
             ReleaseHeldEffects();
         }
+        if (hadRoom || _program.WantedRoom == 0)
+            _host.ReleaseRoom();
         Continue();
     }
 

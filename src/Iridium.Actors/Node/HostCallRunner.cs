@@ -110,10 +110,7 @@ internal sealed class HostCallRunner(
         long resultBytes = input switch
         {
             StepInput.HostCallCompleted { Result.Value: { } value } => value.Length,
-            StepInput.MessageCompleted { Response: Returned returned } => returned.Value.Length,
-            StepInput.MessageCompleted { Response: Failed failed } => sizeof(char)
-                * ((long)failed.Message.Length + failed.Type.Length + failed.Traceback.Length)
-                + (failed.Exception?.Length ?? 0),
+            StepInput.MessageCompleted completed => ResultSize.Of(completed.Response),
             _ => 0,
         };
         _waitingResultBytes += resultBytes;

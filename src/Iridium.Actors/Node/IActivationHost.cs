@@ -112,6 +112,13 @@ internal interface IActivationHost
     /// <returns>False if they have grown, and the node now holds too much for the tenant.</returns>
     bool TryHold(long bytes);
 
+    /// <summary>Asks for room for the program's results in its tenant's window, unless it has asked already.</summary>
+    /// <returns>The bytes; 0 if it must wait for <see cref="ActivationCommand.Continue"/>.</returns>
+    long ClaimRoom(long bytes);
+
+    /// <summary>Returns that room, because the results have been passed on.</summary>
+    void ReleaseRoom();
+
     /// <summary>Says that another program waits for this one, which may not have been admitted yet.</summary>
     void ExpediteAdmission();
 

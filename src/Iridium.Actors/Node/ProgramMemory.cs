@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Iridium.Actors.Delivery;
 
 namespace Iridium.Actors.Node;
 
@@ -16,6 +17,7 @@ internal sealed class ProgramMemory(Activation activation, MemoryBudget budget, 
     );
 
     private (Blob? Current, Blob? Offered) _images;
+    private (ByteWindow.Claim Claim, long Bytes)? _room;
     private long _heldBytes;
     private bool _isDisposed;
 
@@ -52,6 +54,26 @@ internal sealed class ProgramMemory(Activation activation, MemoryBudget budget, 
         return growth == 0 || activation.Tenant.Hold(growth) || growth < 0;
     }
 
+    /// <inheritdoc cref="IActivationHost.ClaimRoom"/>
+    public long ClaimRoom(long bytes)
+    {
+        bool isNew = _room is null;
+        _room ??= (activation.Tenant.Requests.Results.Ask(bytes), bytes);
+        Task granted = _room.Value.Claim.Granted;
+        if (granted.IsCompleted)
+            return _room.Value.Bytes;
+        if (isNew)
+            granted.PipeTo(actor, success: () => new ActivationCommand.Continue());
+        return 0;
+    }
+
+    /// <inheritdoc cref="IActivationHost.ReleaseRoom"/>
+    public void ReleaseRoom()
+    {
+        _room?.Claim.Dispose();
+        _room = null;
+    }
+
     /// <summary>Has the tenant pay for the program's image, and for the one that it has been offered.</summary>
     public void HoldImages()
     {
@@ -71,6 +93,7 @@ internal sealed class ProgramMemory(Activation activation, MemoryBudget budget, 
     public void Dispose()
     {
         _isDisposed = true;
+        ReleaseRoom();
         activation.Tenant.Hold(-_heldBytes);
         budget.Release(_reservation);
     }

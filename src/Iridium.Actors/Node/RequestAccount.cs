@@ -1,19 +1,20 @@
 using System.Threading.RateLimiting;
+using Iridium.Actors.Delivery;
 using Iridium.Actors.Diagnostics;
 
 namespace Iridium.Actors.Node;
 
 /// <summary>What one tenant's requests use on a node, and the queues in which they wait. It is thread-safe.</summary>
 /// <param name="tenant">Empty for the requests of operators that concern the whole cluster.</param>
-internal sealed class RequestAccount(string tenant, TimeProvider time)
+internal sealed class RequestAccount(string tenant)
 {
     /// <summary>The requests that compile, replay or render at once. Each can hold a history in memory.</summary>
     public const int MaxCostly = 8;
 
     public const int MaxCostlyQueued = 200;
 
-    /// <summary>The seconds of the node's time that a tenant gets each second: a quarter of the cores.</summary>
-    private static readonly double Share = Environment.ProcessorCount / 4.0;
+    /// <summary>One slow client with a result of the largest default size leaves room for others.</summary>
+    public const int MaxResultBytes = 20 << 20;
 
     private readonly Lock _lock = new();
     private RequestUsage _usage = new();
@@ -24,17 +25,13 @@ internal sealed class RequestAccount(string tenant, TimeProvider time)
 
     public string Tenant => tenant;
 
+    public RequestTurns.Party Party { get; } = new();
+
     /// <summary>
-    /// The seconds of CPU time and of reads that it may still use. A tenant that is alone can exceed its share for
-    /// hours, so the debt is limited to what a second pays off.
+    /// Its large results, while they are fetched from a worker, another node or the store, while they are converted,
+    /// and while their clients read them.
     /// </summary>
-    public TokenBucket Time { get; } = new(Share, burst: Share, time) { MaxOverdraft = Share };
-
-    /// <summary>Keeps the requests that wait for <see cref="Time"/> in order.</summary>
-    public SemaphoreSlim Queue { get; } = new(1);
-
-    /// <summary>Whether it has no debt, and none of its requests waits.</summary>
-    public bool HasTurn => Time.Delay == TimeSpan.Zero && Queue.CurrentCount > 0;
+    public ByteWindow Results { get; } = new(MaxResultBytes);
 
     public ConcurrencyLimiter Costly =>
         LazyInitializer.EnsureInitialized(ref _costly, static () =>

@@ -194,10 +194,16 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
             return "it commits out of turn";
         if (result.Commit is null && step.Commit > CommitRule.IfNeeded && state.IsLive)
             return "it does not commit";
+        long resultBytes = 0;
+        foreach (StepEffect effect in result.Effects)
+            resultBytes += effect is StepEffect.Respond respond ? ResultSize.Of(respond.Response) : 0;
+        if (resultBytes - ResultSize.Large > step.Room)
+            return "it sends results for which it has no room";
         if (!state.IsLive && _hasCommitted)
             return "it has returned to its replay";
         bool areCountsPossible =
             state is { Fuel: >= 0, Calls: >= 0 and <= MaxIncrease, LiveBytes: >= 0 and <= MaxIncrease, Restarts: >= 0 }
+            && state.WantedRoom is >= 0 and <= MaxIncrease
             && state.Fuel - _fuel <= MaxIncrease;
         if (!areCountsPossible || state.Detail?.Length > MaxText)
             return "it reports impossible counts";

@@ -26,7 +26,7 @@ internal sealed class Tenant
         Name = name;
         Environment = environment;
         Log = new ProgramLog(environment.Time);
-        Requests = new RequestAccount(name, environment.Time);
+        Requests = new RequestAccount(name);
         _options = options;
         _budgetBytes = options.Node.EffectiveMemoryBudgetBytes;
         Limits = EffectiveLimitsOf(name, _configured, options);
@@ -121,7 +121,10 @@ internal sealed class Tenant
     /// <summary>Held while one of its images is read from the store, because an image can be very large.</summary>
     public SemaphoreSlim ImageRead { get; } = new(1);
 
-    /// <summary>Held while a client reads one of its stored results, or converts a large one.</summary>
+    /// <summary>Held while a client reads one of its stored results, and waits for room for it.</summary>
+    public SemaphoreSlim ResultRead { get; } = new(1);
+
+    /// <summary>Held while one of its large results is converted.</summary>
     public SemaphoreSlim ResultTurn { get; } = new(1);
 
     public ActivityWindow Activity { get; } = new();
@@ -176,7 +179,8 @@ internal sealed class Tenant
     }
 
     /// <summary>
-    /// Counts what the node holds for its programs: arguments, undelivered results and descriptions.
+    /// Counts what the node holds for its programs: their calls in flight, the results that they have yet to
+    /// receive, and descriptions.
     /// </summary>
     /// <returns>Whether that is still about as much as its programs may hold themselves.</returns>
     public bool Hold(long bytes) =>

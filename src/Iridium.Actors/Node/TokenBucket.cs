@@ -14,9 +14,6 @@ internal sealed class TokenBucket(double rate, double burst, TimeProvider time)
 
     public double Rate => rate;
 
-    /// <summary>The overdraft beyond which spending is forgiven.</summary>
-    public double MaxOverdraft { get; init; } = double.PositiveInfinity;
-
     /// <summary>How long it takes to pay off the overdraft; zero if there is none.</summary>
     public TimeSpan Delay => Volatile.Read(ref _tokens) >= 0 ? TimeSpan.Zero : Spend(0);
 
@@ -26,7 +23,7 @@ internal sealed class TokenBucket(double rate, double burst, TimeProvider time)
         lock (_lock)
         {
             Refill();
-            _tokens = Math.Max(_tokens - tokens, -MaxOverdraft);
+            _tokens -= tokens;
             return _tokens >= 0 ? TimeSpan.Zero : TimeSpan.FromSeconds(-_tokens / rate);
         }
     }

@@ -294,6 +294,10 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     bool IActivationHost.TryHold(long bytes) => _parts.Memory.TryHold(bytes);
 
+    long IActivationHost.ClaimRoom(long bytes) => _parts.Memory.ClaimRoom(bytes);
+
+    void IActivationHost.ReleaseRoom() => _parts.Memory.ReleaseRoom();
+
     void IActivationHost.ExpediteAdmission() => _parts.Memory.Expedite();
 
     void IActivationHost.DeclinePassivation() => _parts.Memory.Decline();

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Iridium.Actors.Workers;
 
@@ -9,16 +10,12 @@ namespace Iridium.Actors.Node;
 /// </summary>
 internal sealed class WorkerSeat(Activation activation, WorkerPool pool, IActorRef actor) : IWorkerUser, IDisposable
 {
-    private const long Closed = -1;
-
     private Worker? _worker;
     private AnswerHandler? _handler;
+    private volatile bool _isDisposed;
 
-    /// <summary>
-    /// The size of the large answers that the activation still holds, or <see cref="Closed"/>. Any thread can change
-    /// it.
-    /// </summary>
-    private long _answerBytes;
+    /// <summary>The room of the large answers that the activation still holds. Any thread can change it.</summary>
+    private ImmutableStack<IDisposable> _answers = [];
 
     /// <summary>The answer to a step.</summary>
     public sealed record Answered(WorkerResponse Response);
@@ -48,8 +45,8 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, IActorR
     /// <summary>Lets the worker send further large answers, because the store has taken the earlier ones.</summary>
     public void ReleaseAnswers()
     {
-        if (Volatile.Read(ref _answerBytes) > 0)
-            _worker!.Release(Interlocked.Exchange(ref _answerBytes, 0));
+        while (ImmutableInterlocked.TryPop(ref _answers, out IDisposable? room))
+            room.Dispose();
     }
 
     public void Evict() => actor.Tell(new ActivationCommand.Passivate(Passivation.Ordinary), ActorRefs.NoSender);
@@ -60,24 +57,20 @@ internal sealed class WorkerSeat(Activation activation, WorkerPool pool, IActorR
     {
         if (_worker is null)
             return;
-        _worker.Release(Math.Max(0, Interlocked.Exchange(ref _answerBytes, Closed)));
+        _isDisposed = true;
+        // Either this sees an answer that arrives now, or that answer sees the flag.
+        Interlocked.MemoryBarrier();
+        ReleaseAnswers();
         _worker.Notify(new WorkerNotice.Close(activation.Number));
         pool.Release(_worker, this);
     }
 
-    private void OnAnswer(WorkerResponse response, int bytes)
+    private void OnAnswer(WorkerResponse response, IDisposable? room)
     {
-        while (bytes > 0)
-        {
-            long held = Volatile.Read(ref _answerBytes);
-            if (held == Closed)
-            {
-                _worker!.Release(bytes);
-                return;
-            }
-            if (Interlocked.CompareExchange(ref _answerBytes, held + bytes, held) == held)
-                break;
-        }
+        if (room is not null)
+            ImmutableInterlocked.Push(ref _answers, room);
+        if (_isDisposed)
+            ReleaseAnswers();
         actor.Tell(new Answered(response), ActorRefs.NoSender);
     }
 }

@@ -8,7 +8,7 @@ internal sealed class DirectTransport(RuntimeServer server) : IWorkerTransport
     public static Worker Start(int threads, bool usesJit)
     {
         var worker = new Worker(int.MaxValue);
-        var server = new RuntimeServer(threads, usesJit, (answer, _) => worker.Receive(answer, bytes: 0));
+        var server = new RuntimeServer(threads, usesJit, (answer, _) => worker.Receive(answer));
         worker.Connect(
             new DirectTransport(server),
             new WorkerReady(Engine.Current.ToText(), "it runs in the node's process")

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Iridium.Actors.Delivery;
 using Iridium.Palladium;
 using Iridium.Runtime.Wire;
 
@@ -15,6 +16,9 @@ internal sealed class PipeTransport(Worker worker, Stream requests, Stream answe
     /// The price of reading a byte from the pipe. Reads complete on any thread, so no thread's clock can measure them.
     /// </summary>
     private const double ReadNanosecondsPerByte = 1;
+
+    /// <summary>The price of a small frame. Measuring it would take two system calls for each step.</summary>
+    private const double SmallFrameNanosecondsPerByte = 20;
 
     private readonly WireWriter _frames = new();
     private readonly BufferedStream _answers = new(answers, 16 << 10);
@@ -68,21 +72,17 @@ internal sealed class PipeTransport(Worker worker, Stream requests, Stream answe
                 throw new InvalidDataException($"It announced a frame of {(uint)length:N0} bytes.");
             if (!isFirst && !worker.ExpectsAnswer)
                 throw new InvalidDataException("It sent a frame although no request was waiting.");
-            if (length >= Worker.LargeFrameBytes)
-                await worker.WaitForRoomAsync().ConfigureAwait(false);
+            ByteWindow.Claim? room = isFirst || length < Worker.LargeFrameBytes ? null : worker.Answers.Ask(length);
+            if (room is not null)
+                await Task.WhenAny(room.Granted, worker.Lost).ConfigureAwait(false);
             Memory<byte> frame = length <= _smallFrame.Length ? _smallFrame.AsMemory(0, length) : new byte[length];
             if (
                 await _answers.ReadAtLeastAsync(frame, length, throwOnEndOfStream: false).ConfigureAwait(false) < length
             )
                 return;
-            TimeSpan start = ThreadBackstop.ThreadTime;
-            TimeSpan pausedBefore = GC.GetTotalPauseDuration();
-            Answer answer = WireFormat.Read<Answer>(new WireReader(frame));
-            TimeSpan reading = TimeSpan.FromMicroseconds(length * ReadNanosecondsPerByte / 1000);
-            // A collection of the node's whole heap can run on this thread, and is not the tenant's to pay for.
-            TimeSpan decoding = ThreadBackstop.ThreadTime - start - (GC.GetTotalPauseDuration() - pausedBefore);
+            (Answer answer, TimeSpan cost) = Decode(frame);
             if (!isFirst)
-                worker.Receive(answer, length, decoding > TimeSpan.Zero ? reading + decoding : reading);
+                worker.Receive(answer, room, cost);
             else if (answer.Response is not WorkerReady ready)
                 throw new InvalidDataException("It did not begin by saying that it is ready.");
             else if (accept(ready) is { } objection)
@@ -90,6 +90,22 @@ internal sealed class PipeTransport(Worker worker, Stream requests, Stream answe
             else
                 worker.Connect(this, ready);
         }
+    }
+
+    /// <returns>The answer, and what reading and decoding it has cost.</returns>
+    private (Answer Answer, TimeSpan Cost) Decode(Memory<byte> frame)
+    {
+        if (frame.Length <= _smallFrame.Length)
+            return (WireFormat.Read<Answer>(new WireReader(frame)), PriceOf(SmallFrameNanosecondsPerByte));
+        TimeSpan start = ThreadBackstop.ThreadTime;
+        TimeSpan pausedBefore = GC.GetTotalPauseDuration();
+        Answer answer = WireFormat.Read<Answer>(new WireReader(frame));
+        // A collection of the node's whole heap can run on this thread, and is not the tenant's to pay for.
+        TimeSpan decoding = ThreadBackstop.ThreadTime - start - (GC.GetTotalPauseDuration() - pausedBefore);
+        return (answer, PriceOf(ReadNanosecondsPerByte) + (decoding > TimeSpan.Zero ? decoding : TimeSpan.Zero));
+
+        TimeSpan PriceOf(double nanosecondsPerByte) =>
+            TimeSpan.FromMicroseconds(frame.Length * nanosecondsPerByte / 1000);
     }
 
     /// <returns>Null at the end of the stream.</returns>

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Iridium.Actors.Delivery;
 
 namespace Iridium.Actors.Workers;
 
@@ -48,8 +49,9 @@ internal sealed record WorkerLost(string Reason, bool HadStarted, bool WasRunnin
     public WorkerEnd End { get; init; }
 }
 
-/// <summary>Receives the answer to a request, and the size of its frame. It must not block.</summary>
-internal delegate void AnswerHandler(WorkerResponse response, int bytes);
+/// <summary>Receives the answer to a request. It must not block.</summary>
+/// <param name="room">For a large answer: what it must dispose when the node no longer holds that.</param>
+internal delegate void AnswerHandler(WorkerResponse response, IDisposable? room);
 
 /// <summary>Carries messages to a worker.</summary>
 internal interface IWorkerTransport
@@ -83,8 +85,6 @@ internal sealed class Worker(int maxFrameBytes)
     private readonly TaskCompletionSource<WorkerLost> _lost = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Dictionary<string, TimeSpan>? _nodeTime;
     private IWorkerTransport? _transport;
-    private TaskCompletionSource? _room;
-    private long _heldBytes;
     private long _lastId;
     private bool _runsOneAlone;
 
@@ -117,6 +117,12 @@ internal sealed class Worker(int maxFrameBytes)
     public TimeSpan CpuTime { get; set; }
 
     public int MaxFrameBytes => maxFrameBytes;
+
+    /// <summary>
+    /// Its large answers that the node holds. A worker with many programs could otherwise fill the node's memory with
+    /// snapshots faster than the store takes them.
+    /// </summary>
+    public ByteWindow Answers { get; } = new(16 << 20);
 
     public bool ExpectsAnswer
     {
@@ -162,12 +168,10 @@ internal sealed class Worker(int maxFrameBytes)
         transport.Flush(isUrgent: true);
     }
 
-    /// <summary>
-    /// Passes an answer to the sender of its request. The sender must <see cref="Release"/> a large one.
-    /// </summary>
+    /// <summary>Passes an answer to the sender of its request.</summary>
     /// <param name="cpuTime">What reading and decoding the answer has cost the node.</param>
     /// <exception cref="InvalidDataException">No such request waits for an answer.</exception>
-    public void Receive(Answer answer, int bytes, TimeSpan cpuTime = default)
+    public void Receive(Answer answer, IDisposable? room = null, TimeSpan cpuTime = default)
     {
         Pending? pending;
         bool hasSent;
@@ -180,41 +184,11 @@ internal sealed class Worker(int maxFrameBytes)
             _runsOneAlone = false;
             if (cpuTime > TimeSpan.Zero)
                 CollectionsMarshal.GetValueRefOrAddDefault(_nodeTime ??= [], pending.Message.Tenant, out _) += cpuTime;
-            if (bytes >= LargeFrameBytes)
-                _heldBytes += bytes;
             hasSent = SendWaiting();
         }
         if (hasSent)
             _transport!.Flush(isUrgent: true);
-        pending.Handler!(answer.Response, bytes >= LargeFrameBytes ? bytes : 0);
-    }
-
-    /// <summary>
-    /// Completes when the node has room for another large answer. A worker with many programs could otherwise fill the
-    /// node's memory with snapshots faster than the store takes them.
-    /// </summary>
-    public Task WaitForRoomAsync()
-    {
-        lock (_lock)
-        {
-            if (_heldBytes < maxFrameBytes / 2 || Lost.IsCompleted)
-                return Task.CompletedTask;
-            _room = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            return _room.Task;
-        }
-    }
-
-    /// <summary>Records that the node no longer holds answers of this size.</summary>
-    public void Release(long bytes)
-    {
-        if (bytes == 0)
-            return;
-        lock (_lock)
-        {
-            _heldBytes -= bytes;
-            if (_heldBytes < maxFrameBytes / 2)
-                _room?.TrySetResult();
-        }
+        pending.Handler!(answer.Response, room);
     }
 
     /// <summary>
@@ -242,7 +216,7 @@ internal sealed class Worker(int maxFrameBytes)
         {
             long oldest = _sent.Count == 0 ? 0 : _sent.Keys.Min();
             bool isCancelled = oldest != 0 && _sent[oldest].IsCancelled;
-            return new Load(oldest, isCancelled, _lastId, IsHeldUp: _room is { Task.IsCompleted: false });
+            return new Load(oldest, isCancelled, _lastId, IsHeldUp: Answers.HasWaiting);
         }
     }
 
@@ -262,12 +236,11 @@ internal sealed class Worker(int maxFrameBytes)
             waiting = [.. _waiting];
             _sent.Clear();
             _waiting.Clear();
-            _room?.TrySetResult();
         }
         foreach (Pending pending in sent)
-            pending.Handler!(lost with { WasRunning = true, WasAlone = pending.IsAlone }, 0);
+            pending.Handler!(lost with { WasRunning = true, WasAlone = pending.IsAlone }, null);
         foreach (Pending pending in waiting)
-            pending.Handler?.Invoke(lost, 0);
+            pending.Handler?.Invoke(lost, null);
         return true;
     }
 
@@ -287,7 +260,7 @@ internal sealed class Worker(int maxFrameBytes)
             }
         }
         if (isLost)
-            pending.Handler?.Invoke(Lost.Result, 0);
+            pending.Handler?.Invoke(Lost.Result, null);
         else if (hasSent)
             _transport!.Flush(isUrgent);
     }

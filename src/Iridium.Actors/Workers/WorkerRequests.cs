@@ -62,9 +62,9 @@ internal static class WorkerRequests
         long id = worker.Send(
             tenant,
             request,
-            (response, bytes) =>
+            (response, room) =>
             {
-                worker.Release(bytes);
+                room?.Dispose();
                 answered.SetResult(response);
             },
             isAlone

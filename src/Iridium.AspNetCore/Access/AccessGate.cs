@@ -11,14 +11,14 @@ internal sealed class AccessGate
     public const string TenantHeader = "Iridium-Tenant";
 
     private readonly IridiumApiOptions _options;
-    private readonly Func<HttpContext, string, Task> _chargeRejection;
+    private readonly Func<HttpContext, string?, Task> _throttle;
     private readonly TokenCache? _tokens;
     private readonly Dictionary<IridiumRoles, AuthorizationPolicy> _policies = [];
 
-    /// <param name="chargeRejection">Charges a tenant for a request of its own that is forbidden.</param>
-    public AccessGate(IServiceProvider services, Func<HttpContext, string, Task> chargeRejection)
+    /// <param name="throttle">Has a rejection wait for a turn of its tenant, or of those without an identity.</param>
+    public AccessGate(IServiceProvider services, Func<HttpContext, string?, Task> throttle)
     {
-        _chargeRejection = chargeRejection;
+        _throttle = throttle;
         _options = services.GetRequiredService<IOptions<IridiumApiOptions>>().Value;
         _tokens = services.GetService<TokenCache>();
         Audit = ActivatorUtilities.GetServiceOrCreateInstance<AuditLog>(services);
@@ -71,10 +71,9 @@ internal sealed class AccessGate
         catch (ApiProblem problem)
         {
             Audit.Rejected(context, caller, tenant, problem);
-            // It is forbidden also if its client has left, or its claim is not the name of a tenant.
-            if (caller is { IsBound: true })
-                await _chargeRejection(context, caller.Tenants[0])
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // It is forbidden also if its claim is not the name of a tenant.
+            if (caller is null or { IsBound: true })
+                await _throttle(context, caller?.Tenants[0]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;
         }
     }

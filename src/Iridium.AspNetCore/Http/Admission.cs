@@ -16,9 +16,6 @@ namespace Iridium.AspNetCore.Http;
 /// </remarks>
 internal sealed class Admission(IServiceProvider services)
 {
-    /// <summary>An estimate of the time that a rejection takes, most of it after its ticket has ended.</summary>
-    private static readonly TimeSpan CostOfRejection = TimeSpan.FromMilliseconds(1);
-
     public IridiumApiOptions Options { get; } =
         services.GetRequiredService<IOptions<IridiumApiOptions>>().Value.Validate();
 
@@ -51,16 +48,16 @@ internal sealed class Admission(IServiceProvider services)
             CancellationToken aborted = context.RequestAborted;
             // The turn comes last. All that wait for a place would otherwise run on turns that they took long ago.
             using RateLimitLease? place = isCostly ? await TakePlaceAsync(account, aborted) : null;
-            if (!account.HasTurn)
-                await WaitAsync("NodeTime", ticket.TakeTurnAsync, aborted);
-            ticket.Begin();
+            if (ticket.TakeTurnAsync() is { IsCompleted: false } turn)
+                await WaitAsync("NodeTime", turn.WaitAsync, aborted);
+            ticket.Measure();
             context.Response.Body = new ChargedResponse(context, response, ticket);
             await serve(ticket);
         }
         catch (ApiProblem rejected) when (rejected.Limit is { } limit)
         {
             account.CountRejection(limit);
-            await ChargeRejectionAsync(context, tenant);
+            await ThrottleAsync(context, account.Party);
             throw;
         }
         finally
@@ -70,12 +67,23 @@ internal sealed class Admission(IServiceProvider services)
         }
     }
 
-    /// <summary>Delays a rejection, or a client that retries at once would keep the node busy for free.</summary>
-    public async Task ChargeRejectionAsync(HttpContext context, string? tenant)
+    /// <summary>
+    /// Has a request that is not admitted wait for a turn, such as one that is rejected. The turn lasts until it
+    /// expires, or a client that retries at once would keep the node busy for free.
+    /// </summary>
+    /// <param name="tenant">Null if the sender has no identity.</param>
+    public async Task ThrottleAsync(HttpContext context, string? tenant) =>
+        await ThrottleAsync(context, tenant is null ? Node.Requests.Anonymous : Node.RequestsOf(tenant).Party);
+
+    private async Task ThrottleAsync(HttpContext context, RequestTurns.Party party)
     {
-        RequestAccount account = Node.RequestsOf(tenant);
-        Node.Requests.Spend(account, CostOfRejection);
-        await Task.Delay(account.Time.Delay, Node.Time, context.RequestAborted);
+        RequestTurns turns = Node.Requests.Turns;
+        var turn = new RequestTurns.Turn(party, meter: null);
+        turns.NotePresence(party);
+        Task started = turns.StartAsync(turn);
+        await started.WaitAsync(context.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!started.IsCompleted)
+            turns.End(turn);
     }
 
     private ApiProblem TooMany(RequestAccount account) =>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using Iridium.Actors.Node;
 using Iridium.AspNetCore.Access;
@@ -207,7 +208,13 @@ internal sealed class ApiRequest : IDisposable
         throw ApiProblem.BadRequest($"The body {problem}. Its properties are {string.Join(", ", names)}.");
     }
 
-    public Task WriteAsync<T>(T value) => WriteJsonAsync(JsonSerializer.SerializeToUtf8Bytes(value, ApiJson.Options));
+    /// <remarks>Encoding a result without escapes would only copy it, through a much larger buffer.</remarks>
+    public Task WriteAsync<T>(T value) =>
+        WriteJsonAsync(
+            value is JsonElement result && JsonMarshal.GetRawUtf8Value(result) is var raw && !raw.Contains((byte)'\\')
+                ? raw.ToArray()
+                : JsonSerializer.SerializeToUtf8Bytes(value, ApiJson.Options)
+        );
 
     public async Task WriteJsonAsync(byte[] json)
     {

@@ -1,3 +1,4 @@
+using Iridium.Actors.Delivery;
 using Iridium.Actors.Node;
 using Iridium.AspNetCore.Responses;
 
@@ -49,6 +50,8 @@ internal sealed class ChargedResponse(HttpContext context, Stream inner, Request
             ticket.NoteFull();
             throw ApiProblem.NoRoomForResponse(hasHadEffect: !HttpMethods.IsGet(context.Request.Method));
         }
+        // Programs produce large results no faster than their clients read them.
+        using ByteWindow.Claim? unread = buffer.Length > SliceBytes ? ticket.Account.Results.Hold(buffer.Length) : null;
         try
         {
             for (int start = 0; start < buffer.Length; start += SliceBytes)
@@ -57,6 +60,8 @@ internal sealed class ChargedResponse(HttpContext context, Stream inner, Request
                     buffer.Slice(start, Math.Min(SliceBytes, buffer.Length - start)),
                     cancellationToken
                 );
+                if (!write.IsCompleted)
+                    ticket.EndTurn();
                 bool isCovered = write.IsCompleted || ticket.Bytes >= WaitingBytes || ticket.TryResize(WaitingBytes);
                 await (isCovered ? write : WaitBrieflyAsync(write.AsTask()));
             }

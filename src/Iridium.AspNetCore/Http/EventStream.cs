@@ -47,9 +47,10 @@ internal static class EventStream
             for (; await WaitAsync(request, next); next = items.MoveNextAsync().AsTask())
             {
                 // One line of output can wake a thousand streams.
-                await request.Ticket.TakeTurnAsync(request.Cancellation);
+                await request.Ticket.TakeTurnAsync().WaitAsync(request.Cancellation);
                 string id = idOf is null ? "" : $"id: {idOf(items.Current)}\n";
                 await SendAsync(request, $"event: {name}\n{id}data: ", ToJson(items.Current));
+                request.Ticket.EndTurn();
             }
             await SendAsync(request, "event: end\ndata: {}");
         }

@@ -30,19 +30,27 @@ internal sealed class LimitedTransport(
         CancellationToken cancellationToken = default
     ) => new Listener(await sockets.BindAsync(endpoint, cancellationToken), table);
 
-    /// <summary>Closes an anonymous connection after its response.</summary>
-    public sealed class Middleware : IStartupFilter
+    /// <summary>Closes an anonymous connection after its response, and throttles those that find no route.</summary>
+    public sealed class Middleware(IServiceProvider services) : IStartupFilter
     {
+        private readonly Admission _admission = new(services);
+
         public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) =>
             application => next(application.Use(ServeAsync));
 
-        private static Task ServeAsync(HttpContext context, RequestDelegate next)
+        private Task ServeAsync(HttpContext context, RequestDelegate next) =>
+            context.Features.Get<ConnectionTable.Entry>() is { IsAnonymous: true }
+                ? ServeAnonymousAsync(context, next)
+                : next(context);
+
+        private async Task ServeAnonymousAsync(HttpContext context, RequestDelegate next)
         {
-            ConnectionTable.Entry? connection = context.Features.Get<ConnectionTable.Entry>();
             // A client that kept the connection could send its next request just as the connection expires.
-            if (connection is { IsAnonymous: true } && HttpProtocol.IsHttp11(context.Request.Protocol))
+            if (HttpProtocol.IsHttp11(context.Request.Protocol))
                 context.Response.OnStarting(CloseIfAnonymous, context);
-            return next(context);
+            await next(context);
+            if (context.GetEndpoint() is null && !context.Response.HasStarted)
+                await _admission.ThrottleAsync(context, tenant: null);
         }
 
         private static Task CloseIfAnonymous(object state)

@@ -33,13 +33,13 @@ internal static class RequestBody
         // A read that ends with an exception leaves the server's reader in use, and the server logs an error when it
         // drains the body.
         using CancellationTokenRegistration deadline = cancellationToken.Register(http.BodyReader.CancelPendingRead);
-        bool hasWaited = false;
         try
         {
             for (bool isComplete = false; !isComplete; )
             {
                 ValueTask<ReadResult> reading = http.BodyReader.ReadAsync();
-                hasWaited |= !reading.IsCompleted;
+                if (!reading.IsCompleted)
+                    ticket.EndTurn();
                 ReadResult read = await reading;
                 isComplete = read.IsCompleted;
                 try
@@ -68,8 +68,7 @@ internal static class RequestBody
             throw ApiProblem.BadRequest($"The body could not be read: {broken.Message}");
         }
         // Many bodies can become complete at once, long after their requests were admitted.
-        if (hasWaited)
-            await ticket.TakeTurnAsync(cancellationToken);
+        await ticket.TakeTurnAsync().WaitAsync(cancellationToken);
         return body.WrittenMemory;
     }
 

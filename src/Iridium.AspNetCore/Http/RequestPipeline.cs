@@ -10,7 +10,7 @@ namespace Iridium.AspNetCore.Http;
 /// </summary>
 internal sealed partial class RequestPipeline(IServiceProvider services)
 {
-    private readonly AccessGate _gate = new(services, new Admission(services).ChargeRejectionAsync);
+    private readonly AccessGate _gate = new(services, new Admission(services).ThrottleAsync);
     private readonly Admission _admission = new(services);
     private readonly ILogger _logger = services.GetRequiredService<ILoggerFactory>().CreateLogger("Iridium.Api");
 

@@ -82,6 +82,13 @@ internal sealed class Pipeline(
         }
     }
 
+    /// <summary>Serves a route that needs no identity.</summary>
+    public async Task RunAnonymousAsync(HttpContext context, Func<HttpContext, IridiumDashboardOptions, Task> serve)
+    {
+        await _access.ThrottleAnonymousAsync(context);
+        await serve(context, options);
+    }
+
     private async Task<IridiumCaller> AuthorizeAsync(HttpContext context, DashboardRoute route)
     {
         if (options.AllowsTokenSignIn)

@@ -20,6 +20,9 @@ internal sealed class DeduplicationTable
     /// <summary>Beyond this size, the results of the senders that have been silent longest are dropped early.</summary>
     private const int MaxBytes = 64 << 20;
 
+    /// <summary>A result up to this size costs less here than its row would in the store.</summary>
+    private const int SmallResultBytes = 1 << 10;
+
     /// <summary>Beyond this number, the senders that have been silent longest are removed early.</summary>
     private const int MaxSenders = 200_000;
 
@@ -89,6 +92,16 @@ internal sealed class DeduplicationTable
         Bytes -= oldest.Size;
         return oldest;
     }
+
+    /// <summary>
+    /// Returns whether a result may be kept here. Otherwise the store must keep it, because each snapshot carries this
+    /// table through the node.
+    /// </summary>
+    public bool HasRoomFor(CallResult result) => result.Size <= SmallResultBytes || Bytes + result.Size <= MaxBytes / 2;
+
+    /// <summary>Returns whether a sender has a result here that is older than a number.</summary>
+    public bool KeepsResultBefore(long id, long number) =>
+        _senders.GetValueOrDefault(id) is { Results: [{ } oldest, ..] } && oldest.Number < number;
 
     /// <param name="now">Unix milliseconds. A sender does not count as silent for the time in which it waited.</param>
     public void Keep(long id, CallResult result, long now = 0)

@@ -119,6 +119,9 @@ internal sealed class Inbox
 
     public bool HasUntakenResults => _untaken.Count > 0;
 
+    /// <summary>The size of the results that have been added since the latest commit was taken.</summary>
+    public long UntakenResultBytes { get; private set; }
+
     /// <summary>
     /// Far more one-way calls may queue than others, so that two programs that send to each other do not block each
     /// other.
@@ -352,7 +355,7 @@ internal sealed class Inbox
         result.At = Math.Max(Math.Max(call.At, call.Due / TimeSpan.MicrosecondsPerMillisecond), now);
         if (call.IdempotencyKey.Length > 0)
             result.Request = call.RequestHash;
-        if (call.IsRetained)
+        if (call.IsRetained || !Deduplication.HasRoomFor(result))
             Store(call.Key, result);
         else
             Deduplication.Keep(call.Sender, result, now);
@@ -365,11 +368,13 @@ internal sealed class Inbox
     {
         _unstored[key] = result;
         _untaken.Add((key, result));
+        UntakenResultBytes += result.Size;
     }
 
     /// <summary>Returns the results for the next commit. They stay in memory until <see cref="Stored"/>.</summary>
     public IReadOnlyList<(CallKey Key, CallResult Result)> TakeResults()
     {
+        UntakenResultBytes = 0;
         if (_untaken.Count == 0)
             return [];
         List<(CallKey, CallResult)> results = _untaken;
@@ -383,6 +388,7 @@ internal sealed class Inbox
     {
         Stored([.. _untaken.Where(one => one.Result.At < time && _unstored[one.Key] == one.Result)]);
         _untaken.RemoveAll(one => one.Result.At < time);
+        UntakenResultBytes = _untaken.Sum(one => (long)one.Result.Size);
     }
 
     public void Stored(IReadOnlyList<(CallKey Key, CallResult Result)> results)

@@ -1,4 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using Iridium.Palladium.Exchange;
+using Iridium.Runtime.Protocol;
 
 namespace Iridium.Runtime.Programs;
 
@@ -18,6 +20,9 @@ internal sealed class OutputGate(bool isDurable)
 
     public int UntakenEvents => _events.Count;
 
+    /// <summary>The size of the results, arguments and records in the effects that are held back.</summary>
+    public long Bytes { get; private set; }
+
     public bool IsEmpty => _effects.Count == 0 && !NeedsCommit && _taken == _committed;
 
     /// <summary>The number of the commit that covers everything so far.</summary>
@@ -36,7 +41,11 @@ internal sealed class OutputGate(bool isDurable)
     /// <summary>Holds back later effects until a commit, even one without events.</summary>
     public void RequireCommit() => NeedsCommit = true;
 
-    public void Emit(ProgramEffect effect) => _effects.Enqueue((Barrier, effect));
+    public void Emit(ProgramEffect effect)
+    {
+        _effects.Enqueue((Barrier, effect));
+        Bytes += SizeOf(effect);
+    }
 
     public List<ProgramEvent> TakeCommit()
     {
@@ -57,6 +66,7 @@ internal sealed class OutputGate(bool isDurable)
             .. _effects.Select(held => held.Effect).OfType<ProgramEffect.Respond>().Select(respond => respond.To),
         ];
         _effects.Clear();
+        Bytes = 0;
         return requesters;
     }
 
@@ -68,6 +78,17 @@ internal sealed class OutputGate(bool isDurable)
         long covered = includesInFlight ? _taken : _committed;
         bool isDue = _effects.TryPeek(out (long Commit, ProgramEffect Effect) first) && first.Commit <= covered;
         effect = isDue ? _effects.Dequeue().Effect : null;
+        Bytes -= SizeOf(effect);
         return effect is not null;
     }
+
+    private static long SizeOf(ProgramEffect? effect) =>
+        effect switch
+        {
+            ProgramEffect.Respond respond => ResultSize.Of(respond.Response),
+            ProgramEffect.Send send => send.Invoke.Arguments.Length,
+            ProgramEffect.CallHost { Request: HostCallRequest.HostFunction function } => function.Arguments.Length,
+            ProgramEffect.Log log => log.Record.Message.Length,
+            _ => 0,
+        };
 }

@@ -28,6 +28,8 @@ internal sealed class ProgramRuntime
 
     private const int MaxUntakenOutput = 1 << 20;
 
+    private const int MaxUntakenBytes = 1 << 20;
+
     private const int MaxDescribedTasks = 100;
 
     /// <summary>
@@ -87,6 +89,15 @@ internal sealed class ProgramRuntime
                 && _gate.UntakenEvents < MaxUntakenEvents
                 && _output.UntakenCharacters < MaxUntakenOutput
             : _log.HasMoreToReplay;
+
+    /// <summary>
+    /// Whether so many bytes of effects and results wait to be taken that it should pause. Returning a large value
+    /// costs little fuel, so one slice could otherwise emit gigabytes.
+    /// </summary>
+    public bool IsFull => _log.IsLive && _gate.Bytes + _inbox.UntakenResultBytes >= MaxUntakenBytes;
+
+    /// <summary>Whether <see cref="RunSlice"/> ends early once it <see cref="IsFull"/>. A copy runs on.</summary>
+    public bool PausesWhenFull { get; set; }
 
     /// <summary>Whether effects or results wait for a commit that has not been taken.</summary>
     public bool NeedsCommit => _gate.NeedsCommit || _inbox.HasUntakenResults;
@@ -452,6 +463,15 @@ internal sealed class ProgramRuntime
         SendProbes();
     }
 
+    /// <summary>Drops the results that a request without a number acknowledges, in later replays too.</summary>
+    public void Acknowledge(Request request, DateTimeOffset now)
+    {
+        if (_executor.HasEnded || !Callers.KeepsResultBefore(request.Sender, request.Acknowledged))
+            return;
+        _log.Advance(now);
+        Record(_requests.EventForMessage(request with { Number = 0 }));
+    }
+
     /// <summary>Turns a call away in its turn, because its sender's earlier calls may not have arrived.</summary>
     public void Refuse(Requester requester, Failed failure) =>
         Respond(
@@ -532,7 +552,7 @@ internal sealed class ProgramRuntime
         {
             if (pausesBetweenSteps && fuel < granted && IsBetweenSteps)
                 break;
-            if (Upgrades.TryUpgrade(engine))
+            if (Upgrades.TryUpgrade(engine) || (PausesWhenFull && IsFull))
                 break;
             if (!_log.IsLive && _log.TryReplay(isBlocked: false, out ProgramEvent? input))
                 Apply(input);
@@ -889,7 +909,7 @@ internal sealed class ProgramRuntime
                 Record(withdrawn);
         }
         if (isNew && isInOrder)
-            Record(_requests.EventForMessage(request, cancellation));
+            Record(_requests.EventForMessage(request));
         return cancellation.IsInquiry && !OutlastsCancellation(key) ? new Done() : new Accepted();
     }
 

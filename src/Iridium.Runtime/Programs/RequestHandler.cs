@@ -59,7 +59,7 @@ internal sealed class RequestHandler(
         };
 
     /// <summary>Returns the event by which a message that starts no call is recognized when it is repeated.</summary>
-    public ProgramEvent EventForMessage(Request request, Invoke invoke) =>
+    public ProgramEvent EventForMessage(Request request) =>
         new()
         {
             MessageAccepted = new Call
@@ -67,7 +67,7 @@ internal sealed class RequestHandler(
                 Sender = request.Sender,
                 Number = request.Number,
                 Acknowledged = request.Acknowledged,
-                IsFromNamedProgram = invoke.IsFromNamedProgram,
+                IsFromNamedProgram = request.Body is Invoke { IsFromNamedProgram: true },
                 At = clock.Now.ToUnixTimeMilliseconds(),
                 Mode = (int)CallMode.OneWay,
             },
@@ -144,7 +144,7 @@ internal sealed class RequestHandler(
             call.Schedule = invoke.Schedule;
             call.Overlap = (int)invoke.Overlap;
             if (inbox.Occurrences.MustSkip(call))
-                return new Decision(EventForMessage(request, invoke), new Accepted());
+                return new Decision(EventForMessage(request), new Accepted());
         }
         if (invoke.Caller is { } caller)
             call.Caller = caller;

@@ -107,6 +107,22 @@ internal interface IRequest : IIridiumMessage;
 
 internal interface IResponse : IIridiumMessage;
 
+internal static class ResultSize
+{
+    /// <summary>From this size on, a result waits in its worker until the node has room for it.</summary>
+    public const int Large = 64 << 10;
+
+    /// <summary>Returns the bytes of a response that a program chooses.</summary>
+    public static long Of(IResponse response) =>
+        response switch
+        {
+            Returned returned => returned.Value.Length,
+            Failed failed => sizeof(char) * ((long)failed.Message.Length + failed.Type.Length + failed.Traceback.Length)
+                + (failed.Exception?.Length ?? 0),
+            _ => 0,
+        };
+}
+
 /// <summary>Who needs a call's result.</summary>
 internal enum CallMode
 {

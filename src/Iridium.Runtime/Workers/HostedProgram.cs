@@ -36,6 +36,7 @@ internal sealed class HostedProgram
     private readonly SnapshotPolicy _snapshots;
     private readonly StepObserver _observer;
     private readonly List<StepEffect> _effects = [];
+    private readonly WaitingResults _results = new();
     private QueryRunner? _queries;
     private PromptHandler? _prompt;
     private RecordedLimits? _newLimits;
@@ -64,9 +65,10 @@ internal sealed class HostedProgram
             : ProgramRuntime.Create(_context, opening.Secret, opening.Limits);
         _observer = new StepObserver(_runtime);
         _runtime.Observer = _observer;
+        _runtime.PausesWhenFull = true;
     }
 
-    private bool CanRun => _runtime.CanRun || _queries is { CanRun: true };
+    private bool CanRun => (_runtime.CanRun || _queries is { CanRun: true }) && !_runtime.IsFull && !_results.IsFull;
 
     /// <param name="first">The arguments of the step's first request, if they have been bound already.</param>
     /// <exception cref="ReplayDivergenceException">The replay differs from the journal.</exception>
@@ -101,9 +103,9 @@ internal sealed class HostedProgram
         RuntimeCommit? commit = _runtime.IsLive ? TakeCommit(step.Commit, step.Now) : null;
         TakeEffects();
         NoteChanges();
-        var result = new StepResult(handled, commit, [.. _effects], _observer.TakeNotices(), StateAt(step.Now));
+        ImmutableArray<StepEffect> effects = _results.Pass(_effects, step.Room);
         _effects.Clear();
-        return result;
+        return new StepResult(handled, commit, effects, _observer.TakeNotices(), StateAt(step.Now));
     }
 
     private ProgramRuntime Recover(StoredProgram stored, DateTimeOffset now)
@@ -227,6 +229,10 @@ internal sealed class HostedProgram
                 _queries ??= new QueryRunner(_runtime, _context, _images, _engine);
                 _queries.Add(requester);
                 break;
+            case Wake:
+                _runtime.Acknowledge(request, now);
+                _runtime.Respond(requester, new Done());
+                break;
             default:
                 _runtime.Respond(requester, Answer(request.Body, now));
                 break;
@@ -283,8 +289,6 @@ internal sealed class HostedProgram
     {
         switch (request)
         {
-            case Wake:
-                return new Done();
             case CheckHostCall check:
                 _runtime.CheckHostCall(check.Number);
                 return new Done();
@@ -374,8 +378,9 @@ internal sealed class HostedProgram
         _snapshotAt = commit.Snapshot is null ? _snapshotAt : now;
         if (commit.Snapshot is not null)
             _snapshots.Snapshot(fuel, commit.Snapshot.Length, now);
+        // A replay derives the stored results again, and its first commit has them all.
         else if (commit.Entry is not null)
-            _snapshots.Entry(commit.Entry.Length);
+            _snapshots.Entry(commit.Entry.Length + commit.Results.Sum(one => (long)one.Result.Size));
         return commit;
     }
 
@@ -466,10 +471,11 @@ internal sealed class HostedProgram
             CanRun = CanRun,
             NeedsCommit = _runtime.IsLive && NeedsCommit(now),
             AwaitsConfirmation = _runtime.IsWaitingForCommit || holdsLargeResults,
-            IsIdle = _runtime.IsIdle,
+            IsIdle = _runtime.IsIdle && _results.WantedRoom == 0,
             IsCallingHost = _runtime.IsCallingHost,
             IsWaitingForProgram = _runtime.IsWaitingForProgram,
             HasQueries = _queries is { IsEmpty: false },
+            WantedRoom = _results.WantedRoom,
             Status = WaitingPlace.StatusOf(execution.Status, place),
             WaitsAt = place,
             Labels = ProgramLabels.Of((execution.Current?.Machine as PythonMachine)?.Values),

@@ -64,7 +64,7 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramContext context
     {
         _now = now;
         long used = 0;
-        while (CanRun && used < context.Options.SliceFuel)
+        while (CanRun && !runtime.IsFull && used < context.Options.SliceFuel)
         {
             long before = _evaluation?.Fuel ?? 0;
             IResponse? response = TryEvaluate(

@@ -34,7 +34,7 @@ internal sealed class SnapshotPolicy(TimeSpan interval, DateTimeOffset start)
         _journalCost = 0;
     }
 
-    public void Entry(int bytes) => _journalCost += EntryCost + EntryByteCost * bytes;
+    public void Entry(long bytes) => _journalCost += EntryCost + EntryByteCost * bytes;
 
     public bool HasChanged(long fuel) => ReplayCost(fuel) > 0;
 

@@ -56,6 +56,9 @@ internal sealed record Step(long Program, DateTimeOffset Now) : WorkerRequest
 
     public CommitRule Commit { get; init; }
 
+    /// <summary>The bytes of results that the answer may have beyond <see cref="ResultSize.Large"/>.</summary>
+    public long Room { get; init; }
+
     /// <summary>
     /// Whether the step only continues a computation. Other steps go first, because a caller waits for them.
     /// </summary>
@@ -178,6 +181,9 @@ internal sealed record ProgramState
     public bool IsWaitingForProgram { get; init; }
 
     public bool HasQueries { get; init; }
+
+    /// <summary>The <see cref="Step.Room"/> that its next waiting results need; 0 if none wait.</summary>
+    public long WantedRoom { get; init; }
 
     public ProgramStatus Status { get; init; }
 

@@ -245,7 +245,7 @@ public sealed class OutboxSpec : TestKit
 
         public void Answer(Reply reply) => Answers.Add(reply);
 
-        public void Fetch(Reply reply, LargeBody body, object sender) { }
+        public void Fetch(PendingRequest request, Reply reply, LargeBody body, object sender) { }
 
         public void ScheduleTick(TimeSpan delay) { }
     }

@@ -44,58 +44,6 @@ public sealed class RequestBudgetTests
     }
 
     [Fact]
-    public async Task A_tenant_over_its_share_waits_only_while_another_is_present_and_at_most_a_second()
-    {
-        RequestTicket noisy = Admit("noisy");
-        _budget.Spend(noisy.Account, TimeSpan.FromHours(1));
-        await noisy.TakeTurnAsync(CancellationToken.None).WaitAsync(Patience);
-
-        Assert.True(Admit("quiet").TakeTurnAsync(CancellationToken.None).IsCompletedSuccessfully);
-        Task turn = noisy.TakeTurnAsync(CancellationToken.None);
-        // Behind a turn that only yields, this one would soon come too.
-        using var impatient = new CancellationTokenSource(TimeSpan.FromMilliseconds(50));
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => noisy.TakeTurnAsync(impatient.Token));
-
-        _time.Advance(TimeSpan.FromSeconds(1));
-        await turn.WaitAsync(Patience);
-    }
-
-    [Fact]
-    public void A_tenant_whose_requests_all_wait_is_not_taken_to_be_alone()
-    {
-        RequestTicket noisy = Admit("noisy");
-        Admit("quiet");
-        _time.Advance(TimeSpan.FromSeconds(2));
-        Admit("quiet");
-        _budget.Spend(noisy.Account, TimeSpan.FromHours(1));
-
-        Assert.False(_budget.PayAsync(noisy.Account, CancellationToken.None).IsCompleted);
-    }
-
-    [Theory]
-    [InlineData(5, 0.1)]
-    [InlineData(5000, 1)]
-    public void Beside_another_tenant_a_request_pays_for_how_long_it_lasts_up_to_a_limit(int lasts, double pays)
-    {
-        RequestAccount account = AccountOf("noisy");
-        Admit("quiet");
-        RequestTicket ticket = Admit("noisy");
-        account.Time.Spend(account.Time.Rate);
-
-        ticket.Begin();
-        // The test's own CPU time must not count.
-        ExecutionContext.Restore(Outside);
-        double deposit = account.Time.Delay.TotalMilliseconds * account.Time.Rate;
-        _time.Advance(TimeSpan.FromMilliseconds(lasts));
-        account.Time.Spend(double.MaxValue);
-        ticket.Dispose();
-
-        double refund = (1000 - account.Time.Delay.TotalMilliseconds) * account.Time.Rate;
-        Assert.True(deposit >= 0.99);
-        Assert.Equal(pays, 1 - refund, precision: 2);
-    }
-
-    [Fact]
     public async Task A_tenant_gets_half_of_the_readers_and_pays_for_their_time()
     {
         var slow = new TaskCompletionSource<int>();
@@ -131,7 +79,7 @@ public sealed class RequestBudgetTests
 
         await Task.Run(async () =>
         {
-            ticket.Begin();
+            ticket.Measure();
             await Task.Run(() =>
             {
                 TimeSpan until = Palladium.ThreadBackstop.ThreadTime + TimeSpan.FromMilliseconds(20);
@@ -153,7 +101,7 @@ public sealed class RequestBudgetTests
 
     private RequestAccount AccountOf(string tenant)
     {
-        _accounts.TryAdd(tenant, new RequestAccount(tenant, _time));
+        _accounts.TryAdd(tenant, new RequestAccount(tenant));
         return _accounts[tenant];
     }
 

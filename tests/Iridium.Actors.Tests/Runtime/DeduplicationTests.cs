@@ -13,7 +13,7 @@ public sealed class DeduplicationTests
     private readonly Inbox _inbox = new(new OutputGate(isDurable: true));
 
     [Fact]
-    public void Large_results_displace_other_results_but_no_senders()
+    public void Large_results_go_to_the_store_when_the_table_is_full_and_none_is_lost()
     {
         ByteString value = ByteString.CopyFrom(new byte[16 << 20]);
         for (int sender = 1; sender <= 8; sender++)
@@ -22,8 +22,8 @@ public sealed class DeduplicationTests
         DeduplicationTable restored = Restore();
 
         Assert.All(Enumerable.Range(1, 8), sender => Assert.Equal(1, restored.Latest(sender)));
-        Assert.NotNull(restored.Find(8, 1));
-        Assert.Null(restored.Find(1, 1));
+        Assert.NotNull(restored.Find(1, 1));
+        Assert.Equal([2, 3, 4, 5, 6, 7, 8], _inbox.TakeResults().Select(stored => stored.Key.Sender));
     }
 
     [Fact]

@@ -44,7 +44,7 @@ public sealed class ImageAndFrameCostTests
 
         Task AnswerAsync(string tenant, string text)
         {
-            long id = worker.Send(tenant, new WorkerNotice.Trim(), (_, bytes) => worker.Release(bytes));
+            long id = worker.Send(tenant, new WorkerNotice.Trim(), (_, room) => room?.Dispose());
             return SendAsync(new Answer(id, new RequestFailed(RequestFailure.Rejected, text)));
         }
 

@@ -59,7 +59,7 @@ public sealed class LostWorkerTests
             if (fates.TryDequeue(out WorkerEnd end))
                 worker.End("the test has ended it", end);
             else
-                worker.Receive(new Answer(_request, new NamesFound([])), bytes: 0);
+                worker.Receive(new Answer(_request, new NamesFound([])));
         }
     }
 }

@@ -92,25 +92,89 @@ public sealed class SharedResourceTests
             program.CallAsync<string>("make", [key], new CallOptions { IdempotencyKey = $"{key}" });
     }
 
-    [Fact]
-    public async Task Large_results_take_turns_by_tenant_and_only_so_many_can_wait()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(30)]
+    public async Task Large_results_stay_in_the_worker_until_earlier_ones_are_delivered_and_none_is_lost(int instances)
     {
-        const string Source = "def make(size): return 'x' * size";
-        const int Large = 2 * Megabyte;
+        const string Source = "large = 'x' * 2_000_000\ndef get(): return large\ndef small(): return 1";
         await using TestNode node = await WorkerNode.StartAsync();
         IProgramHandle other = await node.DeployAsync("maker", Source);
-        IProgramHandle program = await node.DeployAsync("maker", Source, tenant: WorkerNode.Tenant);
-        await node.Tenants.SetLimitsAsync(WorkerNode.Tenant, new TenantLimits { MaxMemoryBytes = 16 * Megabyte });
-        SemaphoreSlim turn = node.Services.Tenants[WorkerNode.Tenant].ResultTurn;
-        await turn.WaitAsync();
+        await node.DeployIsolatedAsync("maker", Source);
+        IIridiumClient client = node.Client.ForTenant(WorkerNode.Tenant);
+        Tenant tenant = node.Services.Tenants[WorkerNode.Tenant];
+        long delivered = 0;
+        int largestFrame = 0;
+        node.Tamper(
+            (_, answer) =>
+            {
+                byte[] frame = WorkerNode.Encode(answer);
+                largestFrame = Math.Max(largestFrame, frame.Length);
+                foreach (StepEffect effect in (answer.Response as StepResult)?.Effects ?? [])
+                    delivered += effect is StepEffect.Respond respond ? ResultSize.Of(respond.Response) : 0;
+                return frame;
+            }
+        );
+        await tenant.ResultTurn.WaitAsync();
 
-        Task<string>[] calls = [.. Enumerable.Range(0, 100).Select(_ => program.Call<string>("make", Large))];
+        Task<string>[] calls =
+        [
+            .. Enumerable
+                .Range(0, 30)
+                .Select(call => client.GetProgram("maker", $"{call % instances}").Call<string>("get")),
+        ];
 
-        await Assert.ThrowsAsync<NodeUnavailableException>(() => calls[^1].WaitAsync(TestNode.Patience));
-        Assert.Equal("x", await program.Call<string>("make", 1));
-        Assert.Equal(Large, (await other.Call<string>("make", Large)).Length);
-        turn.Release();
-        Assert.Equal(Large, (await calls[0]).Length);
+        await TestNode.Until(() => tenant.Requests.Results.HasWaiting);
+        Assert.Equal(1, await client.GetProgram("maker", "other").Call<int>("small"));
+        Assert.Equal(2_000_000, (await other.Call<string>("get")).Length);
+        Assert.InRange(Volatile.Read(ref delivered), 0, 2 * RequestAccount.MaxResultBytes);
+        tenant.ResultTurn.Release();
+        Assert.All(await Task.WhenAll(calls), result => Assert.Equal(2_000_000, result.Length));
+        Assert.InRange(largestFrame, 2_000_000, 40 * Megabyte);
+        await tenant.Requests.Results.Ask(long.MaxValue).Granted.WaitAsync(TestNode.Patience);
+    }
+
+    [Fact]
+    public async Task A_program_drops_a_large_result_that_its_caller_has_received()
+    {
+        await using TestNode node = await WorkerNode.StartAsync();
+        IProgramHandle program = await node.DeployIsolatedAsync("maker", "def get(): return 'x' * 3_000_000");
+        long liveBytes = 0;
+        node.Tamper(
+            (_, answer) =>
+            {
+                liveBytes = (answer.Response as StepResult)?.State.LiveBytes ?? liveBytes;
+                return WorkerNode.Encode(answer);
+            }
+        );
+        await program.Call<string>("get");
+        await program.QueryAsync<int>("1");
+        long withoutResult = liveBytes;
+
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => program.Call<string>("get")));
+
+        await TestNode.Until(() => Volatile.Read(ref liveBytes) < withoutResult + 9_000_000);
+    }
+
+    [Fact]
+    public async Task A_commit_has_only_one_large_result()
+    {
+        const string Source = "large = 'x' * 1_500_000\ndef get(): return large";
+        await using TestNode node = await WorkerNode.StartAsync();
+        IProgramHandle program = await node.DeployIsolatedAsync("maker", Source);
+        int most = 0;
+        node.Tamper(
+            (_, answer) =>
+            {
+                most = Math.Max(most, (answer.Response as StepResult)?.Commit?.Results.Count ?? 0);
+                return WorkerNode.Encode(answer);
+            }
+        );
+
+        CallId[] sent = await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => program.SendAsync("get", [])));
+        await node.Client.ForTenant(WorkerNode.Tenant).GetResultAsync<string>(sent[^1]);
+
+        Assert.Equal(1, most);
     }
 
     [Fact]

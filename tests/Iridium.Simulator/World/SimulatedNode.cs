@@ -172,6 +172,8 @@ internal sealed class SimulatedNode : ILogger
         victim.Tell(new WorkerSeat.Answered(new RequestFailed(RequestFailure.Bug, InjectedBug)), ActorRefs.NoSender);
     }
 
+    public RequestAccount RequestsOf(string tenant) => _services.Tenants[tenant].Requests;
+
     public override string ToString() => _name;
 
     bool ILogger.IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;

@@ -40,7 +40,7 @@ internal sealed class SimulatedWorker(Worker worker, SimulatedProcess process, T
         {
             Receiving?.Invoke(message.Request);
             if (!worker.Lost.IsCompleted)
-                worker.Receive(AnswerTo(work), bytes: 0);
+                worker.Receive(AnswerTo(work));
         });
     }
 

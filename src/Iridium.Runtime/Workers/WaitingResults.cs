@@ -1,0 +1,57 @@
+using System.Collections.Immutable;
+using Iridium.Runtime.Protocol;
+
+namespace Iridium.Runtime.Workers;
+
+/// <summary>
+/// The results of one program that wait in its worker until a step has <see cref="Step.Room"/> for them. Other effects
+/// overtake them, as they would overtake a reply that is lost and sent again.
+/// </summary>
+internal sealed class WaitingResults
+{
+    private const int MaxBytes = 1 << 20;
+
+    private List<StepEffect.Respond> _waiting = [];
+    private long _bytes;
+
+    /// <summary>Whether the program must pause, so that it runs no faster than its results are delivered.</summary>
+    public bool IsFull => _bytes >= MaxBytes;
+
+    /// <inheritdoc cref="ProgramState.WantedRoom"/>
+    public long WantedRoom =>
+        _waiting is [var first, ..] ? Math.Max(ResultSize.Of(first.Response), Math.Min(_bytes, MaxBytes)) : 0;
+
+    /// <summary>Returns the effects that a step has room for, and keeps the other results.</summary>
+    public ImmutableArray<StepEffect> Pass(List<StepEffect> effects, long room)
+    {
+        if (_waiting.Count > 0)
+        {
+            effects.InsertRange(0, _waiting);
+            _waiting = [];
+            _bytes = 0;
+        }
+        room += ResultSize.Large;
+        ImmutableArray<StepEffect>.Builder passed = ImmutableArray.CreateBuilder<StepEffect>(effects.Count);
+        foreach (StepEffect effect in effects)
+        {
+            long size = effect is StepEffect.Respond respond ? ResultSize.Of(respond.Response) : 0;
+            if (size > room)
+            {
+                Keep((StepEffect.Respond)effect, size);
+                continue;
+            }
+            room -= size;
+            passed.Add(effect);
+        }
+        return passed.DrainToImmutable();
+    }
+
+    /// <remarks>A caller asks again every few seconds while it waits, and needs its result only once.</remarks>
+    private void Keep(StepEffect.Respond respond, long size)
+    {
+        if (_waiting.Exists(earlier => earlier.Requester == respond.Requester))
+            return;
+        _waiting.Add(respond);
+        _bytes += size;
+    }
+}
