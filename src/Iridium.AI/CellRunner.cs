@@ -5,7 +5,7 @@ namespace Iridium.AI;
 /// <summary>
 /// Runs a model's cells in one notebook. Each step can be repeated with the same outcome.
 /// </summary>
-internal sealed class CellRunner(IIridiumClient iridium, string name)
+internal sealed class CellRunner(IIridiumAdmin iridium, string name)
 {
     private static readonly CellOptions NoWait = new() { Timeout = TimeSpan.Zero };
 

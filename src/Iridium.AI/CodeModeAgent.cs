@@ -13,7 +13,7 @@ namespace Iridium.AI;
 /// the call, and the function only returns the result. The approvals of the cell's own calls never reach the inner
 /// agent, which would take them for calls of its tools.
 /// </remarks>
-internal sealed class CodeModeAgent(AIAgent inner, IIridiumClient iridium, CodeModeOptions settings)
+internal sealed class CodeModeAgent(AIAgent inner, IIridiumAdmin iridium, CodeModeOptions settings)
     : DelegatingAIAgent(inner)
 {
     /// <summary>The additional property of a response that names who has decided.</summary>

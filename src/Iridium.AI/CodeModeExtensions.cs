@@ -29,7 +29,7 @@ public static class CodeModeExtensions
     /// <param name="options">The notebooks' names, and the limit of a run.</param>
     /// <returns>An agent to use in place of <paramref name="agent"/>.</returns>
     /// <exception cref="ArgumentException">The agent does not use a <see cref="ChatClientAgent"/>.</exception>
-    public static AIAgent WithCodeMode(this AIAgent agent, IIridiumClient iridium, CodeModeOptions? options = null)
+    public static AIAgent WithCodeMode(this AIAgent agent, IIridiumAdmin iridium, CodeModeOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(agent);
         ArgumentNullException.ThrowIfNull(iridium);
@@ -56,7 +56,7 @@ public static class CodeModeExtensions
     /// A function whose description has the notebook's current tools. Create another when they change.
     /// </returns>
     public static async Task<AIFunction> CreateCodeFunctionAsync(
-        this IIridiumClient iridium,
+        this IIridiumAdmin iridium,
         string notebook,
         Func<PendingCall, CancellationToken, Task<bool>>? approve = null,
         CancellationToken cancellationToken = default

@@ -22,7 +22,7 @@ public sealed class CodeModeHost : IAsyncDisposable
     private CodeModeHost(IHost host) => _host = host;
 
     /// <summary>The client of the default tenant.</summary>
-    public IIridiumClient Client => _host.Services.GetRequiredService<IIridiumClient>();
+    public IIridiumAdmin Client => _host.Services.GetRequiredService<IIridiumAdmin>();
 
     /// <summary>Starts a node whose notebooks all have the same tools.</summary>
     /// <param name="path">The SQLite file, which is created if necessary.</param>

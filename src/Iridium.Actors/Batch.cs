@@ -7,18 +7,31 @@ namespace Iridium.Actors;
 /// A batch takes only programs that existed when it was started, and to which its action applies. For example,
 /// <see cref="JobAction.Dismiss"/> takes only programs that have open failures.
 /// </remarks>
-/// <param name="Action">What to do: <see cref="JobAction.Call"/> or a later value.</param>
-/// <param name="Query">
-/// The filters. It must have a <see cref="ProgramQuery.Deployment"/>. Its order and position are ignored.
-/// </param>
-public sealed record Batch(JobAction Action, ProgramQuery Query)
+public sealed record Batch
 {
     /// <summary>The most names in <see cref="Programs"/>.</summary>
     public const int MaxPrograms = 1000;
 
+    /// <summary>The actions that a batch can have. Upgrades and deletions start the other jobs.</summary>
+    internal static readonly ImmutableArray<JobAction> Actions =
+    [
+        .. Enum.GetValues<JobAction>().Except([JobAction.Upgrade, JobAction.DeleteDeployment, JobAction.DeleteTenant]),
+    ];
+
+    /// <summary>Creates a batch that applies an action to the programs that match a query.</summary>
+    public Batch(JobAction action, ProgramQuery query) => (Action, Query) = (action, query);
+
+    /// <summary>What to do: <see cref="JobAction.Call"/> or a later value.</summary>
+    public JobAction Action { get; init; }
+
+    /// <summary>
+    /// The filters. It must have a <see cref="ProgramQuery.Deployment"/>. Its order and position are ignored.
+    /// </summary>
+    public ProgramQuery Query { get; init; }
+
     /// <summary>
     /// A Python expression over a program's variables that must be true, as in
-    /// <see cref="IIridiumClient.SearchProgramsAsync"/>; <see langword="null"/> for none.
+    /// <c>iridium ps --where</c>; <see langword="null"/> for none.
     /// </summary>
     public string? Where { get; init; }
 
@@ -61,7 +74,7 @@ public sealed record Batch(JobAction Action, ProgramQuery Query)
 /// <summary>The programs that a batch would act on now.</summary>
 /// <param name="Count">Their number.</param>
 /// <param name="Sample">The first ten of them, ordered by name.</param>
-public sealed record BatchPreview(long Count, ImmutableArray<ProgramDescription> Sample)
+internal sealed record BatchPreview(long Count, ImmutableArray<ProgramDescription> Sample)
 {
     /// <summary>
     /// How the search for <see cref="Batch.Where"/> has ended; <see langword="null"/> without that filter. Unless it
@@ -74,10 +87,21 @@ public sealed record BatchPreview(long Count, ImmutableArray<ProgramDescription>
 }
 
 /// <summary>What a batch has done to one program.</summary>
-/// <param name="Program">The program's name.</param>
-/// <param name="Status">Whether the action has succeeded.</param>
-/// <param name="Detail">The first 300 characters of the result, the error or the reason; may be empty.</param>
-public sealed record JobOutcome(string Program, JobOutcomeStatus Status, string Detail);
+public sealed record JobOutcome
+{
+    /// <summary>Creates the outcome for one program.</summary>
+    public JobOutcome(string program, JobOutcomeStatus status, string detail) =>
+        (Program, Status, Detail) = (program, status, detail);
+
+    /// <summary>The program's name.</summary>
+    public string Program { get; init; }
+
+    /// <summary>Whether the action has succeeded.</summary>
+    public JobOutcomeStatus Status { get; init; }
+
+    /// <summary>The first 300 characters of the result, the error or the reason; may be empty.</summary>
+    public string Detail { get; init; }
+}
 
 /// <summary>Whether a batch's action has succeeded for a program.</summary>
 public enum JobOutcomeStatus

@@ -7,23 +7,30 @@ namespace Iridium.Actors;
 public enum CellStatus
 {
     /// <summary>It is queued or running.</summary>
-    Running,
+    Running = 0,
 
     /// <summary>It waits for someone to decide <see cref="CellResult.Pending"/>.</summary>
-    WaitingForApproval,
+    WaitingForApproval = 1,
 
     /// <summary>It has ended without an error.</summary>
-    Completed,
+    Completed = 2,
 
     /// <summary>It has ended with <see cref="CellResult.Error"/>.</summary>
-    Failed,
+    Failed = 3,
 }
 
 /// <summary>The result of a cell, or what it has done so far.</summary>
-/// <param name="CallId">The cell's id, for <see cref="IIridiumNotebooks.WaitAsync"/>.</param>
-/// <param name="Status">How far the cell has come.</param>
-public sealed record CellResult(CallId CallId, CellStatus Status)
+public sealed record CellResult
 {
+    /// <summary>Creates the result of a cell, without output.</summary>
+    public CellResult(CallId callId, CellStatus status) => (CallId, Status) = (callId, status);
+
+    /// <summary>The cell's id, for <see cref="IIridiumNotebooks.WaitAsync"/>.</summary>
+    public CallId CallId { get; init; }
+
+    /// <summary>How far the cell has come.</summary>
+    public CellStatus Status { get; init; }
+
     /// <summary>What the cell printed. Long output loses its middle.</summary>
     public string Output { get; init; } = "";
 
@@ -110,41 +117,70 @@ public sealed record CellResult(CallId CallId, CellStatus Status)
 }
 
 /// <summary>Why a cell failed.</summary>
-/// <param name="Type">The exception's class, or <c>LimitExceeded</c> for a cell that was aborted.</param>
-/// <param name="Message">The exception's text.</param>
-/// <param name="Traceback">Where it happened, the exception, and what to do next.</param>
-public sealed record CellError(string Type, string Message, string Traceback);
+public sealed record CellError
+{
+    /// <summary>Creates an error from its Python type, message and traceback.</summary>
+    public CellError(string type, string message, string traceback) =>
+        (Type, Message, Traceback) = (type, message, traceback);
+
+    /// <summary>The exception's class, or <c>LimitExceeded</c> for a cell that was aborted.</summary>
+    public string Type { get; init; }
+
+    /// <summary>The exception's text.</summary>
+    public string Message { get; init; }
+
+    /// <summary>Where it happened, the exception, and what to do next.</summary>
+    public string Traceback { get; init; }
+}
 
 /// <summary>One call of a tool by a cell.</summary>
-/// <param name="Tool">The tool's name.</param>
-/// <param name="Arguments">The start of the arguments, as JSON.</param>
-/// <param name="Status">What became of the call.</param>
-/// <param name="Result">The start of the result's <c>repr</c>, or of the error's message.</param>
 /// <remarks>Calls are recorded outside the notebook's variables, so a cell can neither hide nor change one.</remarks>
-public sealed record ToolCall(string Tool, string Arguments, ToolCallStatus Status, string Result);
+public sealed record ToolCall
+{
+    /// <summary>The tool's name.</summary>
+    public required string Tool { get; init; }
+
+    /// <summary>The start of the arguments, as JSON.</summary>
+    public required string Arguments { get; init; }
+
+    /// <summary>What became of the call.</summary>
+    public required ToolCallStatus Status { get; init; }
+
+    /// <summary>The start of the result's <c>repr</c>, or of the error's message.</summary>
+    public required string Result { get; init; }
+}
 
 /// <summary>What became of a call of a tool.</summary>
 public enum ToolCallStatus
 {
     /// <summary>It has no known outcome: it waits, or it timed out, was cancelled or was interrupted.</summary>
-    Started,
+    Started = 0,
 
     /// <summary>The tool has returned.</summary>
-    Completed,
+    Completed = 1,
 
     /// <summary>The tool has thrown an exception, or no longer exists.</summary>
-    Failed,
+    Failed = 2,
 
     /// <summary>It was not approved, and did not run.</summary>
-    Rejected,
+    Rejected = 3,
 
     /// <summary>It did not run, because nothing awaited it or used its result.</summary>
-    NotAwaited,
+    NotAwaited = 4,
 }
 
 /// <summary>A cell in a notebook's history.</summary>
-/// <param name="Number">Its number, from 1. Tracebacks name it as <c>&lt;cell 1&gt;</c>.</param>
-/// <param name="Code">Its code.</param>
-/// <param name="StartedAt">When it started.</param>
-/// <param name="Result">Its result, or what it has done so far.</param>
-public sealed record Cell(int Number, string Code, DateTimeOffset StartedAt, CellResult Result);
+public sealed record Cell
+{
+    /// <summary>Its number, from 1. Tracebacks name it as <c>&lt;cell 1&gt;</c>.</summary>
+    public required int Number { get; init; }
+
+    /// <summary>Its code.</summary>
+    public required string Code { get; init; }
+
+    /// <summary>When it started.</summary>
+    public required DateTimeOffset StartedAt { get; init; }
+
+    /// <summary>Its result, or what it has done so far.</summary>
+    public required CellResult Result { get; init; }
+}

@@ -16,7 +16,7 @@ public sealed record ExportOptions
     public bool Move { get; init; }
 
     /// <summary>Receives the number of programs that have been written.</summary>
-    public IProgress<StoreProgress>? Progress { get; init; }
+    public IProgress<OperationProgress>? Progress { get; init; }
 }
 
 /// <summary>Which suspended programs to resume. Without a filter, all of the tenant's are resumed.</summary>
@@ -29,16 +29,15 @@ public sealed record ResumeOptions
     public string? Deployment { get; init; }
 }
 
-/// <summary>How far an export, an import or a verification has come.</summary>
-/// <param name="Completed">The number of programs that are done.</param>
-/// <param name="Total">An estimate of the number of all programs. It is never below the number that is done.</param>
-public readonly record struct StoreProgress(long Completed, long Total);
-
 /// <summary>What an archive holds.</summary>
-/// <param name="Tenant">The tenant that it was exported from.</param>
-/// <param name="ExportedAt">When the export began.</param>
-public sealed record ArchiveSummary(string Tenant, DateTimeOffset ExportedAt)
+public sealed record ArchiveSummary
 {
+    /// <summary>The tenant that it was exported from.</summary>
+    public required string Tenant { get; init; }
+
+    /// <summary>When the export began.</summary>
+    public required DateTimeOffset ExportedAt { get; init; }
+
     /// <summary>The deployment, if only one was asked for; otherwise <see langword="null"/>.</summary>
     public string? Deployment { get; init; }
 
@@ -56,7 +55,14 @@ public sealed record ArchiveSummary(string Tenant, DateTimeOffset ExportedAt)
 }
 
 /// <summary>An import that has completed. Its programs are suspended.</summary>
-/// <param name="Id">Identifies it in <see cref="ResumeOptions.Import"/>.</param>
-/// <param name="Tenant">The tenant that now has the programs.</param>
-/// <param name="Archive">What was imported.</param>
-public sealed record ImportSummary(string Id, string Tenant, ArchiveSummary Archive);
+public sealed record ImportSummary
+{
+    /// <summary>Identifies it in <see cref="ResumeOptions.Import"/>.</summary>
+    public required string Id { get; init; }
+
+    /// <summary>The tenant that now has the programs.</summary>
+    public required string Tenant { get; init; }
+
+    /// <summary>What was imported.</summary>
+    public required ArchiveSummary Archive { get; init; }
+}

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 
 namespace Iridium.Actors;
 
@@ -18,7 +19,7 @@ public interface IIridiumFailures
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>Returns a group with its <see cref="FailureGroup.Counts"/>.</summary>
+    /// <summary>Returns one group.</summary>
     /// <param name="id">The group's id.</param>
     /// <param name="since">The start of the period to count; <see langword="null"/> for all that is kept.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -55,18 +56,28 @@ public sealed record FailureQuery
 }
 
 /// <summary>The failures of one deployment that have the same type and the same line.</summary>
-/// <param name="Id">Identifies it within its tenant. It is derived from the other four values.</param>
-/// <param name="Deployment">Empty for programs without a deployment.</param>
-/// <param name="Exception">The <see cref="ProgramFailure.Type"/> of its failures, or <see cref="Other"/>.</param>
-/// <param name="File">The file in which they happen; empty if they have no line.</param>
-/// <param name="Line">The innermost line of the program's own code, from 1; otherwise 0.</param>
-public sealed record FailureGroup(string Id, string Deployment, string Exception, string File, int Line)
+public sealed record FailureGroup
 {
     /// <summary>
     /// The <see cref="Exception"/> of the group that takes all further kinds of failure, once a deployment has 100
     /// groups or a tenant 1,000.
     /// </summary>
     public const string Other = "(other)";
+
+    /// <summary>Identifies it within its tenant. It is derived from the other four values.</summary>
+    public required string Id { get; init; }
+
+    /// <summary>Empty for programs without a deployment.</summary>
+    public required string Deployment { get; init; }
+
+    /// <summary>The <see cref="ProgramFailure.Type"/> of its failures, or <see cref="Other"/>.</summary>
+    public required string Exception { get; init; }
+
+    /// <summary>The file in which they happen; empty if they have no line.</summary>
+    public required string File { get; init; }
+
+    /// <summary>The innermost line of the program's own code, from 1; otherwise 0.</summary>
+    public required int Line { get; init; }
 
     /// <summary>Ascends, with gaps, in the order in which a tenant's groups have appeared.</summary>
     public long Number { get; init; }
@@ -95,11 +106,12 @@ public sealed record FailureGroup(string Id, string Deployment, string Exception
     /// The intervals that have failures, oldest first: minutes for the last day, and hours before. Only
     /// <see cref="IIridiumFailures.GetAsync"/> returns them.
     /// </summary>
-    public ImmutableArray<FailureCount> Counts { get; init; } = [];
+    [JsonInclude]
+    internal ImmutableArray<FailureCount> Counts { get; init; } = [];
 }
 
 /// <summary>How often a group has failed in one interval.</summary>
 /// <param name="Start">When the interval begins.</param>
 /// <param name="End">When it ends.</param>
 /// <param name="Count">The number of failures.</param>
-public sealed record FailureCount(DateTimeOffset Start, DateTimeOffset End, long Count);
+internal sealed record FailureCount(DateTimeOffset Start, DateTimeOffset End, long Count);

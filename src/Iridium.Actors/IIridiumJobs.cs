@@ -25,18 +25,6 @@ public interface IIridiumJobs
     Task<JobDescription> StartAsync(Batch batch, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Counts the programs that a batch would act on, and changes nothing. The fuel that it uses is charged to the
-    /// tenant.
-    /// </summary>
-    /// <param name="batch">The action and the filter.</param>
-    /// <param name="dryRun">Whether to also try a call or a retry on copies of the programs.</param>
-    /// <param name="cancellationToken">Cancels the preview.</param>
-    /// <exception cref="ArgumentException">The batch is incomplete or contradictory.</exception>
-    /// <exception cref="Palladium.InvalidScriptException"><see cref="Batch.Where"/> has errors.</exception>
-    /// <exception cref="ProgramNotFoundException">There is no such deployment.</exception>
-    Task<BatchPreview> PreviewAsync(Batch batch, bool dryRun = false, CancellationToken cancellationToken = default);
-
-    /// <summary>
     /// Lists what a batch has done to each program so far, ordered by name. Other jobs have only counts.
     /// </summary>
     /// <remarks>An outcome is removed with its program, unless it records that program's deletion.</remarks>
@@ -89,7 +77,7 @@ public interface IIridiumJobs
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>False if the job had already completed or failed.</returns>
     /// <exception cref="JobNotFoundException">There is no such job.</exception>
-    /// <exception cref="JobException">
+    /// <exception cref="IridiumException">
     /// The job deletes a deployment or a tenant, which took effect at its start.
     /// </exception>
     Task<bool> CancelAsync(string id, CancellationToken cancellationToken = default);

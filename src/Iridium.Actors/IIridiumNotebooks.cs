@@ -53,7 +53,7 @@ public interface INotebook
     string Name { get; }
 
     /// <summary>
-    /// The notebook's program, for <see cref="IIridiumClient.GetProgram(ProgramId)"/> and the debugger.
+    /// The notebook's program, for <see cref="IIridiumAdmin.GetProgram(ProgramId)"/> and the debugger.
     /// </summary>
     ProgramId Id { get; }
 

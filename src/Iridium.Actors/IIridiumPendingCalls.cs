@@ -95,27 +95,35 @@ public interface IPendingCallSubscriber
 }
 
 /// <summary>A host call whose result is deferred until someone decides it.</summary>
-/// <param name="Id">Identifies the call within its tenant.</param>
-/// <param name="Tenant">The program's tenant.</param>
-/// <param name="Program">The name of the program that waits.</param>
-/// <param name="Kind">What it waits for.</param>
-/// <param name="Function">The function that the program has called.</param>
-/// <param name="Arguments">The arguments of that call. They come from the program, so treat them as untrusted.</param>
-/// <param name="Description">What the host says about the call.</param>
-/// <param name="CreatedAt">When the call became pending.</param>
-/// <param name="ExpiresAt">When it raises <c>HostTimeout</c> unless it has been decided.</param>
-public sealed record PendingCall(
-    string Id,
-    string Tenant,
-    string Program,
-    PendingCallKind Kind,
-    string Function,
-    JsonElement Arguments,
-    string Description,
-    DateTimeOffset CreatedAt,
-    DateTimeOffset ExpiresAt
-)
+public sealed record PendingCall
 {
+    /// <summary>Identifies the call within its tenant.</summary>
+    public required string Id { get; init; }
+
+    /// <summary>The program's tenant.</summary>
+    public required string Tenant { get; init; }
+
+    /// <summary>The name of the program that waits.</summary>
+    public required string Program { get; init; }
+
+    /// <summary>What it waits for.</summary>
+    public required PendingCallKind Kind { get; init; }
+
+    /// <summary>The function that the program has called.</summary>
+    public required string Function { get; init; }
+
+    /// <summary>The arguments of that call. They come from the program, so treat them as untrusted.</summary>
+    public required JsonElement Arguments { get; init; }
+
+    /// <summary>What the host says about the call.</summary>
+    public required string Description { get; init; }
+
+    /// <summary>When the call became pending.</summary>
+    public required DateTimeOffset CreatedAt { get; init; }
+
+    /// <summary>When it raises <c>HostTimeout</c> unless it has been decided.</summary>
+    public required DateTimeOffset ExpiresAt { get; init; }
+
     /// <summary>
     /// The id of the call to the program that has made this host call; <see langword="null"/> if top-level code, a
     /// timer or a background task has made it.

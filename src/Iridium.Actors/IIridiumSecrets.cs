@@ -36,12 +36,24 @@ public interface IIridiumSecrets
 }
 
 /// <summary>A secret, without its value.</summary>
-/// <param name="Name">The name that programs pass as <c>secret=</c>.</param>
-/// <param name="Use">Where it is sent.</param>
-/// <param name="UpdatedAt">When its value was last set.</param>
-public sealed record SecretDescription(string Name, SecretUse Use, DateTimeOffset UpdatedAt);
+public sealed record SecretDescription
+{
+    /// <summary>The name that programs pass as <c>secret=</c>.</summary>
+    public required string Name { get; init; }
+
+    /// <summary>Where it is sent.</summary>
+    public required SecretUse Use { get; init; }
+
+    /// <summary>When its value was last set.</summary>
+    public required DateTimeOffset UpdatedAt { get; init; }
+}
 
 /// <summary>The result of <see cref="IIridiumTenants.RotateSecretsAsync"/>.</summary>
-/// <param name="Rotated">The secrets that were encrypted again.</param>
-/// <param name="Unreadable">The secrets that none of the node's keys decrypts. They were left as they are.</param>
-public sealed record SecretRotation(long Rotated, long Unreadable);
+public sealed record SecretRotation
+{
+    /// <summary>The secrets that were encrypted again.</summary>
+    public required long Rotated { get; init; }
+
+    /// <summary>The secrets that none of the node's keys decrypts. They were left as they are.</summary>
+    public required long Unreadable { get; init; }
+}

@@ -7,7 +7,7 @@ namespace Iridium.Actors;
 /// <remarks>Every operation needs the store, and throws <see cref="StoreUnavailableException"/> without it.</remarks>
 public interface IIridiumTenants
 {
-    /// <summary>The jobs that delete tenants. A tenant's other jobs are in <see cref="IIridiumClient.Jobs"/>.</summary>
+    /// <summary>The jobs that delete tenants. A tenant's other jobs are in <see cref="IIridiumAdmin.Jobs"/>.</summary>
     IIridiumJobs Jobs { get; }
 
     /// <summary>Returns a tenant's limits and usage, or <see langword="null"/> if it has never been used.</summary>
@@ -88,7 +88,7 @@ public interface IIridiumTenants
     /// <summary>Ends a suspension. Missed timers fire.</summary>
     /// <param name="tenant">The tenant's name.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    Task ResumeAsync(string tenant, CancellationToken cancellationToken = default);
+    Task UnsuspendAsync(string tenant, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Deletes a tenant with its deployments, programs, <c>kv</c> values, jobs, secrets, settings and usage, and
@@ -174,11 +174,20 @@ public sealed record TenantLimits
 }
 
 /// <summary>What a tenant has used. Replay is not counted.</summary>
-/// <param name="Programs">The number of named programs that exist.</param>
-/// <param name="Calls">The number of calls that have completed, including timers.</param>
-/// <param name="Fuel">The fuel that its programs have used.</param>
-/// <param name="StoredBytes">The size of its rows in the store, as of each program's latest checkpoint.</param>
-public sealed record TenantUsage(long Programs, long Calls, long Fuel, long StoredBytes);
+public sealed record TenantUsage
+{
+    /// <summary>The number of named programs that exist.</summary>
+    public long Programs { get; init; }
+
+    /// <summary>The number of calls that have completed, including timers.</summary>
+    public long Calls { get; init; }
+
+    /// <summary>The fuel that its programs have used.</summary>
+    public long Fuel { get; init; }
+
+    /// <summary>The size of its rows in the store, as of each program's latest checkpoint.</summary>
+    public long StoredBytes { get; init; }
+}
 
 /// <summary>
 /// What the nodes that are running have spent on a tenant's requests to the HTTP API, the dashboard and MCP. A node
@@ -203,12 +212,20 @@ public sealed record RequestUsage
 }
 
 /// <summary>A tenant's settings, usage and state.</summary>
-/// <param name="Name">The tenant's name.</param>
-/// <param name="Limits">The limits that were set.</param>
-/// <param name="Usage">The usage since the tenant was created.</param>
-/// <param name="IsSuspended">Whether the tenant is suspended.</param>
-public sealed record TenantDescription(string Name, TenantLimits Limits, TenantUsage Usage, bool IsSuspended)
+public sealed record TenantDescription
 {
+    /// <summary>The tenant's name.</summary>
+    public required string Name { get; init; }
+
+    /// <summary>The limits that were set.</summary>
+    public TenantLimits Limits { get; init; } = new();
+
+    /// <summary>The usage since the tenant was created.</summary>
+    public TenantUsage Usage { get; init; } = new();
+
+    /// <summary>Whether the tenant is suspended.</summary>
+    public bool IsSuspended { get; init; }
+
     /// <summary>
     /// The limits that apply, with this node's defaults for those that were not set. Here <see langword="null"/> means
     /// that the tenant has no limit.

@@ -79,24 +79,31 @@ public enum IridiumRoles
 }
 
 /// <summary>An access token, without its secret.</summary>
-/// <param name="Id">Identifies the token. It is not secret.</param>
-/// <param name="Name">Who or what uses the token.</param>
-/// <param name="Roles">What the token allows.</param>
-/// <param name="Tenant">
-/// The only tenant that the token can access; <see langword="null"/> for all tenants and the cluster.
-/// </param>
-/// <param name="CreatedAt">When the token was created.</param>
-/// <param name="ExpiresAt">When the token expires; <see langword="null"/> if it does not.</param>
-/// <param name="IsRevoked">Whether the token was revoked.</param>
-public sealed record AccessToken(
-    string Id,
-    string Name,
-    IridiumRoles Roles,
-    string? Tenant,
-    DateTimeOffset CreatedAt,
-    DateTimeOffset? ExpiresAt,
-    bool IsRevoked
-);
+public sealed record AccessToken
+{
+    /// <summary>Identifies the token. It is not secret.</summary>
+    public required string Id { get; init; }
+
+    /// <summary>Who or what uses the token.</summary>
+    public required string Name { get; init; }
+
+    /// <summary>What the token allows.</summary>
+    public required IridiumRoles Roles { get; init; }
+
+    /// <summary>
+    /// The only tenant that the token can access; <see langword="null"/> for all tenants and the cluster.
+    /// </summary>
+    public required string? Tenant { get; init; }
+
+    /// <summary>When the token was created.</summary>
+    public required DateTimeOffset CreatedAt { get; init; }
+
+    /// <summary>When the token expires; <see langword="null"/> if it does not.</summary>
+    public required DateTimeOffset? ExpiresAt { get; init; }
+
+    /// <summary>Whether the token was revoked.</summary>
+    public required bool IsRevoked { get; init; }
+}
 
 /// <summary>A new access token with its secret.</summary>
 /// <param name="token">The token.</param>

@@ -3,7 +3,7 @@ namespace Iridium.Actors;
 /// <summary>
 /// Receives the output of every program that runs on this node. Register implementations as singletons.
 /// </summary>
-public interface IProgramOutputSink
+internal interface IProgramOutputSink
 {
     /// <summary>
     /// Called on the program's thread, before any later reply or call of that program is sent. It must return quickly.

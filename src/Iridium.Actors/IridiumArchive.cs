@@ -3,9 +3,9 @@ using Iridium.Actors.Archives;
 namespace Iridium.Actors;
 
 /// <summary>
-/// Reads the archives that <see cref="IIridiumClient.ExportAsync"/> writes, without a node or a store.
+/// Reads the archives that <see cref="IIridiumAdmin.ExportAsync"/> writes, without a node or a store.
 /// </summary>
-public static class IridiumArchive
+internal static class IridiumArchive
 {
     /// <summary>Returns whether a file starts as an archive does. It is false for a file that cannot be read.</summary>
     /// <param name="path">The file's path.</param>
@@ -48,7 +48,7 @@ public static class IridiumArchive
     public static async Task<ArchiveSummary> CheckAsync(
         Stream archive,
         Stream? copy = null,
-        IProgress<StoreProgress>? progress = null,
+        IProgress<OperationProgress>? progress = null,
         CancellationToken cancellationToken = default
     )
     {
@@ -59,13 +59,13 @@ public static class IridiumArchive
         {
             long programs = reader.Rules.Programs;
             if (record.Program is not null)
-                progress?.Report(new StoreProgress(programs, Math.Max(programs, header.ExpectedPrograms)));
+                progress?.Report(new OperationProgress(programs, Math.Max(programs, header.ExpectedPrograms)));
         }
         return reader.Rules.Summary;
     }
 
     /// <summary>
-    /// Opens the history of a program in an archive, as <see cref="IProgramHandle.OpenHistoryAsync"/> does.
+    /// Opens the history of a program in an archive, as <c>ProgramHandle.OpenHistoryAsync</c> does.
     /// </summary>
     /// <remarks>The history is replayed in this process. It calls no host function and no other program.</remarks>
     /// <param name="archive">The archive, which must be seekable. It is not used after the task has completed.</param>

@@ -133,7 +133,7 @@ public sealed class NodeOptions
     [Range(0, int.MaxValue)]
     public int MaxEndedScripts { get; set; } = 100;
 
-    /// <summary>How long <see cref="IIridiumCluster.JoinAsync"/> waits for a reply.</summary>
+    /// <summary>How long the shell's <c>!join_cluster</c> waits for a reply.</summary>
     [PositiveDuration]
     public TimeSpan JoinTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
@@ -344,10 +344,10 @@ public sealed class IsolationOptions
 public enum Confinement
 {
     /// <summary>It logs a warning. Workers still have their limits of memory and time.</summary>
-    Preferred,
+    Preferred = 0,
 
     /// <summary>It refuses to start.</summary>
-    Required,
+    Required = 1,
 }
 
 /// <summary>How programs are executed.</summary>

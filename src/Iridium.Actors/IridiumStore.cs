@@ -64,7 +64,7 @@ public static class IridiumStore
     /// <exception cref="StoreUnavailableException">
     /// The location is invalid or cannot be reached, or this release cannot use the schema.
     /// </exception>
-    public static async Task<StoreReport> InspectAsync(string location, CancellationToken cancellationToken = default)
+    internal static async Task<StoreReport> InspectAsync(string location, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(location);
         var parsed = StoreLocation.Parse(location);
@@ -91,7 +91,7 @@ public static class IridiumStore
     }
 
     /// <summary>
-    /// Exports from a store without a node, as <see cref="IIridiumClient.ExportAsync"/> does. None of the store's
+    /// Exports from a store without a node, as <see cref="IIridiumAdmin.ExportAsync"/> does. None of the store's
     /// programs runs, so this is the way to take programs from a restored backup.
     /// </summary>
     /// <param name="location">The store, as in <see cref="StoreOptions.Location"/>.</param>
@@ -121,7 +121,7 @@ public static class IridiumStore
     }
 
     /// <summary>
-    /// Verifies a store, as <see cref="IIridiumCluster.VerifyStoreAsync"/> does. Nodes may be running, but none is
+    /// Verifies a store, as <c>IridiumCluster.VerifyStoreAsync</c> does. Nodes may be running, but none is
     /// needed.
     /// </summary>
     /// <param name="location">The store, as in <see cref="StoreOptions.Location"/>.</param>
@@ -129,7 +129,7 @@ public static class IridiumStore
     /// <param name="cancellationToken">Cancels the verification.</param>
     /// <exception cref="StoreUnavailableException">The store does not exist or cannot be reached.</exception>
     /// <exception cref="ProgramNotFoundException">There is no such tenant.</exception>
-    public static async Task<StoreVerification> VerifyAsync(
+    internal static async Task<StoreVerification> VerifyAsync(
         string location,
         VerifyOptions? options = null,
         CancellationToken cancellationToken = default

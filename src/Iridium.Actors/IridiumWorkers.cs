@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Iridium.Actors;
 
 /// <summary>Checks, without a node, whether this application can run workers on this system.</summary>
-public static class IridiumWorkers
+internal static class IridiumWorkers
 {
     /// <summary>Starts one worker as a node with these options would, and stops it again.</summary>
     /// <param name="options">The node's options.</param>

@@ -15,7 +15,7 @@ namespace Iridium.Actors;
 /// <param name="Failures">
 /// The latest failures of the programs that ran there, oldest first, one for each program, without tracebacks.
 /// </param>
-public sealed record NodeActivity(
+internal sealed record NodeActivity(
     string Node,
     int ActivePrograms,
     long ReservedBytes,
@@ -31,7 +31,7 @@ public sealed record NodeActivity(
 /// <param name="Latencies">
 /// A histogram of how long the node's clients waited: item <c>i</c> counts the waits up to <see cref="LatencyBound"/>.
 /// </param>
-public sealed record ActivityInterval(DateTimeOffset Start, long Calls, long Failures, ImmutableArray<int> Latencies)
+internal sealed record ActivityInterval(DateTimeOffset Start, long Calls, long Failures, ImmutableArray<int> Latencies)
 {
     /// <summary>The length of every interval.</summary>
     public static TimeSpan Length => TimeSpan.FromSeconds(5);
@@ -50,4 +50,4 @@ public sealed record ActivityInterval(DateTimeOffset Start, long Calls, long Fai
 /// <summary>A failure and the program that it happened in.</summary>
 /// <param name="Program">The program.</param>
 /// <param name="Failure">The failure.</param>
-public sealed record RecentFailure(ProgramId Program, ProgramFailure Failure);
+internal sealed record RecentFailure(ProgramId Program, ProgramFailure Failure);

@@ -1,7 +1,7 @@
 namespace Iridium.Actors;
 
 /// <summary>Something that happened to this node or its cluster.</summary>
-public abstract record NodeEvent
+internal abstract record NodeEvent
 {
     private protected NodeEvent() { }
 }
@@ -11,21 +11,21 @@ public abstract record NodeEvent
 /// <param name="Alias">The member's alias, or its host and port if that is not known.</param>
 /// <param name="Address">The member's Akka.NET address.</param>
 /// <param name="Status">The member's Akka.Cluster status, such as <c>Up</c>.</param>
-public sealed record MemberChanged(MemberChange Change, string Alias, string Address, string Status) : NodeEvent;
+internal sealed record MemberChanged(MemberChange Change, string Alias, string Address, string Status) : NodeEvent;
 
 /// <summary>
 /// An older member has this node's alias. The node accepts no programs; the application decides whether it leaves.
 /// </summary>
 /// <param name="Alias">The alias.</param>
 /// <param name="Holder">The address of the member that keeps it.</param>
-public sealed record AliasTaken(string Alias, string Holder) : NodeEvent;
+internal sealed record AliasTaken(string Alias, string Holder) : NodeEvent;
 
 /// <summary>This node cannot use its store, and hosts no named programs until it can.</summary>
 /// <param name="Reason">What is wrong, and what to do.</param>
-public sealed record StoreUnavailable(string Reason) : NodeEvent;
+internal sealed record StoreUnavailable(string Reason) : NodeEvent;
 
 /// <summary>What happened to a member.</summary>
-public enum MemberChange
+internal enum MemberChange
 {
     /// <summary>The member said Hello, and can run programs.</summary>
     Hello = 1,
@@ -56,7 +56,7 @@ public enum MemberChange
 }
 
 /// <summary>Why a node did not form or join a cluster.</summary>
-public enum JoinFailure
+internal enum JoinFailure
 {
     /// <summary>A live member has this node's alias.</summary>
     AliasTaken = 1,

@@ -19,10 +19,17 @@ public delegate Task<JsonElement> NotebookToolHandler(
 );
 
 /// <summary>A function that cells can call. The package Iridium.AI makes one from any <c>AIFunction</c>.</summary>
-/// <param name="Name">Any name. If it is not a free identifier in Python, cells get a similar one.</param>
-/// <param name="Handler">Runs the tool, on the node that has the notebook.</param>
-public sealed record NotebookTool(string Name, NotebookToolHandler Handler)
+public sealed record NotebookTool
 {
+    /// <summary>Creates a tool from its name and its implementation.</summary>
+    public NotebookTool(string name, NotebookToolHandler handler) => (Name, Handler) = (name, handler);
+
+    /// <summary>Any name. If it is not a free identifier in Python, cells get a similar one.</summary>
+    public string Name { get; init; }
+
+    /// <summary>Runs the tool, on the node that has the notebook.</summary>
+    public NotebookToolHandler Handler { get; init; }
+
     /// <summary>What the tool does, for a language model.</summary>
     public string Description { get; init; } = "";
 
@@ -56,9 +63,14 @@ public sealed record NotebookTool(string Name, NotebookToolHandler Handler)
 }
 
 /// <summary>The notebook whose tools are needed.</summary>
-/// <param name="Tenant">The notebook's tenant.</param>
-/// <param name="Notebook">The notebook's name.</param>
-public sealed record NotebookContext(string Tenant, string Notebook);
+public sealed record NotebookContext
+{
+    /// <summary>The notebook's tenant.</summary>
+    public required string Tenant { get; init; }
+
+    /// <summary>The notebook's name.</summary>
+    public required string Notebook { get; init; }
+}
 
 /// <summary>
 /// Supplies the tools of notebooks. Register it as a singleton on every node. The tools of several providers add up.

@@ -83,7 +83,7 @@ public sealed record ProgramDescription
 
     /// <summary>
     /// How many sent calls, timers and background tasks of a service have failed, and have not been dismissed. While
-    /// there are any, it is <see cref="ProgramStatus.Failed"/>. It is 0 for a program that has ended.
+    /// there are any, it is <see cref="ProgramStatus.Failing"/>. It is 0 for a program that has ended.
     /// </summary>
     public long OpenFailures { get; init; }
 
@@ -99,11 +99,11 @@ public sealed record ProgramDescription
     /// </summary>
     public ImmutableArray<ProgramTask> Tasks { get; init; } = [];
 
-    /// <summary>Whether it will never run again. A service that has <see cref="OpenFailures"/> has not ended.</summary>
-    public bool HasEnded => Status is >= ProgramStatus.Completed and not ProgramStatus.Suspended && OpenFailures == 0;
+    /// <summary>Whether it will never run again.</summary>
+    public bool HasEnded => Status.IsFinal;
 }
 
-/// <summary>Filters for <see cref="IIridiumClient.ListProgramsAsync"/>. All that are set must match.</summary>
+/// <summary>Filters for <see cref="IIridiumAdmin.ListProgramsAsync"/>. All that are set must match.</summary>
 public sealed record ProgramQuery
 {
     /// <summary>Only programs of this deployment.</summary>
@@ -156,6 +156,9 @@ public sealed record ProgramQuery
     /// <summary>Only programs that have not ended. It applies instead of <see cref="Status"/>.</summary>
     internal bool IsAlive { get; init; }
 
+    /// <summary>Whether <see cref="Status"/> is one that operators see, so that failed includes failing.</summary>
+    internal bool IsShownStatus { get; init; }
+
     /// <summary>Only the programs with these row ids; null for any.</summary>
     internal long[]? Instances { get; init; }
 
@@ -198,7 +201,7 @@ public enum ProgramOrder
 /// <summary>The unnamed scripts of a cluster.</summary>
 /// <param name="Scripts">The scripts, ordered by node and number.</param>
 /// <param name="UnresponsiveNodes">The aliases of the nodes that did not reply in time.</param>
-public sealed record ScriptList(ImmutableArray<ProgramDescription> Scripts, ImmutableArray<string> UnresponsiveNodes);
+internal sealed record ScriptList(ImmutableArray<ProgramDescription> Scripts, ImmutableArray<string> UnresponsiveNodes);
 
 /// <summary>A view into an active program.</summary>
 /// <param name="Description">Its identity and status.</param>
@@ -207,7 +210,7 @@ public sealed record ScriptList(ImmutableArray<ProgramDescription> Scripts, Immu
 /// <param name="Variables">The variables of its main module; empty for assembly.</param>
 /// <param name="Trace">The traced instructions, one line each.</param>
 /// <param name="Machine">Its position and registers, after the trace.</param>
-public sealed record ProgramInspection(
+internal sealed record ProgramInspection(
     ProgramDescription Description,
     ImmutableArray<string> Functions,
     ImmutableArray<ProgramTimer> Timers,

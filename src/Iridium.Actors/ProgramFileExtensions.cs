@@ -17,7 +17,7 @@ public static class ProgramFileExtensions
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The content, or <see langword="null"/> if there is no such file.</returns>
     public static Task<byte[]?> ReadFileAsync(
-        this IProgramHandle program,
+        this IProgramAdmin program,
         string path,
         CancellationToken cancellationToken = default
     )
@@ -34,7 +34,7 @@ public static class ProgramFileExtensions
     /// <param name="program">The program.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public static async Task<IReadOnlyList<ProgramFile>> ListFilesAsync(
-        this IProgramHandle program,
+        this IProgramAdmin program,
         CancellationToken cancellationToken = default
     )
     {
@@ -58,7 +58,7 @@ public static class ProgramFileExtensions
     /// An <c>OSError</c>: the path is that of a directory or a read-only file, or there is no room.
     /// </exception>
     public static Task WriteFileAsync(
-        this IProgramHandle program,
+        this IProgramAdmin program,
         string path,
         ReadOnlyMemory<byte> content,
         CancellationToken cancellationToken = default
@@ -76,7 +76,7 @@ public static class ProgramFileExtensions
     /// <returns>Whether the file existed.</returns>
     /// <exception cref="UncaughtException">The path is that of a directory or a read-only file.</exception>
     public static Task<bool> DeleteFileAsync(
-        this IProgramHandle program,
+        this IProgramAdmin program,
         string path,
         CancellationToken cancellationToken = default
     )

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace Iridium.Actors;
 
-/// <summary>Options for <see cref="IProgramHandle.RetryAsync"/>.</summary>
+/// <summary>Options for <see cref="IProgramAdmin.RetryAsync"/>.</summary>
 public sealed record RetryOptions
 {
     /// <summary>
@@ -40,13 +40,19 @@ public sealed record RetryOptions
 }
 
 /// <summary>A retry that has been committed, or that a dry run has found possible.</summary>
-/// <param name="Program">
-/// The name of the program whose call is retried. It is the caller's, if another program had made the call.
-/// </param>
-/// <param name="Function">The function that is retried.</param>
-/// <param name="Version">The deployment's version on which it continues.</param>
-public sealed record RetryResult(string Program, string Function, int Version)
+public sealed record RetryResult
 {
+    /// <summary>
+    /// The name of the program whose call is retried. It is the caller's, if another program had made the call.
+    /// </summary>
+    public required string Program { get; init; }
+
+    /// <summary>The function that is retried.</summary>
+    public required string Function { get; init; }
+
+    /// <summary>The deployment's version on which it continues.</summary>
+    public required int Version { get; init; }
+
     /// <summary>
     /// The id under which the call's result can be awaited; <see langword="null"/> for a timer, a background task and
     /// another program's <c>send()</c>.

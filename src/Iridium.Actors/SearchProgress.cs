@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Iridium.Actors;
 
 /// <summary>The budget of one search, whose fuel is charged to the tenant, and the values to return.</summary>
-public sealed record SearchOptions
+internal sealed record SearchOptions
 {
     /// <summary>
     /// The fuel for loading all copies and evaluating the filter on them. Loading takes one unit for each byte, and the
@@ -28,7 +28,7 @@ public sealed record SearchOptions
 /// <summary>What a search has found since its previous update.</summary>
 /// <param name="Matches">The further programs that match, in the order of the query.</param>
 /// <param name="Progress">The counts of the whole search so far.</param>
-public sealed record SearchUpdate(ImmutableArray<ProgramDescription> Matches, SearchProgress Progress)
+internal sealed record SearchUpdate(ImmutableArray<ProgramDescription> Matches, SearchProgress Progress)
 {
     /// <summary>
     /// For each match, its <see cref="SearchOptions.Variables"/> as Python would print them, shortened. A variable that
@@ -38,7 +38,7 @@ public sealed record SearchUpdate(ImmutableArray<ProgramDescription> Matches, Se
 }
 
 /// <summary>Whether a search has ended, and why.</summary>
-public enum SearchStatus
+internal enum SearchStatus
 {
     /// <summary>There are more programs to examine.</summary>
     Running = 0,
@@ -57,7 +57,7 @@ public enum SearchStatus
 }
 
 /// <summary>How far a search has come.</summary>
-public sealed record SearchProgress
+internal sealed record SearchProgress
 {
     /// <summary>Whether it has ended, and why.</summary>
     public SearchStatus Status { get; init; }

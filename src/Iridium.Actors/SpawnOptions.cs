@@ -3,7 +3,7 @@ namespace Iridium.Actors;
 /// <summary>Compiled Python or assembly. The worker that runs an image verifies it first.</summary>
 /// <param name="File">The file name that lists and tracebacks show.</param>
 /// <param name="Bytes">The image.</param>
-public sealed record ProgramImage(string File, ReadOnlyMemory<byte> Bytes);
+internal sealed record ProgramImage(string File, ReadOnlyMemory<byte> Bytes);
 
 /// <summary>Options for a script.</summary>
 public sealed record SpawnOptions

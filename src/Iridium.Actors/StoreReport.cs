@@ -9,7 +9,7 @@ namespace Iridium.Actors;
 /// The nodes that have registered, ordered by alias; empty until the schema is current. Nodes that crashed remain for a
 /// while.
 /// </param>
-public sealed record StoreReport(string Description, int SchemaVersion, ImmutableArray<RegisteredNode> Nodes);
+internal sealed record StoreReport(string Description, int SchemaVersion, ImmutableArray<RegisteredNode> Nodes);
 
 /// <summary>A node that has registered in a store.</summary>
 /// <param name="Alias">Its alias.</param>
@@ -21,7 +21,7 @@ public sealed record StoreReport(string Description, int SchemaVersion, Immutabl
 /// <param name="Problem">Why it has not joined, if it knows; otherwise <see langword="null"/>.</param>
 /// <param name="Release">Its version of Iridium.</param>
 /// <param name="HostFunctions">The qualified names of its host functions.</param>
-public sealed record RegisteredNode(
+internal sealed record RegisteredNode(
     string Alias,
     string Address,
     TimeSpan Silence,

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace Iridium.Actors;
 
 /// <summary>What a verification of the store checks, and whether it repairs.</summary>
-public sealed record VerifyOptions
+internal sealed record VerifyOptions
 {
     /// <summary>The only tenant to check; <see langword="null"/> for the whole store.</summary>
     public string? Tenant { get; init; }
@@ -15,7 +15,7 @@ public sealed record VerifyOptions
     public bool Repair { get; init; }
 
     /// <summary>Receives the number of programs that have been checked.</summary>
-    public IProgress<StoreProgress>? Progress { get; init; }
+    public IProgress<OperationProgress>? Progress { get; init; }
 }
 
 /// <summary>The result of verifying a store.</summary>
@@ -23,7 +23,7 @@ public sealed record VerifyOptions
 /// <param name="Unrepaired">The number of findings that remain. The store is intact if it is 0.</param>
 /// <param name="Repaired">The number of findings that were repaired.</param>
 /// <param name="Findings">The findings, or the first 10,000 of them.</param>
-public sealed record StoreVerification(
+internal sealed record StoreVerification(
     long Programs,
     long Unrepaired,
     long Repaired,
@@ -36,7 +36,13 @@ public sealed record StoreVerification(
 /// <param name="Subject">The program or deployment that it belongs to; empty for the tenant as a whole.</param>
 /// <param name="Problem">What is wrong.</param>
 /// <param name="Advice">What to do next.</param>
-public sealed record StoreFinding(StoreFindingKind Kind, string? Tenant, string Subject, string Problem, string Advice)
+internal sealed record StoreFinding(
+    StoreFindingKind Kind,
+    string? Tenant,
+    string Subject,
+    string Problem,
+    string Advice
+)
 {
     /// <summary>Whether <see cref="VerifyOptions.Repair"/> repairs it.</summary>
     public bool IsRepairable { get; init; }
@@ -46,7 +52,7 @@ public sealed record StoreFinding(StoreFindingKind Kind, string? Tenant, string 
 }
 
 /// <summary>The kinds of damage that a verification finds.</summary>
-public enum StoreFindingKind
+internal enum StoreFindingKind
 {
     /// <summary>A program's current state cannot be recovered.</summary>
     State,

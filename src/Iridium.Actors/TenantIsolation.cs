@@ -5,7 +5,7 @@ using System.Text.Json.Serialization;
 namespace Iridium.Actors;
 
 /// <summary>The kinds of <see cref="TenantIsolation"/>.</summary>
-public enum IsolationKind
+internal enum IsolationKind
 {
     /// <summary>The tenant has a worker of its own on each node where it is active.</summary>
     Dedicated,
@@ -37,7 +37,7 @@ public sealed record TenantIsolation
     public static TenantIsolation InProcess { get; } = new(IsolationKind.InProcess, null);
 
     /// <summary>The kind of process.</summary>
-    public IsolationKind Kind { get; }
+    internal IsolationKind Kind { get; }
 
     /// <summary>The name that was given to <see cref="Shared"/>; <see langword="null"/> for the other kinds.</summary>
     public string? Pool { get; }

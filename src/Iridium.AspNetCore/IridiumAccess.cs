@@ -139,10 +139,21 @@ public sealed class IridiumAccess(IServiceProvider services)
 }
 
 /// <summary>The sender of an admitted request.</summary>
-/// <param name="Name">The user's or token's name.</param>
-/// <param name="Roles">Its roles. <see cref="IridiumRoles.Admin"/> includes the others.</param>
-/// <param name="Tenant">The tenant that the request was admitted for.</param>
-/// <param name="BoundTenants">
-/// The tenants that the identity is bound to; empty if it can access all, and the cluster.
-/// </param>
-public sealed record IridiumCaller(string Name, IridiumRoles Roles, string Tenant, ImmutableArray<string> BoundTenants);
+public sealed record IridiumCaller
+{
+    /// <summary>Creates an identity.</summary>
+    public IridiumCaller(string name, IridiumRoles roles, string tenant, ImmutableArray<string> boundTenants) =>
+        (Name, Roles, Tenant, BoundTenants) = (name, roles, tenant, boundTenants);
+
+    /// <summary>The user's or token's name.</summary>
+    public string Name { get; init; }
+
+    /// <summary>Its roles. <see cref="IridiumRoles.Admin"/> includes the others.</summary>
+    public IridiumRoles Roles { get; init; }
+
+    /// <summary>The tenant that the request was admitted for.</summary>
+    public string Tenant { get; init; }
+
+    /// <summary>The tenants that the identity is bound to; empty if it can access all, and the cluster.</summary>
+    public ImmutableArray<string> BoundTenants { get; init; }
+}

@@ -50,7 +50,7 @@ public static class IridiumAuthorization
     public static IridiumRoles RoleFor(JobAction action) =>
         action switch
         {
-            < JobAction.Call => IridiumRoles.Deploy,
+            JobAction.Upgrade or JobAction.DeleteDeployment or JobAction.DeleteTenant => IridiumRoles.Deploy,
             JobAction.Retry or JobAction.Dismiss or JobAction.Cancel or JobAction.Resume => IridiumRoles.Operate,
             _ => IridiumRoles.Admin,
         };

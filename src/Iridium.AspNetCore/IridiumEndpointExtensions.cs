@@ -32,7 +32,7 @@ public static class IridiumEndpointExtensions
         ArgumentNullException.ThrowIfNull(endpoints);
         ArgumentNullException.ThrowIfNull(prefix);
         IServiceProvider services = endpoints.ServiceProvider;
-        if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(IIridiumClient)) == false)
+        if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(IridiumClient)) == false)
             throw new InvalidOperationException(
                 "MapIridiumApi() needs Iridium's services. Call builder.Services.AddIridium() first."
             );

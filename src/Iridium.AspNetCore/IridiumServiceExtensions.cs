@@ -76,13 +76,13 @@ public static class IridiumServiceExtensions
     /// A node warms up only when it is asked whether it is ready. Without this, the first probe would fail however late
     /// it came.
     /// </summary>
-    private sealed class ReadinessWarmUp(IIridiumCluster cluster) : BackgroundService
+    private sealed class ReadinessWarmUp(IridiumCluster cluster) : BackgroundService
     {
         protected override async Task ExecuteAsync(CancellationToken stoppingToken) =>
             await cluster.WaitUntilReadyAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private sealed class ReadinessCheck(IIridiumCluster cluster) : IHealthCheck
+    private sealed class ReadinessCheck(IridiumCluster cluster) : IHealthCheck
     {
         public Task<HealthCheckResult> CheckHealthAsync(
             HealthCheckContext context,

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Hosting;
 namespace Iridium.AspNetCore;
 
 /// <summary>Closes an application's web server to the HTTP requests of programs.</summary>
-public static class ServerPorts
+internal static class ServerPorts
 {
     /// <summary>
     /// Adds the server's ports to <see cref="NodePorts"/> when the application has started. Mapping the HTTP API, the

@@ -33,7 +33,7 @@ public static class IridiumDashboardExtensions
         ArgumentNullException.ThrowIfNull(endpoints);
         ArgumentNullException.ThrowIfNull(prefix);
         IServiceProvider services = endpoints.ServiceProvider;
-        if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(IIridiumClient)) == false)
+        if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(IridiumClient)) == false)
             throw new InvalidOperationException(
                 "MapIridiumDashboard() needs Iridium's services. Call builder.Services.AddIridium() first."
             );

@@ -37,7 +37,7 @@ public static class IridiumMcpExtensions
         ArgumentNullException.ThrowIfNull(endpoints);
         ArgumentNullException.ThrowIfNull(pattern);
         IServiceProvider services = endpoints.ServiceProvider;
-        if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(IIridiumClient)) == false)
+        if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(IridiumClient)) == false)
             throw new InvalidOperationException(
                 "MapIridiumMcp() needs Iridium's services. Call builder.Services.AddIridium() first."
             );
@@ -71,7 +71,7 @@ public static class IridiumMcpExtensions
         var loggers = services.GetRequiredService<ILoggerFactory>();
         ILogger audit = loggers.CreateLogger(IridiumAuthorization.AuditCategory);
         var deployments = new DeploymentTools(options.Deployments);
-        IIridiumClient client = services.GetRequiredService<IIridiumClient>().ForTenant(caller.Tenant);
+        IridiumClient client = services.GetRequiredService<IridiumClient>().ForTenant(caller.Tenant);
         var calls = new CallerCalls(client, caller, caller.Name, options, change =>
             audit.Decided(caller.Name, caller.Tenant, change)
         );

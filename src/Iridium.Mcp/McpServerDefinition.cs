@@ -4,9 +4,14 @@ namespace Iridium.Mcp;
 /// Another MCP server, whose tools become the functions of notebooks. It has either a <see cref="Command"/> or a
 /// <see cref="Url"/>, as an entry of the usual <c>mcpServers</c> has.
 /// </summary>
-/// <param name="Name">The server's name. If there are several servers, it starts the names of the tools.</param>
-public sealed record McpServerDefinition(string Name)
+public sealed record McpServerDefinition
 {
+    /// <summary>Creates the definition of a server, which still needs a command or a URL.</summary>
+    public McpServerDefinition(string name) => Name = name;
+
+    /// <summary>The server's name. If there are several servers, it starts the names of the tools.</summary>
+    public string Name { get; init; }
+
     /// <summary>The program that serves MCP on its standard streams. It runs unconfined, as the node's user.</summary>
     public string? Command { get; init; }
 

@@ -7,9 +7,14 @@ namespace Iridium.Palladium;
 /// Says who calls a host function. Declare a parameter of this type to receive it. The host supplies it, so a program
 /// cannot forge it.
 /// </summary>
-/// <param name="IdempotencyKey">The key that stays the same when the call is repeated.</param>
-public sealed record HostCallContext(IdempotencyKey IdempotencyKey)
+public sealed record HostCallContext
 {
+    /// <summary>Creates a context, such as for the test of a host function.</summary>
+    public HostCallContext(IdempotencyKey idempotencyKey) => IdempotencyKey = idempotencyKey;
+
+    /// <summary>The key that stays the same when the call is repeated.</summary>
+    public IdempotencyKey IdempotencyKey { get; init; }
+
     /// <summary>The program's tenant; empty for a program that does not run on a node.</summary>
     public string Tenant => IdempotencyKey.Tenant;
 

@@ -5,9 +5,14 @@ namespace Iridium.Palladium;
 /// durable program's node fails before the result is persisted. No other call gets it, even after the store has been
 /// restored from a backup. Declare a parameter of this type and pass the key to downstream services.
 /// </summary>
-/// <param name="Id">A value that looks random.</param>
-public readonly record struct IdempotencyKey(Guid Id)
+public readonly record struct IdempotencyKey
 {
+    /// <summary>Creates a key, such as for the test of a host function.</summary>
+    public IdempotencyKey(Guid id) => Id = id;
+
+    /// <summary>A value that looks random.</summary>
+    public Guid Id { get; init; }
+
     /// <summary>The program's tenant, or an empty string for the host's own programs.</summary>
     public string Tenant { get; init; } = "";
 

@@ -20,7 +20,7 @@ namespace Iridium.Palladium;
 /// Each input is compiled and run as by <c>exec</c>, in the main module. A snapshot is taken before it, so an input
 /// that exceeds the memory limit is rolled back completely.
 /// </remarks>
-public sealed class InteractivePython
+internal sealed class InteractivePython
 {
     private const string File = "<prompt>";
 

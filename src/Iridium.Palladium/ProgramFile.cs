@@ -1,16 +1,27 @@
 namespace Iridium.Palladium;
 
 /// <summary>A file that a program, or its host, has written to the program's own file system.</summary>
-/// <param name="Path">The absolute path, such as <c>/app/orders.csv</c>.</param>
-/// <param name="Size">The length in bytes.</param>
-/// <param name="ModifiedAt">When the file was last created, emptied, or closed after a write.</param>
-public sealed record ProgramFile(string Path, long Size, DateTimeOffset ModifiedAt)
+public sealed record ProgramFile
 {
+    /// <summary>The absolute path, such as <c>/app/orders.csv</c>.</summary>
+    public required string Path { get; init; }
+
+    /// <summary>The length in bytes.</summary>
+    public required long Size { get; init; }
+
+    /// <summary>When the file was last created, emptied, or closed after a write.</summary>
+    public required DateTimeOffset ModifiedAt { get; init; }
+
     /// <summary>Converts the result of <see cref="Library.Modules.Files.HostFilesModule.ListFunction"/>.</summary>
     internal static IReadOnlyList<ProgramFile> ListOf(IEnumerable<(string Path, long Size, double Seconds)> rows) =>
         [
             .. rows.OrderBy(row => row.Path, StringComparer.Ordinal)
-                .Select(row => new ProgramFile(row.Path, row.Size, TimeOf(row.Seconds))),
+                .Select(row => new ProgramFile
+                {
+                    Path = row.Path,
+                    Size = row.Size,
+                    ModifiedAt = TimeOf(row.Seconds),
+                }),
         ];
 
     /// <summary>Encodes a path as the functions of the module take it.</summary>

@@ -4,7 +4,7 @@ namespace Iridium.Palladium;
 /// All arguments of one call, as <see cref="PythonInterface.Bind"/> converted them. Pass it as the call's only
 /// argument.
 /// </summary>
-public sealed class PythonArguments
+internal sealed class PythonArguments
 {
     internal PythonArguments(byte[] data) => Data = data;
 

@@ -4,7 +4,7 @@ using Iridium.Palladium.Signatures;
 namespace Iridium.Palladium;
 
 /// <summary>A function of a <see cref="PythonInterface"/>.</summary>
-public sealed class PythonFunction
+internal sealed class PythonFunction
 {
     private readonly SchemaWriter _schemas;
 

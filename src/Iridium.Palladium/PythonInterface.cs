@@ -16,7 +16,7 @@ namespace Iridium.Palladium;
 /// It knows the functions that a <c>def</c> at the top level of the main module defines. A type hint that it does not
 /// understand accepts any JSON value.
 /// </remarks>
-public sealed class PythonInterface
+internal sealed class PythonInterface
 {
     private readonly Dictionary<string, PythonFunction> _byName;
     private readonly SchemaWriter _schemas;

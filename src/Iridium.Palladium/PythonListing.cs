@@ -9,7 +9,7 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium;
 
 /// <summary>Disassembles a Python program, interleaved with its source lines and excluding library code.</summary>
-public static class PythonListing
+internal static class PythonListing
 {
     /// <summary>Returns the listing.</summary>
     /// <param name="image">The program.</param>

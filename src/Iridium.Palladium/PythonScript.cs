@@ -128,7 +128,19 @@ public sealed class PythonScript
             string message = $"the compiler failed with {bug.GetType().Name}: {bug.Message}";
             made = new Compilation(
                 null,
-                [new SourceError(SourceErrorKind.SyntaxError, file, 1, 1, 1, "", message, "please report this")],
+                [
+                    new SourceError
+                    {
+                        Kind = SourceErrorKind.SyntaxError,
+                        File = file,
+                        Line = 1,
+                        Column = 1,
+                        Length = 1,
+                        LineText = "",
+                        Message = message,
+                        Hint = "please report this",
+                    },
+                ],
                 []
             );
         }

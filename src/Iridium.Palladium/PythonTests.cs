@@ -14,7 +14,7 @@ namespace Iridium.Palladium;
 /// <remarks>
 /// The compiled program is a short driver that imports the file. The library's <c>_testing.py</c> does the rest.
 /// </remarks>
-public sealed class PythonTests
+internal sealed class PythonTests
 {
     /// <summary>The module that holds the fixtures shared by a folder.</summary>
     internal const string ConftestModule = "conftest";

@@ -18,7 +18,7 @@ namespace Iridium.Palladium;
 ///    called by shop.py:4  problems(order)
 /// </code>
 /// </summary>
-public static class PythonTraceback
+internal static class PythonTraceback
 {
     private const int MaxCalls = 30;
     private const int MaxLineLength = 160;
@@ -82,6 +82,7 @@ public static class PythonTraceback
             cause
         )
         {
+            ReadAttributes = Exchange.ExceptionReader.AttributesOf,
             Serialized = hasCaller ? Serialize(values, exception, messages, hasFrames: false) : null,
             FollowsTimeout = FollowsTimeout(exception),
         };

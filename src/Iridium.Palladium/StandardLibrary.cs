@@ -15,7 +15,7 @@ namespace Iridium.Palladium;
 /// <remarks>
 /// It joins the library to the compiler, which programs call through <c>compile</c> and <c>import</c>.
 /// </remarks>
-public sealed class StandardLibrary : ILibrary
+internal sealed class StandardLibrary : ILibrary
 {
     /// <summary>Lookups in the unsupported API table are not metered, so longer names are skipped.</summary>
     private const int MaxNameLength = 100;

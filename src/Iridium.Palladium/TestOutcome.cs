@@ -5,7 +5,7 @@ namespace Iridium.Palladium;
 /// <param name="Message">The exception or limit that failed the test, or null if it passed or was skipped.</param>
 /// <param name="Traceback">The traceback of the failure.</param>
 /// <param name="Output">The test's captured output.</param>
-public sealed record TestOutcome(string Name, string? Message, string? Traceback, string Output)
+internal sealed record TestOutcome(string Name, string? Message, string? Traceback, string Output)
 {
     /// <summary>The reason that the test was skipped or failed as expected; otherwise null.</summary>
     public string? Skipped { get; init; }

@@ -12,7 +12,7 @@ namespace Iridium.Palladium;
 /// from a margin, which later slices can refill but not exceed. Time spent in garbage collection or waiting for a core
 /// does not count.
 /// </remarks>
-public sealed class ThreadBackstop : IBackstop
+internal sealed class ThreadBackstop : IBackstop
 {
     private const long NanosecondsPerFuel = 2000;
     private const long BytesPerFuel = 256;

@@ -38,10 +38,17 @@ public sealed record UpgradeReport
 }
 
 /// <summary>A suspended call that will finish on the code of an earlier version.</summary>
-/// <param name="Function">
-/// The function's qualified name, or <c>&lt;module&gt;</c> for a script's top-level code.
-/// </param>
-/// <param name="File">The source file.</param>
-/// <param name="Line">The line where the call waits, in that version's source.</param>
-/// <param name="Version">The number of that version.</param>
-public sealed record WaitingCode(string Function, string File, int Line, int Version);
+public sealed record WaitingCode
+{
+    /// <summary>The function's qualified name, or <c>&lt;module&gt;</c> for a script's top-level code.</summary>
+    public required string Function { get; init; }
+
+    /// <summary>The source file.</summary>
+    public required string File { get; init; }
+
+    /// <summary>The line where the call waits, in that version's source.</summary>
+    public required int Line { get; init; }
+
+    /// <summary>The number of that version.</summary>
+    public required int Version { get; init; }
+}

@@ -5,7 +5,7 @@ using Iridium.Vm.Execution;
 namespace Iridium.Actors;
 
 /// <summary>Runs <see cref="PythonTests"/> in virtual time, as <c>iridium test</c> does.</summary>
-public static class VirtualTime
+internal static class VirtualTime
 {
     /// <summary>
     /// Returns a host in which each test that imports <c>iridium</c> has its own clock and its own in-memory programs,

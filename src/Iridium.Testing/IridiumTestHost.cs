@@ -16,7 +16,7 @@ public sealed class IridiumTestHost : IAsyncDisposable
     public IServiceProvider Services => _host.Services;
 
     /// <summary>The client of the default tenant.</summary>
-    public IIridiumClient Client => Services.GetRequiredService<IIridiumClient>();
+    public IIridiumAdmin Client => Services.GetRequiredService<IIridiumAdmin>();
 
     /// <summary>The programs' clock, which moves only when the test advances it.</summary>
     public IridiumTestClock Clock => Services.GetRequiredService<IridiumTestClock>();

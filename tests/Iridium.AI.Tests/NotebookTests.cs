@@ -17,7 +17,7 @@ public sealed class NotebookTests : IAsyncLifetime
     private readonly List<AIFunction> _tools = [];
     private CodeModeHost? _host;
 
-    private IIridiumClient Client => _host!.Client;
+    private IIridiumAdmin Client => _host!.Client;
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -306,7 +306,9 @@ public sealed class NotebookTests : IAsyncLifetime
         // The timeline replays the journal, and must reach the same abort.
         Assert.Equal(
             3,
-            (await Client.GetProgram(notebook.Id).OpenHistoryAsync()).GetTimeline().Count(one => one.Name == "run")
+            (await ((Actors.Client.ProgramHandle)Client.GetProgram(notebook.Id)).OpenHistoryAsync())
+                .GetTimeline()
+                .Count(one => one.Name == "run")
         );
         Assert.Empty(_shop.Effects);
 
@@ -372,7 +374,9 @@ public sealed class NotebookTests : IAsyncLifetime
         Assert.Empty(await Client.PendingCalls.ListAsync().ToListAsync());
         Assert.Empty(_shop.Effects);
         // The timeline replays the journal, and must drop the same tasks.
-        IProgramHistory history = await Client.GetProgram(notebook.Id).OpenHistoryAsync();
+        IProgramHistory history = await (
+            (Actors.Client.ProgramHandle)Client.GetProgram(notebook.Id)
+        ).OpenHistoryAsync();
         Assert.Equal(cells.Length + 1, history.GetTimeline().Count(one => one.Name == "run"));
     }
 
@@ -525,14 +529,16 @@ public sealed class NotebookTests : IAsyncLifetime
         INotebook notebook = await StartAsync();
         await notebook.RunAsync("address = '12 Secret Road'\norder = lookup_order('A-1001')");
         _tools.Clear();
-        IProgramHistory history = await Client.GetProgram(notebook.Id).OpenHistoryAsync();
+        IProgramHistory history = await (
+            (Actors.Client.ProgramHandle)Client.GetProgram(notebook.Id)
+        ).OpenHistoryAsync();
         Assert.Contains(history.GetTimeline(), entry => entry.Arguments.Contains("Secret Road"));
         using var archive = new MemoryStream();
         await Client.ExportAsync(archive);
         archive.Position = 0;
-        IIridiumClient other = Client.ForTenant("other");
+        IIridiumAdmin other = Client.ForTenant("other");
         await other.ImportAsync(archive);
-        await other.ResumeAsync();
+        await other.ResumeImportedAsync();
         Assert.Equal("'A-1001'", (await other.Notebooks.Get(notebook.Name).RunAsync("order.id")).Value);
 
         Assert.True(await notebook.DeleteAsync());
@@ -569,7 +575,7 @@ public sealed class NotebookTests : IAsyncLifetime
         var clock = new FakeTimeProvider(DateTimeOffset.UtcNow);
         _host = await Shop.StartAsync(iridium => iridium.Services.AddSingleton<TimeProvider>(clock));
         INotebook notebook = Client.Notebooks.Get("n");
-        IProgramHandle program = Client.GetProgram(notebook.Id);
+        IProgramAdmin program = Client.GetProgram(notebook.Id);
         await notebook.RunAsync(
             "import _notebook\nwork = []\n_notebook.Notebook.idle_seconds_left = lambda self: work.append(1) or 1"
         );

@@ -19,9 +19,9 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
     private IHost _host = null!;
     private bool _isStopped;
 
-    public IIridiumClient Client => Get<IIridiumClient>();
+    public IridiumClient Client => Get<IridiumClient>();
 
-    public IIridiumCluster Cluster => Get<IIridiumCluster>();
+    public IridiumCluster Cluster => Get<IridiumCluster>();
 
     public IIridiumTenants Tenants => Get<IIridiumTenants>();
 
@@ -139,7 +139,7 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
 
     public static Task Until(Func<bool> condition) => Until(() => Task.FromResult(condition()));
 
-    public static async Task<ProgramDescription> Until(IProgramHandle program, Func<ProgramDescription, bool> condition)
+    public static async Task<ProgramDescription> Until(ProgramHandle program, Func<ProgramDescription, bool> condition)
     {
         ProgramDescription description = null!;
         try
@@ -161,19 +161,19 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
         where T : notnull => _host.Services.GetRequiredService<T>();
 
     /// <summary>Deploys a module, and returns its singleton.</summary>
-    public async Task<IProgramHandle> DeployAsync(
+    public async Task<ProgramHandle> DeployAsync(
         string name,
         string source,
         string tenant = ProgramId.DefaultTenant,
         params (string Name, string Source)[] modules
     )
     {
-        IIridiumClient client = Client.ForTenant(tenant);
+        IridiumClient client = Client.ForTenant(tenant);
         await client.DeployAsync(name, Source(source, $"{name}.py", modules));
         return client.GetProgram(name);
     }
 
-    public Task<IProgramHandle> SpawnAsync(
+    public Task<ProgramHandle> SpawnAsync(
         string source,
         SpawnOptions? options = null,
         params (string Name, string Source)[] modules
@@ -240,7 +240,7 @@ internal static class ProgramHandles
         program.CallAsync<object?>(function, arguments);
 
     /// <summary>Returns all that a program prints until it ends.</summary>
-    public static async Task<string> OutputAsync(this IProgramHandle program, bool follow = true)
+    public static async Task<string> OutputAsync(this ProgramHandle program, bool follow = true)
     {
         using var patience = new CancellationTokenSource(TestNode.Patience);
         return string.Concat(

@@ -6,7 +6,7 @@ public sealed class ArchiveRouteTests(SecuredApplication app) : IClassFixture<Se
     public async Task An_import_and_a_verification_send_their_progress_as_events_on_request()
     {
         const string Events = "Accept: text/event-stream";
-        IIridiumClient source = app.Client.ForTenant("source");
+        IridiumClient source = app.Client.ForTenant("source");
         await source.DeployAsync("empty", new ProgramSource("", "empty.py"));
         await source.GetProgram("empty").StartAsync();
         var archive = new MemoryStream();

@@ -68,7 +68,7 @@ public sealed class BatchRouteTests(SecuredApplication app) : IClassFixture<Secu
         Assert.Contains(message, reply.Is(status).Text);
     }
 
-    private IIridiumJobs JobsOf() => app.Application.Services.GetRequiredService<IIridiumClient>().Jobs;
+    private IIridiumJobs JobsOf() => app.Application.Services.GetRequiredService<IridiumClient>().Jobs;
 
     /// <summary>Creates programs whose amounts are their keys.</summary>
     private async Task PopulateAsync(string name, int count = 4)

@@ -1,5 +1,4 @@
 using System.IO.Pipelines;
-using Iridium.Actors.Client;
 using Iridium.Actors.Node;
 using Microsoft.AspNetCore.Http;
 
@@ -14,7 +13,7 @@ public sealed class ChargingTests
             Services = services => services.Configure<IridiumApiOptions>(options => options.MaxBufferedBytes = 2 << 20),
         }.RunAsync(async app =>
         {
-            IIridiumClient other = app.Client.ForTenant("other");
+            IridiumClient other = app.Client.ForTenant("other");
             await other.DeployAsync("cart", new ProgramSource("def echo(): pass", "cart.py"));
             await other.GetProgram("cart").CallAsync<object>("echo", []);
             (await app.SendAsync("POST /call/cart/echo")).Is(200);

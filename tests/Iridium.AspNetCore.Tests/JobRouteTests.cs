@@ -53,7 +53,7 @@ public sealed class JobRouteTests(SecuredApplication app) : IClassFixture<Secure
     public async Task An_upgrade_is_cancelled_and_jobs_are_listed_in_pages()
     {
         string owner = await app.CreateTokenAsync(IridiumRoles.Deploy, "busy");
-        IIridiumClient client = await PopulateAsync("busy", 60);
+        IridiumClient client = await PopulateAsync("busy", 60);
         string first =
             $"{(await app.SendAsync("POST /deployments/cart/upgrade", null, owner)).Is(200).Headers.Location}";
         // The instances reject this version, so they stay behind, and the job needs a minute for them.
@@ -80,9 +80,9 @@ public sealed class JobRouteTests(SecuredApplication app) : IClassFixture<Secure
         (await app.SendAsync("POST /deployments/cart/upgrade?rate=0", null, owner)).Is(400);
     }
 
-    private async Task<IIridiumClient> PopulateAsync(string tenant, int count)
+    private async Task<IridiumClient> PopulateAsync(string tenant, int count)
     {
-        IIridiumClient client = app.Client.ForTenant(tenant);
+        IridiumClient client = app.Client.ForTenant(tenant);
         await client.DeployAsync("cart", new ProgramSource(TestApplication.Cart, "cart.py"));
         await Task.WhenAll(Enumerable.Range(0, count).Select(key => client.GetProgram("cart", $"{key}").StartAsync()));
         return client;

@@ -3,6 +3,40 @@ namespace Iridium.AspNetCore.Tests;
 public sealed class ListRouteTests(TestApplication app) : IClassFixture<TestApplication>
 {
     [Fact]
+    public Task Failed_has_one_meaning_in_dotnet_and_operators_still_get_one_list() =>
+        new TestApplication().RunAsync(async own =>
+        {
+            const string Source = "from iridium import info\nassert info().key != 'ended'\ndef fail():\n    1 / 0";
+            IridiumClient client = own.Client;
+            await client.DeployAsync("both", new ProgramSource(Source, "both.py"));
+            await Assert.ThrowsAsync<Palladium.UncaughtException>(() =>
+                client.GetProgram("both", "ended").StartAsync()
+            );
+            CallId sent = await client.GetProgram("both", "alive").SendAsync("fail", []);
+            await Assert.ThrowsAsync<Palladium.UncaughtException>(() => client.GetResultAsync<object>(sent));
+            var failed = new ProgramQuery { Deployment = "both", Status = ProgramStatus.Failed };
+
+            Assert.Equal(["both/ended"], await NamesAsync(failed));
+            Assert.Equal(["both/alive"], await NamesAsync(failed with { Status = ProgramStatus.Failing }));
+            JsonElement items = (await own.SendAsync("GET /programs?deployment=both&status=failed")).Json.GetProperty(
+                "items"
+            );
+            Assert.Equal(
+                ["failed", "failed"],
+                items.EnumerateArray().Select(one => one.GetProperty("status").GetString())
+            );
+
+            JobDescription job = await client.Jobs.StartAsync(new Batch(JobAction.Delete, failed));
+            await client.Jobs.WaitAsync(job.Id).WaitAsync(TestApplication.Patience);
+            Assert.Equal(["both/alive"], await NamesAsync(failed with { Status = null }));
+            byte[] earlier = """{"Action":9,"Query":{"Status":9}}"""u8.ToArray();
+            Assert.True(BatchDefinition.Parse(earlier).Query.IsShownStatus);
+
+            ValueTask<string[]> NamesAsync(ProgramQuery query) =>
+                client.ListProgramsAsync(query).Select(one => one.Id.Name).ToArrayAsync();
+        });
+
+    [Fact]
     public async Task Lists_and_searches_are_paged_and_have_a_total()
     {
         const string Source = """{"source": "def put(n):\n  global cents\n  cents = n"}""";

@@ -131,7 +131,7 @@ public sealed class ManagementTests(TestApplication app) : IClassFixture<TestApp
     [Fact]
     public async Task Output_is_a_stream_of_events_that_continues_after_the_last_event_id()
     {
-        IProgramHandle script = await app.Client.SpawnAsync(
+        ProgramHandle script = await app.Client.SpawnAsync(
             new ProgramSource("print('name?')\nprint('hello', input())", "greet.py")
         );
         Assert.Contains(script.Id.Name, (await app.SendAsync("GET /scripts")).Is(200).Text);

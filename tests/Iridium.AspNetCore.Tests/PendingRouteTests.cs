@@ -13,7 +13,7 @@ public sealed class PendingRouteTests(SecuredApplication app) : IClassFixture<Se
     {
         string approver = await app.CreateTokenAsync(IridiumRoles.Approve, "shop");
         string stranger = await app.CreateTokenAsync(IridiumRoles.Approve, "globex");
-        (IIridiumClient client, CallId call, string path) = await StartAsync("shop", "refund", 1250);
+        (IridiumClient client, CallId call, string path) = await StartAsync("shop", "refund", 1250);
 
         JsonElement listed = (await app.SendAsync("GET /pending", null, approver)).Is(200).Json.GetProperty("items")[0];
         Assert.Equal("till", $"{listed.GetProperty("program")}");
@@ -39,7 +39,7 @@ public sealed class PendingRouteTests(SecuredApplication app) : IClassFixture<Se
     public async Task A_callback_takes_a_result_of_its_type()
     {
         string approver = await app.CreateTokenAsync(IridiumRoles.Approve, "broker");
-        (IIridiumClient client, CallId call, string path) = await StartAsync("broker", "quote");
+        (IridiumClient client, CallId call, string path) = await StartAsync("broker", "quote");
 
         Reply wrong = (await app.SendAsync($"POST {path}/complete", """{"result": "dear"}""", approver)).Is(400);
         (await app.SendAsync($"POST {path}/complete", """{"result": 1.10}""", approver)).Is(200);
@@ -48,13 +48,13 @@ public sealed class PendingRouteTests(SecuredApplication app) : IClassFixture<Se
         Assert.Equal("2.20", await client.GetResultAsync<string>(call).WaitAsync(TestApplication.Patience));
     }
 
-    private async Task<(IIridiumClient Client, CallId Call, string Path)> StartAsync(
+    private async Task<(IridiumClient Client, CallId Call, string Path)> StartAsync(
         string tenant,
         string function,
         params object[] arguments
     )
     {
-        IIridiumClient client = app.Client.ForTenant(tenant);
+        IridiumClient client = app.Client.ForTenant(tenant);
         await client.DeployAsync("till", new ProgramSource(Source, "till.py"));
         CallId call = await client.GetProgram("till").SendAsync(function, arguments);
         IReadOnlyList<PendingCall> pending = await client

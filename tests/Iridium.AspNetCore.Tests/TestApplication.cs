@@ -86,7 +86,7 @@ public class TestApplication : IAsyncLifetime, ILoggerProvider
 
     public ConcurrentQueue<string> Audit { get; } = new();
 
-    public IIridiumClient Client => Application.Services.GetRequiredService<IIridiumClient>();
+    internal IridiumClient Client => Application.Services.GetRequiredService<IridiumClient>();
 
     public string Api => $"{Application.Urls.Single()}/iridium";
 
@@ -139,7 +139,7 @@ public class TestApplication : IAsyncLifetime, ILoggerProvider
         Application.MapHealthChecks("/ready");
         Application.MapGet("/metrics", () => "up 1").RequireIridiumRole(IridiumRoles.Read);
         await Application.StartAsync();
-        await Application.Services.GetRequiredService<IIridiumCluster>().WaitUntilReadyAsync().WaitAsync(Patience);
+        await Application.Services.GetRequiredService<IridiumCluster>().WaitUntilReadyAsync().WaitAsync(Patience);
         await Client.DeployAsync("cart", new ProgramSource(Cart, "cart.py"));
     }
 

@@ -4,7 +4,16 @@ namespace Iridium.AspNetCore.Tests;
 
 public sealed class TokenCacheTests
 {
-    private static readonly AccessToken Token = new("1", "shop", IridiumRoles.Call, null, default, null, false);
+    private static readonly AccessToken Token = new()
+    {
+        Id = "1",
+        Name = "shop",
+        Roles = IridiumRoles.Call,
+        Tenant = null,
+        CreatedAt = default,
+        ExpiresAt = null,
+        IsRevoked = false,
+    };
 
     [Fact]
     public async Task After_a_failed_read_no_request_waits_for_the_store_and_its_return_is_noticed()

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Hosting;
 using Iridium.Actors;
+using Iridium.Actors.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -56,17 +57,17 @@ internal sealed class BenchmarkNode : IDisposable
 
     public ActorSystem System => _host.Services.GetRequiredService<ActorSystem>();
 
-    public IIridiumClient Client => _host.Services.GetRequiredService<IIridiumClient>();
+    public IridiumClient Client => _host.Services.GetRequiredService<IridiumClient>();
 
     public IIridiumTenants Tenants => _host.Services.GetRequiredService<IIridiumTenants>();
 
     public Address Address => Cluster.Get(System).SelfAddress;
 
-    public IIridiumCluster Members => _host.Services.GetRequiredService<IIridiumCluster>();
+    public IridiumCluster Members => _host.Services.GetRequiredService<IridiumCluster>();
 
-    public IProgramHandle Start(string deployment, string key, string? node = null)
+    public ProgramHandle Start(string deployment, string key, string? node = null)
     {
-        IProgramHandle program = Client.GetProgram(deployment, key);
+        ProgramHandle program = Client.GetProgram(deployment, key);
         program.StartAsync(node).Wait();
         return program;
     }

@@ -9,6 +9,7 @@ using Akka.Cluster.Hosting;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
 using Iridium.Actors;
+using Iridium.Actors.Client;
 using Iridium.Palladium;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -34,8 +35,8 @@ builder.Services.AddAkka("shop", akka =>
 });
 using IHost host = builder.Build();
 await host.StartAsync();
-var client = host.Services.GetRequiredService<IIridiumClient>();
-var cluster = host.Services.GetRequiredService<IIridiumCluster>();
+var client = host.Services.GetRequiredService<IridiumClient>();
+var cluster = host.Services.GetRequiredService<IridiumCluster>();
 var json = new JsonSerializerOptions { Converters = { new JsonStringEnumConverter() } };
 IAsyncEnumerable<NodeEvent> events = cluster.SubscribeAsync();
 _ = Task.Run(async () =>
@@ -95,5 +96,5 @@ async Task<object?> ExecuteAsync(string[] words)
     }
 }
 
-IProgramHandle HandleOf(string name) =>
+ProgramHandle HandleOf(string name) =>
     name.Split('/') is [var deployment, var key] ? client.GetProgram(deployment, key) : client.GetProgram(name);

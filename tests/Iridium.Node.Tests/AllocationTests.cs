@@ -80,7 +80,7 @@ public sealed class AllocationTests(ITestOutputHelper output) : IAsyncLifetime, 
     private JsonNode _api = null!;
     private int _length;
 
-    private IIridiumClient Client => _application.Services.GetRequiredService<IIridiumClient>();
+    private IridiumClient Client => _application.Services.GetRequiredService<IridiumClient>();
 
     private IEnumerable<(string Method, string Path, JsonNode Operation)> Routes =>
         from path in _api["paths"]!.AsObject()
@@ -184,7 +184,7 @@ public sealed class AllocationTests(ITestOutputHelper output) : IAsyncLifetime, 
     [Fact]
     public async Task A_history_that_is_open_keeps_none_of_its_records_on_the_node()
     {
-        IProgramHandle program = Client.GetProgram("plain", "long");
+        ProgramHandle program = Client.GetProgram("plain", "long");
         for (int call = 0; call < 10; call++)
             await program.CallAsync<string>("keep", [Repeat("a", Size)]);
         List<IProgramHistory> open = [await program.OpenHistoryAsync()];
@@ -372,7 +372,7 @@ public sealed class AllocationTests(ITestOutputHelper output) : IAsyncLifetime, 
     {
         foreach (string source in versions)
             await Client.DeployAsync(name, new ProgramSource(source, "main.py"), new DeployOptions { SkipPlan = true });
-        IProgramHandle program = Client.GetProgram(name, "k");
+        ProgramHandle program = Client.GetProgram(name, "k");
         CallId kept = await program.SendAsync("keep", [JsonElement.Parse(value)]);
         await Client.GetProgram(name, "asks").SendAsync("ask", [JsonElement.Parse(value)]);
         PendingCall approval = (await Client.PendingCalls.WaitAsync($"{name}/asks").WaitAsync(Patience))[0];

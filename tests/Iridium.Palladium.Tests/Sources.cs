@@ -14,7 +14,7 @@ internal static class Sources
 
     /// <summary>A placeholder for any imported module.</summary>
     public static PythonModule AnyModule(string name) =>
-        new("def __getattr__(name): return name", name + ".py", IsPackage: true);
+        new("def __getattr__(name): return name", name + ".py", isPackage: true);
 
     public static NameTable? Read(string source, string name, out SourceError[] errors)
     {

@@ -37,8 +37,10 @@ internal sealed class ArchiveRules
 
     /// <summary>Describes the archive as far as it has been checked.</summary>
     public ArchiveSummary Summary =>
-        new(_header!.Tenant, ArchiveFormat.ToTime(_header.ExportedAt))
+        new()
         {
+            Tenant = _header!.Tenant,
+            ExportedAt = ArchiveFormat.ToTime(_header.ExportedAt),
             Deployment = _header.Deployment.Length > 0 ? _header.Deployment : null,
             Program = _header.Program.Length > 0 ? _header.Program : null,
             IsMove = _header.IsMove,

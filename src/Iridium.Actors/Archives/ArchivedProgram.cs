@@ -40,7 +40,7 @@ internal sealed partial class ArchivedProgram
             StartedBy = record.StartedBy,
             Template = record.Origin.Template.Hex,
             CreatedAt = ArchiveFormat.TimeOf(record.Origin.CreatedAt),
-            Status = (int)(state.Status < StoredStatus.Passivated ? StoredStatus.Passivated : state.Status),
+            Status = (int)(state.Status.CanRun ? StoredStatus.Passivated : state.Status),
             ExitCode = state.ExitCode,
             Restarts = state.Restarts,
             Calls = state.Calls,
@@ -64,7 +64,7 @@ internal sealed partial class ArchivedProgram
             program.EndedAt = ArchiveFormat.TimeOf(endedAt);
         if (state.Rejection is { } rejection)
             program.Rejection = rejection;
-        if (state is { Status: >= ProgramStatus.Completed, Detail: { } detail })
+        if (state is { Status.IsFinal: true, Detail: { } detail })
             program.Detail = detail;
         if (state.Tasks is { } tasks)
             program.Tasks = JsonSerializer.SerializeToUtf8Bytes(tasks).ToByteString();

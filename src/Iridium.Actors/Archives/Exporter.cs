@@ -133,7 +133,7 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
             long[] instances = [.. page.Select(program => program.Instance)];
             await foreach (ProgramRows rows in _scanner.ReadAsync(instances, cancellationToken).ConfigureAwait(false))
                 await WriteProgramAsync(rows, now, cancellationToken).ConfigureAwait(false);
-            options.Progress?.Report(new StoreProgress(_rules.Programs, Math.Max(total, _rules.Programs)));
+            options.Progress?.Report(new OperationProgress(_rules.Programs, Math.Max(total, _rules.Programs)));
         }
         if (_mayRepeatRequests)
             await WriteDeletionsAsync(cancellationToken).ConfigureAwait(false);
@@ -243,7 +243,7 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
         await WriteCodeAsync(origin.Template, cancellationToken).ConfigureAwait(false);
         var record = ArchivedProgram.Of(program, history.LastSequence, rows.OutputEnd, now);
         // An archive has no pending calls and no decisions. The program is woken, so that it asks for them again.
-        if (rows.HasPendingCalls && program.State.Status < ProgramStatus.Faulted)
+        if (rows.HasPendingCalls && program.State.Status.CanRun)
             record.WakeAt = ArchiveFormat.TimeOf(now);
         // One that cannot run has no wake-up time until it is resumed or restored.
         _mayRepeatRequests |= record.HasWakeAt || record.HasDetail || program.State.Status == ProgramStatus.Faulted;

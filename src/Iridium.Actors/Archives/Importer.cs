@@ -42,7 +42,7 @@ internal sealed class Importer(IProgramStore store, string tenant, TenantLimits 
 
     public async Task<ImportSummary> RunAsync(
         Stream source,
-        IProgress<StoreProgress>? progress,
+        IProgress<OperationProgress>? progress,
         CancellationToken cancellationToken
     )
     {
@@ -66,14 +66,19 @@ internal sealed class Importer(IProgramStore store, string tenant, TenantLimits 
             {
                 if (_batch.IsEmpty)
                     progress?.Report(
-                        new StoreProgress(rules.Programs, Math.Max(rules.Programs, header.ExpectedPrograms))
+                        new OperationProgress(rules.Programs, Math.Max(rules.Programs, header.ExpectedPrograms))
                     );
             }
             await StageAsync(cancellationToken).ConfigureAwait(false);
             await _session.PublishAsync().ConfigureAwait(false);
         }
-        progress?.Report(new StoreProgress(rules.Programs, rules.Programs));
-        return new ImportSummary(Suspensions.Format(_session.Id), tenant, rules.Summary);
+        progress?.Report(new OperationProgress(rules.Programs, rules.Programs));
+        return new ImportSummary
+        {
+            Id = Suspensions.Format(_session.Id),
+            Tenant = tenant,
+            Archive = rules.Summary,
+        };
     }
 
     /// <summary>Reads a record, and stages the batch if that fills it, as a large record always does.</summary>

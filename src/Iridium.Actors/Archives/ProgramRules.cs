@@ -29,8 +29,14 @@ internal sealed class ProgramRules
         Require(program.Sender != 0, "has no id");
         Require(program.CalculateSize() <= MaxTextBytes, "has too long a description");
         var status = (ProgramStatus)program.Status;
-        Require(status is >= StoredStatus.Passivated and <= ProgramStatus.Terminated, "has an invalid status");
-        bool hasEnded = status >= ProgramStatus.Completed;
+        Require(
+            status
+                is StoredStatus.Passivated
+                    or ProgramStatus.Faulted
+                    or ({ IsFinal: true } and not ProgramStatus.Lost),
+            "has an invalid status"
+        );
+        bool hasEnded = status.IsFinal;
         Require(hasEnded || !program.HasDetail, "has a reason for an end that it has not reached");
         Require(ProgramLabels.Parse(program.Labels) is not null, "has invalid labels");
         long[] counters =

@@ -25,7 +25,7 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
 
     public async Task<ImportSummary> ImportAsync(
         Stream source,
-        IProgress<StoreProgress>? progress,
+        IProgress<OperationProgress>? progress,
         CancellationToken cancellationToken
     )
     {

@@ -171,8 +171,8 @@ internal sealed class BatchActions(
     /// <summary>Returns whether the program gets a <see cref="BatchRequest"/>.</summary>
     private bool ChecksItself(ProgramRecord row)
     {
-        bool isActive = row.State is { Owner: not null, Status: < ProgramStatus.Faulted };
-        bool canRun = row is { Suspension: null, State.Status: < ProgramStatus.Faulted };
+        bool isActive = row.State is { Owner: not null, Status.CanRun: true };
+        bool canRun = row is { Suspension: null, State.Status.CanRun: true };
         return batch.Action switch
         {
             JobAction.Call or JobAction.Cancel => canRun,

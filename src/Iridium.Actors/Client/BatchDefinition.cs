@@ -35,7 +35,7 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
         Action switch
         {
             JobAction.Retry when !Waiting => Query with { HasFailure = true },
-            JobAction.Dismiss => Query with { Status = Query.Status ?? ProgramStatus.Failed },
+            JobAction.Dismiss => Query with { Status = Query.Status ?? ProgramStatus.Failing },
             JobAction.Delete => Query,
             _ => Query with { IsAlive = true },
         } with
@@ -53,11 +53,28 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
     public bool DependsOnState =>
         Where is not null || Query is { Labels.Count: > 0 } or { Status: not null } or { WaitingAt: not null };
 
-    public static BatchDefinition Parse(byte[] stored) => JsonSerializer.Deserialize<BatchDefinition>(stored)!;
+    /// <summary>
+    /// How the query's <see cref="ProgramQuery.IsShownStatus"/> is stored. Batches from before it existed lack this,
+    /// and must go on including failing services.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ExcludesFailing { get; init; }
 
-    public static bool HasEnded(ProgramRecord program) => program.State.Status >= ProgramStatus.Completed;
+    public static BatchDefinition Parse(byte[] stored)
+    {
+        BatchDefinition parsed = JsonSerializer.Deserialize<BatchDefinition>(stored)!;
+        return parsed with { Query = parsed.Query with { IsShownStatus = !parsed.ExcludesFailing } };
+    }
 
-    public byte[] ToStored() => JsonSerializer.SerializeToUtf8Bytes(this);
+    public static bool HasEnded(ProgramRecord program) => program.State.Status.IsFinal;
+
+    public byte[] ToStored() =>
+        JsonSerializer.SerializeToUtf8Bytes(
+            this with
+            {
+                ExcludesFailing = Query is { Status: ProgramStatus.Failed, IsShownStatus: false },
+            }
+        );
 
     /// <summary>Returns a text that is the same for each repetition of the request for a batch.</summary>
     /// <remarks>
@@ -118,10 +135,11 @@ internal sealed record BatchDefinition(JobAction Action, ProgramQuery Query)
             Labels = [.. LabelTexts()],
             Status = Query.Status
                 is ProgramStatus.Failed
+                    or ProgramStatus.Failing
                     or ProgramStatus.Running
                     or ProgramStatus.Waiting
                     or ProgramStatus.Idle
-                ? Query.Status
+                ? Query.Status.Value.Shown
                 : null,
             DismissedFailures = row.DismissedFailures,
             WaitingAt = Query.WaitingAt,

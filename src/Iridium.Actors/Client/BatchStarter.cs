@@ -97,7 +97,7 @@ internal sealed class BatchStarter(string tenant, ClientContext context)
     private static void Validate(Batch batch)
     {
         ArgumentNullException.ThrowIfNull(batch);
-        if (batch.Action < JobAction.Call || !Enum.IsDefined(batch.Action))
+        if (!Batch.Actions.Contains(batch.Action))
             throw new ArgumentException(
                 "A batch's action is call, retry, dismiss, cancel, resume, terminate or delete.",
                 nameof(batch)

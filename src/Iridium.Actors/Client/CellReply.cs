@@ -58,9 +58,21 @@ internal sealed record CellReply(
             ToolCalls =
             [
                 .. from call in recorded?.ToolCalls ?? []
-                select new ToolCall(call.Tool, call.Arguments, StatusOf(call.Outcome), call.Result),
+                select new ToolCall
+                {
+                    Tool = call.Tool,
+                    Arguments = call.Arguments,
+                    Status = StatusOf(call.Outcome),
+                    Result = call.Result,
+                },
                 .. from call in (NotAwaited ?? []).OfType<Unstarted>()
-                select new ToolCall(call.Tool, call.Arguments, ToolCallStatus.NotAwaited, ""),
+                select new ToolCall
+                {
+                    Tool = call.Tool,
+                    Arguments = call.Arguments,
+                    Status = ToolCallStatus.NotAwaited,
+                    Result = "",
+                },
             ],
             OmittedToolCalls = recorded?.OmittedToolCalls ?? 0,
         };

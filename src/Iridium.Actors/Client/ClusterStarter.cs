@@ -10,7 +10,7 @@ namespace Iridium.Actors.Client;
 /// </summary>
 internal sealed class ClusterStarter(NodeServices node, TimeSpan joinTimeout)
 {
-    /// <inheritdoc cref="IIridiumCluster.StartClusterAsync"/>
+    /// <inheritdoc cref="IridiumCluster.StartClusterAsync"/>
     public async Task<JoinResult> StartAsync(CancellationToken cancellationToken)
     {
         long began = node.Environment.Time.GetTimestamp();

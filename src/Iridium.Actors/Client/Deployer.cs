@@ -109,7 +109,12 @@ internal sealed class Deployer(
     {
         int from = candidate.Current?.Latest.Version ?? 0;
         if (candidate.IsUnchanged)
-            return new DeploymentPlan(name, from, from);
+            return new DeploymentPlan
+            {
+                Deployment = name,
+                FromVersion = from,
+                ToVersion = from,
+            };
         await CheckMigrationsAsync(candidate, cancellationToken).ConfigureAwait(false);
         DeploymentPlan plan = await new Planner(tenant, context, node, store, candidate, options)
             .RunAsync(cancellationToken)
@@ -236,8 +241,11 @@ internal sealed class Deployer(
         Candidate candidate,
         CancellationToken cancellationToken
     ) =>
-        new(name, candidate.Template.Version - 1, candidate.Template.Version)
+        new()
         {
+            Deployment = name,
+            FromVersion = candidate.Template.Version - 1,
+            ToVersion = candidate.Template.Version,
             UndefinedNames = await FindUndefinedNamesAsync(candidate, cancellationToken).ConfigureAwait(false),
         };
 

@@ -29,6 +29,10 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         return versions.Count > 0 ? versions : throw NotFound(null);
     }
 
+    /// <summary>
+    /// Returns the compiled code of a version.
+    /// </summary>
+    /// <param name="version">The version number; <see langword="null"/> for the latest.</param>
     public async Task<ProgramImage> GetImageAsync(int? version = null, CancellationToken cancellationToken = default)
     {
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
@@ -43,6 +47,8 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         }
     }
 
+    /// <summary>Describes the functions of a version, which a worker of the tenant reads from its code.</summary>
+    /// <inheritdoc cref="GetImageAsync"/>
     public async Task<DeploymentInterface> GetInterfaceAsync(
         int? version = null,
         CancellationToken cancellationToken = default
@@ -52,6 +58,11 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
                 .ConfigureAwait(false)
         ).Interface;
 
+    /// <summary>
+    /// Returns the JSON Schemas of a version's functions, in source order. The list ends early if it would be larger
+    /// than 1 MiB.
+    /// </summary>
+    /// <inheritdoc cref="GetImageAsync"/>
     public async Task<IReadOnlyList<FunctionSchemas>> GetSchemasAsync(
         int? version = null,
         CancellationToken cancellationToken = default
@@ -61,6 +72,14 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
                 .ConfigureAwait(false)
         ).Schemas;
 
+    /// <summary>Returns an OpenAPI 3.1 document of a version's functions, in UTF-8.</summary>
+    /// <param name="template">
+    /// A document with <c>info</c>, <c>paths</c> and <c>components/schemas</c>. Each path must have a <c>post</c>
+    /// operation, and is repeated for each function. The function's name replaces <c>$function</c> in the path and
+    /// the operation's id, its arguments become the body, and its result becomes the content of the response 200.
+    /// </param>
+    /// <param name="version">The version number; <see langword="null"/> for the latest.</param>
+    /// <exception cref="ProgramRejectedException">The document would be larger than 4 MiB.</exception>
     public async Task<byte[]> GetOpenApiAsync(
         string template,
         int? version = null,
@@ -77,6 +96,8 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         return written.Document;
     }
 
+    /// <summary>Returns a version's own source files, the main module first. Assembly has none.</summary>
+    /// <inheritdoc cref="GetImageAsync"/>
     public async Task<IReadOnlyList<PythonModule>> GetModulesAsync(
         int? version = null,
         CancellationToken cancellationToken = default
@@ -104,6 +125,10 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         };
     }
 
+    /// <summary>
+    /// Counts the instances on each version, and lists those that rejected the latest. It activates nothing, but reads
+    /// an index entry per instance.
+    /// </summary>
     public async Task<RolloutStatus> GetStatusAsync(CancellationToken cancellationToken = default)
     {
         (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
@@ -122,9 +147,7 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
                 new ProgramQuery { Deployment = name, HasRejectedUpgrade = true },
                 cancellationToken
             )
-            .Where(program =>
-                program.State.HeldVersion == latest.Version && program.State.Status < ProgramStatus.Completed
-            )
+            .Where(program => program.State.HeldVersion == latest.Version && !program.State.Status.IsFinal)
             .Take((int)Math.Min(MaxRejections, versions.Sum(version => version.Rejected)))
             .Select(program => Activation.RejectionOf(program)!)
             .ToArrayAsync(cancellationToken)
@@ -136,9 +159,25 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         );
     }
 
+    /// <summary>Compiles source as a deploy would, with the deployment's own grants.</summary>
+    /// <inheritdoc cref="IridiumClient.CompileAsync(ProgramSource, CancellationToken)"/>
     public Task<CompilationResult> CompileAsync(ProgramSource source, CancellationToken cancellationToken = default) =>
         new IridiumClient(tenant, context).CompileAsync(name, source, null, cancellationToken);
 
+    /// <summary>
+    /// Upgrades a copy of one instance to undeployed source, and calls a function on it. It changes nothing, and calls
+    /// nothing outside: the call runs until it returns, or waits for an answer. The tenant is charged for the fuel.
+    /// </summary>
+    /// <param name="source">The next version.</param>
+    /// <param name="key">The instance to copy. If there is none with this key, the call runs on a new one.</param>
+    /// <param name="function">The function to call.</param>
+    /// <param name="arguments">The arguments, as for <see cref="JsonArguments"/>.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <exception cref="InvalidScriptException">The source has errors.</exception>
+    /// <exception cref="ArgumentMismatchException">The arguments do not match the function's signature.</exception>
+    /// <exception cref="ProgramEndedException">The instance has ended.</exception>
+    /// <exception cref="ProgramRejectedException">The deployment is a script.</exception>
+    /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
     public Task<DraftResult> TryCallAsync(
         ProgramSource source,
         string key,
@@ -147,6 +186,18 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         CancellationToken cancellationToken = default
     ) => new DraftRunner(tenant, name, context).TryCallAsync(source, key, function, arguments, cancellationToken);
 
+    /// <summary>
+    /// Runs the tests of undeployed source in a worker of the tenant, in virtual time and without host functions. The
+    /// tenant is charged for the fuel, of which all tests together get 1,000,000,000.
+    /// </summary>
+    /// <param name="source">
+    /// The next version. Its tests are the files <c>test_*.py</c> beside the main module or in the folder <c>tests</c>.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the tests.</param>
+    /// <returns>
+    /// An outcome named <c>file::test</c> for each test, and a failed one for each file that could not be run.
+    /// </returns>
+    /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
     public Task<IReadOnlyList<TestOutcome>> RunTestsAsync(
         ProgramSource source,
         CancellationToken cancellationToken = default
@@ -218,9 +269,18 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
             .ConfigureAwait(false);
     }
 
+    /// <summary>
+    /// Upgrades the instances that are behind, activating the passivated ones. Instances that rejected the version try
+    /// it again. It starts a job, as <see cref="StartUpgradeAsync"/> does, and waits for it.
+    /// </summary>
+    /// <param name="instancesPerSecond">The most instances to activate in a second.</param>
+    /// <param name="progress">Is told whenever the job has advanced.</param>
+    /// <param name="cancellationToken">Cancels the wait. The job continues.</param>
+    /// <exception cref="JobException">The job was cancelled or failed.</exception>
+    /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
     public async Task<UpgradeSummary> UpgradeAsync(
         int instancesPerSecond = 100,
-        IProgress<RolloutProgress>? progress = null,
+        IProgress<OperationProgress>? progress = null,
         CancellationToken cancellationToken = default
     )
     {
@@ -299,8 +359,8 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
                 : $"There is no version {version} of a deployment '{name}'."
         );
 
-    private sealed class UpgradeProgress(IProgress<RolloutProgress>? progress) : IProgress<JobDescription>
+    private sealed class UpgradeProgress(IProgress<OperationProgress>? progress) : IProgress<JobDescription>
     {
-        public void Report(JobDescription job) => progress?.Report(new RolloutProgress(job.Processed, job.Total));
+        public void Report(JobDescription job) => progress?.Report(new OperationProgress(job.Processed, job.Total));
     }
 }

@@ -28,7 +28,7 @@ internal sealed class DraftRunner(string tenant, string name, ClientContext cont
             .BindAsync(tenant, candidate.Image, function, new JsonArguments(arguments), cancellationToken)
             .ConfigureAwait(false);
         ProgramRecord? program = await store.FindProgramAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false);
-        if (program?.State.Status >= ProgramStatus.Completed)
+        if (program is { State.Status.IsFinal: true })
             throw new ProgramEndedException($"'{id.Name}' has ended, so it has no state to copy. Choose another key.");
         long? bytes = CopiesPerTrial * program?.State.MemoryBytes;
         DraftTried tried = await AskAsync<DraftTried>(PrepareAsync, bytes, answer => answer.Fuel, cancellationToken)
@@ -50,7 +50,7 @@ internal sealed class DraftRunner(string tenant, string name, ClientContext cont
         CancellationToken cancellationToken
     )
     {
-        IridiumClient.Validate(source);
+        ProgramSource.Validate(source);
         var client = new IridiumClient(tenant, context);
         Deployment? current = await client.GetDeploymentAsync(name, cancellationToken).ConfigureAwait(false);
         HostFunctions host = await client

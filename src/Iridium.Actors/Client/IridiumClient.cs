@@ -11,8 +11,8 @@ using Iridium.Palladium.Library.Modules.Programs;
 
 namespace Iridium.Actors.Client;
 
-/// <inheritdoc cref="IIridiumClient"/>
-internal sealed class IridiumClient(string tenant, ClientContext context) : IIridiumClient
+/// <inheritdoc cref="IIridiumAdmin"/>
+internal sealed class IridiumClient(string tenant, ClientContext context) : IIridiumAdmin
 {
     private const int Page = 200;
 
@@ -20,9 +20,12 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
 
     public ClientContext Context => context;
 
+    /// <summary>The host functions of this node, whatever the tenant is granted.</summary>
     public HostFunctions HostFunctions => context.Host;
 
-    public IIridiumJobs Jobs => new IridiumJobs(tenant, context);
+    public IridiumJobs Jobs => new(tenant, context);
+
+    IIridiumJobs IIridiumAdmin.Jobs => Jobs;
 
     public IIridiumSecrets Secrets => new IridiumSecrets(tenant, context);
 
@@ -32,7 +35,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
 
     public IIridiumNotebooks Notebooks => new IridiumNotebooks(this, context);
 
-    public IIridiumClient ForTenant(string tenant)
+    public IridiumClient ForTenant(string tenant)
     {
         Names.ValidateTenant(tenant, nameof(tenant));
         return new IridiumClient(tenant, context);
@@ -41,6 +44,13 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     public async Task<IReadOnlyList<PythonModule>> GetStubsAsync(CancellationToken cancellationToken = default) =>
         [.. (await GetGrantedAsync(new Grants(), cancellationToken).ConfigureAwait(false)).GetStubs()];
 
+    /// <summary>
+    /// Compiles Python against the tenant's host functions, in a worker of the tenant. A deploy does
+    /// this too.
+    /// </summary>
+    /// <param name="source">The program.</param>
+    /// <param name="cancellationToken">Cancels the compilation.</param>
+    /// <returns>The image or the errors. Invalid source causes no exception.</returns>
     public Task<CompilationResult> CompileAsync(ProgramSource source, CancellationToken cancellationToken = default) =>
         CompileAsync(source, new Grants(), cancellationToken);
 
@@ -72,26 +82,13 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return await node.Hosts.GetGrantedAsync(owner, grants).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    public static void Validate(ProgramSource source)
-    {
-        ArgumentNullException.ThrowIfNull(source);
-        bool isComplete =
-            source is { Text: not null, File: not null, Files: not null, Modules: not null }
-            && source.Modules.Values.All(module => module is { Text: not null, File: not null });
-        if (!isComplete)
-            throw new ArgumentException(
-                "The source's texts, file names and collections must not be null.",
-                nameof(source)
-            );
-    }
-
     private async Task<CompilationResult> CompileAsync(
         ProgramSource source,
         Grants grants,
         CancellationToken cancellationToken
     )
     {
-        Validate(source);
+        ProgramSource.Validate(source);
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
         HostFunctions host = await GetGrantedAsync(grants, cancellationToken).ConfigureAwait(false);
@@ -118,7 +115,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return deployed with { Warnings = compiled.Warnings };
     }
 
-    public async Task<IProgramHandle> SpawnAsync(
+    public async Task<ProgramHandle> SpawnAsync(
         ProgramSource source,
         SpawnOptions? options = null,
         CancellationToken cancellationToken = default
@@ -140,7 +137,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
                 : null;
     }
 
-    public IDeploymentHandle GetDeploymentHandle(string name)
+    public DeploymentHandle GetDeploymentHandle(string name)
     {
         Names.ValidateDeployment(name, nameof(name));
         return new DeploymentHandle(tenant, name, context);
@@ -197,10 +194,10 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         }
     }
 
-    public IProgramHandle GetProgram(string deployment, string key = "") =>
+    public ProgramHandle GetProgram(string deployment, string key = "") =>
         new ProgramHandle(ProgramId.Create(tenant, deployment, key), context);
 
-    public IProgramHandle GetProgram(ProgramId id)
+    public ProgramHandle GetProgram(ProgramId id)
     {
         ArgumentNullException.ThrowIfNull(id);
         return id.Tenant == tenant
@@ -214,7 +211,8 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     public T GetProxy<T>(string deployment, string key = "")
         where T : class => ProgramProxy.Create<T>(GetProgram(deployment, key));
 
-    public async Task<IProgramHandle> SpawnAsync(
+    /// <summary>Starts a script from compiled Python or assembly.</summary>
+    public async Task<ProgramHandle> SpawnAsync(
         ProgramImage image,
         SpawnOptions? options = null,
         CancellationToken cancellationToken = default
@@ -255,7 +253,8 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return new ProgramHandle(spawned.Program, context);
     }
 
-    public async Task<IInteractiveSession> OpenSessionAsync(CancellationToken cancellationToken = default)
+    /// <summary>Starts the VM behind an interactive prompt, on this node.</summary>
+    public async Task<InteractiveSession> OpenSessionAsync(CancellationToken cancellationToken = default)
     {
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         // The request is not cancelled, because the VM would be left without an owner.
@@ -312,6 +311,18 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     ) =>
         new ProgramLister(tenant, context).ListAsync(Validate(query), cancellationToken).Select(one => one.Description);
 
+    /// <summary>Finds the programs for which a Python expression is true. It needs no index.</summary>
+    /// <remarks>
+    /// The expression sees a program's variables as a query does. It runs on copies in the tenant's worker, so it
+    /// activates and changes nothing. A program for which it raises an exception does not match. The search proceeds
+    /// only as it is enumerated, and its last update says whether it has run out of its budget.
+    /// </remarks>
+    /// <param name="filter">The expression, such as <c>status == "placed" and cents &gt; 10000</c>.</param>
+    /// <param name="query">Selects the programs to examine, by indexes.</param>
+    /// <param name="options">The budget.</param>
+    /// <param name="cancellationToken">Cancels the search.</param>
+    /// <exception cref="Palladium.InvalidScriptException">The filter is not one valid expression.</exception>
+    /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
     public IAsyncEnumerable<SearchUpdate> SearchProgramsAsync(
         string filter,
         ProgramQuery? query = null,
@@ -334,6 +345,8 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     public Task<long> CountProgramsAsync(ProgramQuery? query = null, CancellationToken cancellationToken = default) =>
         new ProgramLister(tenant, context).CountAsync(Validate(query), cancellationToken);
 
+    /// <summary>Counts programs by their status, and by the line at which they wait. It activates nothing.</summary>
+    /// <param name="query">Filters, without a status.</param>
     public Task<ProgramSummary> SummarizeProgramsAsync(
         ProgramQuery? query = null,
         CancellationToken cancellationToken = default
@@ -371,6 +384,10 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return query;
     }
 
+    /// <summary>
+    /// Returns this tenant's calls, latencies and failures of the last few minutes, from each node that replies within
+    /// a second.
+    /// </summary>
     public async Task<IReadOnlyList<NodeActivity>> GetActivityAsync(CancellationToken cancellationToken = default) =>
         [
             .. (
@@ -383,6 +400,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
                 .Select(recent => recent.Activity),
         ];
 
+    /// <summary>Lists the unnamed scripts of all nodes, including those that ended recently.</summary>
     public async Task<ScriptList> ListScriptsAsync(CancellationToken cancellationToken = default)
     {
         (Peer Node, IResponse? Response)[] responses = await context
@@ -407,7 +425,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
 
     public Task<ImportSummary> ImportAsync(
         Stream archive,
-        IProgress<StoreProgress>? progress = null,
+        IProgress<OperationProgress>? progress = null,
         CancellationToken cancellationToken = default
     )
     {
@@ -415,8 +433,28 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         return new ArchiveClient(tenant, context).ImportAsync(archive, progress, cancellationToken);
     }
 
-    public Task<long> ResumeAsync(ResumeOptions? options = null, CancellationToken cancellationToken = default) =>
-        new ArchiveClient(tenant, context).ResumeAsync(options ?? new(), cancellationToken);
+    public Task<long> ResumeImportedAsync(
+        ResumeOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => new ArchiveClient(tenant, context).ResumeAsync(options ?? new(), cancellationToken);
+
+    IIridiumClient IIridiumClient.ForTenant(string tenant) => ForTenant(tenant);
+
+    IIridiumAdmin IIridiumAdmin.ForTenant(string tenant) => ForTenant(tenant);
+
+    IProgramHandle IIridiumClient.GetProgram(string deployment, string key) => GetProgram(deployment, key);
+
+    IProgramAdmin IIridiumAdmin.GetProgram(string deployment, string key) => GetProgram(deployment, key);
+
+    IProgramAdmin IIridiumAdmin.GetProgram(ProgramId id) => GetProgram(id);
+
+    IDeploymentHandle IIridiumAdmin.GetDeploymentHandle(string name) => GetDeploymentHandle(name);
+
+    async Task<IProgramAdmin> IIridiumAdmin.SpawnAsync(
+        ProgramSource source,
+        SpawnOptions? options,
+        CancellationToken cancellationToken
+    ) => await SpawnAsync(source, options, cancellationToken).ConfigureAwait(false);
 
     private async Task<IResponse> RequestResultAsync(
         CallId id,
@@ -485,7 +523,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         }
     }
 
-    private async Task<IProgramHandle> SpawnDurableAsync(
+    private async Task<ProgramHandle> SpawnDurableAsync(
         string name,
         ProgramImage image,
         Template settings,
@@ -493,7 +531,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         CancellationToken cancellationToken
     )
     {
-        IProgramHandle handle = GetProgram(name);
+        ProgramHandle handle = GetProgram(name);
         await DeployAsync(name, image, new DeployOptions(), settings, cancellationToken).ConfigureAwait(false);
         await handle.StartAsync(node, cancellationToken).ConfigureAwait(false);
         return handle;

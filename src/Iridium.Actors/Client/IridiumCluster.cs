@@ -30,19 +30,25 @@ internal sealed class IridiumCluster : IIridiumCluster
         get
         {
             if (_context.Node.Current is not { } node)
-                return new NodeStatus(false, "The node has not started.", 0, 0, 0);
+                return new NodeStatus
+                {
+                    IsReady = false,
+                    Reason = "The node has not started.",
+                    ActivePrograms = 0,
+                    ReservedBytes = 0,
+                    BudgetBytes = 0,
+                };
             // The warm-up starts with the first readiness check, so that a node which is never checked does not pay for
             // it.
             Task warmUp = _warmUp.Value;
             string? reason = WhyNotReady(node) ?? (warmUp.IsCompleted ? null : "The node is warming up.");
-            return new NodeStatus(
-                reason is null,
-                reason,
-                node.Memory.Programs,
-                node.Memory.UsedBytes,
-                node.Memory.BudgetBytes
-            )
+            return new NodeStatus
             {
+                IsReady = reason is null,
+                Reason = reason,
+                ActivePrograms = node.Memory.Programs,
+                ReservedBytes = node.Memory.UsedBytes,
+                BudgetBytes = node.Memory.BudgetBytes,
                 Workers = node.Workers.Describe(),
                 Unconfined = node.Workers.LatestReport?.Unconfined,
             };
@@ -92,16 +98,35 @@ internal sealed class IridiumCluster : IIridiumCluster
             .Membership.GetMembersAsync(cancellationToken)
             .ConfigureAwait(false);
 
+    /// <summary>
+    /// Subscribes to this node's events. The subscription starts when this method returns, before the enumeration does,
+    /// and begins with the conditions that currently hold. A subscriber that falls 1,000 events behind loses the
+    /// oldest.
+    /// </summary>
+    /// <param name="cancellationToken">Ends the subscription.</param>
     public IAsyncEnumerable<NodeEvent> SubscribeAsync(CancellationToken cancellationToken = default) =>
         _context.Node.Current?.Membership.SubscribeAsync(cancellationToken)
         ?? SubscribeWhenStartedAsync(cancellationToken);
 
+    /// <summary>
+    /// Forms a cluster of one. If a running cluster uses this node's store, the node joins that cluster instead.
+    /// Durable programs are passivated first.
+    /// </summary>
+    /// <exception cref="JoinFailedException">
+    /// The node has no cluster endpoint, or cannot join the cluster that uses its store.
+    /// </exception>
     public Task<JoinResult> StartClusterAsync(CancellationToken cancellationToken = default) =>
         EnterClusterAsync(
             node => new ClusterStarter(node, _context.Options.Node.JoinTimeout).StartAsync(cancellationToken),
             cancellationToken
         );
 
+    /// <summary>
+    /// Joins another node's cluster, after a Hello/HelloAck handshake. Durable programs are passivated first.
+    /// </summary>
+    /// <param name="host">A host name or address of any member.</param>
+    /// <param name="port">That member's cluster port.</param>
+    /// <exception cref="JoinFailedException">The node did not join. It can try again.</exception>
     public Task<JoinResult> JoinAsync(string host, int port, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(host);
@@ -120,6 +145,11 @@ internal sealed class IridiumCluster : IIridiumCluster
             .ConfigureAwait(false);
     }
 
+    /// <summary>Checks the store's checksums, gaps, references and usage, while programs keep running.</summary>
+    /// <param name="options">What to check and whether to repair; <see langword="null"/> to check everything.</param>
+    /// <param name="cancellationToken">Cancels the verification. Repairs that have been made remain.</param>
+    /// <exception cref="ProgramNotFoundException">There is no such tenant.</exception>
+    /// <exception cref="StoreUnavailableException">The store cannot be reached.</exception>
     public async Task<StoreVerification> VerifyStoreAsync(
         VerifyOptions? options = null,
         CancellationToken cancellationToken = default

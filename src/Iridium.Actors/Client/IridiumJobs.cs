@@ -22,6 +22,16 @@ internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridi
     public Task<JobDescription> StartAsync(Batch batch, CancellationToken cancellationToken = default) =>
         Starter().StartAsync(batch, cancellationToken);
 
+    /// <summary>
+    /// Counts the programs that a batch would act on, and changes nothing. The fuel that it uses is charged to the
+    /// tenant.
+    /// </summary>
+    /// <param name="batch">The action and the filter.</param>
+    /// <param name="dryRun">Whether to also try a call or a retry on copies of the programs.</param>
+    /// <param name="cancellationToken">Cancels the preview.</param>
+    /// <exception cref="ArgumentException">The batch is incomplete or contradictory.</exception>
+    /// <exception cref="Palladium.InvalidScriptException"><see cref="Batch.Where"/> has errors.</exception>
+    /// <exception cref="ProgramNotFoundException">There is no such deployment.</exception>
     public Task<BatchPreview> PreviewAsync(
         Batch batch,
         bool dryRun = false,
@@ -136,7 +146,7 @@ internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridi
 
     private BatchStarter Starter() =>
         new(
-            owner ?? throw new InvalidOperationException("A batch belongs to a tenant. Use IIridiumClient.Jobs."),
+            owner ?? throw new InvalidOperationException("A batch belongs to a tenant. Use IridiumClient.Jobs."),
             context
         );
 

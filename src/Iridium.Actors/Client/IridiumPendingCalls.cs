@@ -9,7 +9,7 @@ using Iridium.Palladium.Exchange;
 namespace Iridium.Actors.Client;
 
 /// <inheritdoc cref="IIridiumPendingCalls"/>
-internal sealed class IridiumPendingCalls(IIridiumClient client, ClientContext context) : IIridiumPendingCalls
+internal sealed class IridiumPendingCalls(IridiumClient client, ClientContext context) : IIridiumPendingCalls
 {
     private const int Page = 200;
     private const int MaxTextLength = 2000;
@@ -164,7 +164,7 @@ internal sealed class IridiumPendingCalls(IIridiumClient client, ClientContext c
     private async Task WaitForRestAsync(ProgramId id, CancellationToken cancellationToken)
     {
         long began = Stopwatch.GetTimestamp();
-        IProgramHandle program = client.GetProgram(id);
+        ProgramHandle program = client.GetProgram(id);
         try
         {
             while (Stopwatch.GetElapsedTime(began) < RestTimeout)

@@ -66,7 +66,11 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
                 Fuel = active.Fuel + usage.Fuel,
             }
         );
-        return new UsageHistory([.. stored.Intervals[..^1], current], [.. UsageSamples.Rank(tenants)]);
+        return new UsageHistory
+        {
+            Intervals = [.. stored.Intervals[..^1], current],
+            Tenants = [.. UsageSamples.Rank(tenants)],
+        };
     }
 
     public async IAsyncEnumerable<TenantDescription> ListAsync(
@@ -141,7 +145,7 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
     public Task SuspendAsync(string tenant, CancellationToken cancellationToken = default) =>
         UpdateAsync(tenant, new TenantChange { IsSuspended = true }, cancellationToken);
 
-    public Task ResumeAsync(string tenant, CancellationToken cancellationToken = default) =>
+    public Task UnsuspendAsync(string tenant, CancellationToken cancellationToken = default) =>
         UpdateAsync(tenant, new TenantChange { IsSuspended = false }, cancellationToken);
 
     public async Task<bool> DeleteAsync(string tenant, CancellationToken cancellationToken = default)

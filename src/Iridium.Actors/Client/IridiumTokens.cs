@@ -48,7 +48,16 @@ internal sealed class IridiumTokens(IProgramStore? store, TimeProvider time, Nod
         string secret =
             $"{IssuedToken.SecretPrefix}{id}_{RandomNumberGenerator.GetHexString(KeyLength, lowercase: true)}";
         DateTimeOffset now = time.GetUtcNow();
-        var token = new AccessToken(id, name, roles, tenant, now, now + lifetime, IsRevoked: false);
+        var token = new AccessToken
+        {
+            Id = id,
+            Name = name,
+            Roles = roles,
+            Tenant = tenant,
+            CreatedAt = now,
+            ExpiresAt = now + lifetime,
+            IsRevoked = false,
+        };
         await store
             .AddTokenAsync(new TokenRecord(token, Hash(secret)))
             .WaitAsync(cancellationToken)

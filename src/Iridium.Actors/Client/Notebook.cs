@@ -62,7 +62,10 @@ internal sealed class Notebook(ProgramId id, IridiumClient client, ClientContext
     {
         // A model is about to write a cell, so the notebook's code is compiled in the meantime.
         _ = context.NotebookCode.PrepareAsync(context.Node);
-        return context.Tools.DescribeAsync(new NotebookContext(id.Tenant, Name), cancellationToken);
+        return context.Tools.DescribeAsync(
+            new NotebookContext { Tenant = id.Tenant, Notebook = Name },
+            cancellationToken
+        );
     }
 
     public async Task<IReadOnlyList<Cell>> GetCellsAsync(CancellationToken cancellationToken = default)
@@ -77,7 +80,16 @@ internal sealed class Notebook(ProgramId id, IridiumClient client, ClientContext
             CellResult result = cell.HasReturned
                 ? CellReply.Of(cell).ToResult(CellIdOf(cell.Key), cell)
                 : await LookAtAsync(cell, cancellationToken).ConfigureAwait(false);
-            cells.Add(new Cell(cell.Number, cell.Code, DateTimeOffset.FromUnixTimeMilliseconds(cell.At), result));
+            var startedAt = DateTimeOffset.FromUnixTimeMilliseconds(cell.At);
+            cells.Add(
+                new Cell
+                {
+                    Number = cell.Number,
+                    Code = cell.Code,
+                    StartedAt = startedAt,
+                    Result = result,
+                }
+            );
         }
         return cells;
     }
@@ -150,7 +162,7 @@ internal sealed class Notebook(ProgramId id, IridiumClient client, ClientContext
     }
 
     /// <summary>Makes a call that creates the notebook if necessary. Only then is its code compiled.</summary>
-    private async Task CreateAndUseAsync(Func<IProgramHandle, Task> call, CancellationToken cancellationToken)
+    private async Task CreateAndUseAsync(Func<ProgramHandle, Task> call, CancellationToken cancellationToken)
     {
         (NodeServices node, _) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         try

@@ -57,7 +57,7 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
         }
     }
 
-    public async IAsyncEnumerable<ProgramUpdate> FollowAsync(
+    public async IAsyncEnumerable<IProgramUpdate> FollowAsync(
         long offset,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
@@ -135,7 +135,7 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
         return
             node.Session.Store is { } store
             && await store.FindProgramAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false)
-                is { State: { Status: >= ProgramStatus.Completed } state }
+                is { State: { Status.IsFinal: true } state }
             ? new ProgramExit(state.Status, state.ExitCode, state.Fuel, state.Restarts + 1)
             : new ProgramExit(ProgramStatus.Terminated, 0, last?.Fuel ?? 0, run);
     }

@@ -133,7 +133,14 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
         if (_failures.TryGetValue(key, out NewFailure? known))
             _failures[key] = known with { Calls = known.Calls + 1 };
         else if (_failures.Count < MaxListed)
-            _failures[key] = new NewFailure(location, example.Description, Calls: 1, example.Program, example.Call);
+            _failures[key] = new NewFailure
+            {
+                Location = location,
+                Error = example.Description,
+                Calls = 1,
+                Program = example.Program,
+                Call = example.Call,
+            };
     }
 
     public void Skip(ProgramId program, string reason) =>
@@ -143,8 +150,11 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
     {
         Template previous = candidate.Previous?.Template ?? new Template();
         Template next = candidate.Template;
-        return new DeploymentPlan(next.Deployment, previous.Version, next.Version)
+        return new DeploymentPlan
         {
+            Deployment = next.Deployment,
+            FromVersion = previous.Version,
+            ToVersion = next.Version,
             Instances = instances,
             Tried = _tried,
             Rejected = _rejected,

@@ -70,7 +70,7 @@ internal sealed class Planner(
                 {
                     plan.Skip(program.Id, unreadable.Message);
                 }
-                options.Progress?.Report(new RolloutProgress(++completed, total));
+                options.Progress?.Report(new OperationProgress(++completed, total));
                 // An endless top level or migration would take a call's fuel from every copy, only to say the same
                 // again.
                 if (plan.FuelOfRejections >= limits.CallFuel)
@@ -153,7 +153,7 @@ internal sealed class Planner(
         IAsyncEnumerable<ProgramRecord> Read(int? version) =>
             store
                 .ReadProgramsAsync(tenant, new ProgramQuery { Deployment = Name, Version = version }, cancellationToken)
-                .Where(program => program.State.Status < ProgramStatus.Completed);
+                .Where(program => !program.State.Status.IsFinal);
 
         if (options.PlanInstances >= versions.Sum(version => version.Instances))
             return Read(null);

@@ -10,13 +10,11 @@ using Iridium.Palladium.Queries;
 
 namespace Iridium.Actors.Client;
 
-/// <inheritdoc cref="IProgramHandle"/>
-internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProgramHandle
+/// <inheritdoc cref="IProgramAdmin"/>
+internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProgramAdmin
 {
     /// <summary>The longest wait that the system's timers support.</summary>
     private static readonly TimeSpan MaxTimeout = TimeSpan.FromDays(24);
-
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromDays(100 * 365);
 
     public ProgramId Id => id;
 
@@ -102,7 +100,14 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             : new OutputSubscriber(id, context).ReadAsync(offset, cancellationToken);
     }
 
-    public IAsyncEnumerable<ProgramUpdate> SubscribeAsync(
+    /// <summary>
+    /// Follows the program's output together with its moves, waits for input, restarts and exits. The stream starts
+    /// with <see cref="ProgramAttached"/> unless the program ended and is passivated, and ends after a final
+    /// <see cref="ProgramExited"/>.
+    /// </summary>
+    /// <param name="offset">As for <see cref="ReadOutputAsync"/>; <see cref="long.MaxValue"/> skips all output.</param>
+    /// <param name="cancellationToken">Cancels the enumeration.</param>
+    public IAsyncEnumerable<IProgramUpdate> SubscribeAsync(
         long offset = 0,
         CancellationToken cancellationToken = default
     )
@@ -119,6 +124,9 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
                 .ConfigureAwait(false)
         ).Exit;
 
+    async Task<ProgramStatus> IProgramAdmin.WaitForExitAsync(CancellationToken cancellationToken) =>
+        (await WaitForExitAsync(cancellationToken).ConfigureAwait(false)).Status;
+
     public async Task<ProgramDescription> DescribeAsync(CancellationToken cancellationToken = default)
     {
         if (id.Node is null)
@@ -134,6 +142,10 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         return found.Programs.FirstOrDefault() ?? throw NotFound();
     }
 
+    /// <summary>Returns the program's functions, timers, variables and position. This activates it.</summary>
+    /// <param name="traceInstructions">
+    /// How many instructions to run and trace first, from 0 to 100. The program cannot observe this.
+    /// </param>
     public async Task<ProgramInspection> InspectAsync(
         int traceInstructions = 0,
         CancellationToken cancellationToken = default
@@ -147,10 +159,15 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         ).Inspection;
     }
 
+    /// <summary>Returns the variables of a Python program's main module. This activates it.</summary>
     public async Task<IReadOnlyList<ProgramVariable>> GetVariablesAsync(
         CancellationToken cancellationToken = default
     ) => (await InspectAsync(0, cancellationToken).ConfigureAwait(false)).Variables;
 
+    /// <summary>
+    /// Returns a page of those variables, or of the items or attributes of one. This activates the program.
+    /// </summary>
+    /// <param name="query">The variable, and the range of its children.</param>
     public async Task<VariablePage> BrowseVariablesAsync(
         VariableQuery query,
         CancellationToken cancellationToken = default
@@ -162,6 +179,10 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         ).Page;
     }
 
+    /// <summary>
+    /// Loads a copy of a durable program that can move through its retained history. The program is not affected.
+    /// </summary>
+    /// <exception cref="ProgramRejectedException">The program is unnamed, or its history is corrupt.</exception>
     public async Task<IProgramHistory> OpenHistoryAsync(CancellationToken cancellationToken = default)
     {
         ProgramRecord record = await FindNamedAsync("have a history", cancellationToken).ConfigureAwait(false);
@@ -191,7 +212,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     {
         Cluster.Peer target = await RequireNodeAsync(node, cancellationToken).ConfigureAwait(false);
         ProgramRecord record = await FindNamedAsync("can move", cancellationToken).ConfigureAwait(false);
-        if (record.State.Status >= ProgramStatus.Completed)
+        if (record.State.Status.IsFinal)
             throw Failed.Ended(id, record.State.Status).ToException();
         (NodeServices self, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         Template template = await self
@@ -237,7 +258,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         if (id.Node is not null)
             throw new ProgramRejectedException($"{id} is an unnamed script, and only services have open failures.");
         ProgramRecord record = await FindAsync(cancellationToken).ConfigureAwait(false);
-        if (record.State.Status >= ProgramStatus.Completed)
+        if (record.State.Status.IsFinal)
             throw new ProgramRejectedException(
                 $"The program '{id}' has ended, so its status is final. Delete it if you no longer need it."
             );
@@ -384,7 +405,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         CancellationToken cancellationToken
     )
     {
-        Names.ValidateNonEmpty(function, nameof(function), "function's name");
+        CallOptions.Validate(function, arguments, options);
         long began = Stopwatch.GetTimestamp();
         using Activity? span = Telemetry.StartCall(id, function, isSend: mode != CallMode.Call);
         Exception? error = null;
@@ -420,12 +441,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
 
     private Invoke InvokeOf(string function, IReadOnlyList<object?> arguments, CallOptions? options, CallMode mode)
     {
-        ArgumentNullException.ThrowIfNull(arguments);
-        if (options?.IdempotencyKey is { } key)
-            Names.ValidateNonEmpty(key, nameof(options), "idempotency key");
         TimeSpan delay = options?.Delay ?? TimeSpan.Zero;
-        if (delay < TimeSpan.Zero || delay > MaxDelay)
-            throw new ArgumentOutOfRangeException(nameof(options), "The delay must be between zero and 100 years.");
         byte[]? json = JsonArguments.Find(arguments, options?.NamedArguments)?.Utf8;
         context.CheckSize("The arguments are", json?.Length ?? 0);
         return new Invoke(function, json ?? context.Serialize(arguments, options?.NamedArguments), mode)
@@ -437,16 +453,11 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         };
     }
 
-    private TimeSpan TimeoutOf(CallOptions? options) =>
-        (options?.Timeout ?? context.Options.Limits.CallTimeout) switch
-        {
-            var timeout when timeout == Timeout.InfiniteTimeSpan || timeout > MaxTimeout => Timeout.InfiniteTimeSpan,
-            { Ticks: > 0 } timeout => timeout,
-            _ => throw new ArgumentOutOfRangeException(
-                nameof(options),
-                "The timeout must be above zero, or Timeout.InfiniteTimeSpan."
-            ),
-        };
+    private TimeSpan TimeoutOf(CallOptions? options)
+    {
+        TimeSpan timeout = options?.Timeout ?? context.Options.Limits.CallTimeout;
+        return timeout > MaxTimeout ? Timeout.InfiniteTimeSpan : timeout;
+    }
 
     private async Task WriteAsync(string? line, CancellationToken cancellationToken) =>
         (

@@ -61,7 +61,7 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
             .ConfigureAwait(false);
         await foreach (ListedProgram active in ReadActiveAsync(query, cancellationToken).ConfigureAwait(false))
         {
-            statuses.Add(new StatusCount(active.Description.Status, 1));
+            statuses.Add(new StatusCount(active.Description.Status.Shown, 1));
             if (active.Description.WaitingAt is { } place)
                 lines.Add(new LineCount(place, 1));
         }
@@ -136,8 +136,7 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
 
     /// <summary>Whether a query asks what programs are doing. The row of an active program does not say.</summary>
     public static bool NeedsNodes(ProgramQuery query) =>
-        query.Status is < ProgramStatus.Faulted or ProgramStatus.Failed
-        || query is { Status: null, WaitingAt: not null };
+        query.Status is { CanRun: true } or ProgramStatus.Failed || query is { Status: null, WaitingAt: not null };
 
     /// <summary>Describes a program that no node has reported.</summary>
     private static ProgramDescription WithOwner(ProgramDescription stored, Peer? owner) =>
@@ -146,8 +145,11 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
         : stored with { Status = ProgramStatus.Stalled, Node = owner?.Profile.Alias, Detail = NodeFailed };
 
     private static bool Matches(ProgramDescription program, ProgramQuery query) =>
-        (query.Status is null || program.Status == query.Status)
-        && (query.WaitingAt is null || program.WaitingAt == query.WaitingAt);
+        (
+            query.Status is null
+            || program.Status == query.Status
+            || (query.IsShownStatus && program.Status.Shown == query.Status)
+        ) && (query.WaitingAt is null || program.WaitingAt == query.WaitingAt);
 
     private IAsyncEnumerable<ListedProgram> ReadActiveAsync(ProgramQuery query, CancellationToken cancellationToken) =>
         ReadAsync(query, [ActiveRows(query)], cancellationToken);

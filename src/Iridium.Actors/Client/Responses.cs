@@ -14,6 +14,7 @@ internal static class Responses
         {
             FailureKind.Raised => new UncaughtException(failure.Type, failure.Message, failure.Traceback)
             {
+                ReadAttributes = Palladium.Exchange.ExceptionReader.AttributesOf,
                 Serialized = failure.Exception,
             },
             FailureKind.Limit => new LimitException(failure.Type, failure.Message) { Traceback = failure.Traceback },

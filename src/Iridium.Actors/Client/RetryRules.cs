@@ -13,7 +13,7 @@ internal static class RetryRules
         string? obstacle = program switch
         {
             { Origin.Kind: not ProgramKind.Service } => "it is a script, and has no calls",
-            { State.Status: >= ProgramStatus.Completed } => "it has ended",
+            { State.Status.IsFinal: true } => "it has ended",
             { State.Status: ProgramStatus.Faulted } => "it is faulted, and must be resumed first",
             { Suspension: not null } => "it is suspended, and must be resumed first",
             { State.ReservedUntil: not null } => "it is being restored",
@@ -80,8 +80,11 @@ internal static class RetryRules
     }
 
     public static RetryResult ResultOf(ProgramId program, RetrySummary summary, int version) =>
-        new(program.Name, summary.Function, version)
+        new()
         {
+            Program = program.Name,
+            Function = summary.Function,
+            Version = version,
             Call = summary.Call.Length == 0 ? null : new CallId(program.Name, summary.Call),
             Failure = summary.Failure,
             Effects = summary.Effects,

@@ -19,7 +19,7 @@ internal static class WarmUp
         try
         {
             context.Deserialize<object>(new Returned(context.Serialize([1], null)));
-            IInteractiveSession session = await new IridiumClient(Id.Tenant, context)
+            InteractiveSession session = await new IridiumClient(Id.Tenant, context)
                 .OpenSessionAsync()
                 .ConfigureAwait(false);
             await using (session.ConfigureAwait(false))

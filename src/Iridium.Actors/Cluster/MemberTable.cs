@@ -162,15 +162,16 @@ internal sealed class MemberTable(UniqueAddress self, string alias, string role)
 
     public ImmutableArray<ClusterMember> Describe() =>
         [
-            .. ByAddress.Select(member => new ClusterMember(
-                AliasOf(member) ?? NodeAlias.FromRoles(member.Roles),
-                $"{member.Address}",
-                $"{member.Status}",
-                [.. member.Roles.Order(StringComparer.Ordinal)],
-                IsReachable(member),
-                IsSelf(member),
-                member.Address.Equals(Leader)
-            )),
+            .. ByAddress.Select(member => new ClusterMember
+            {
+                Alias = AliasOf(member) ?? NodeAlias.FromRoles(member.Roles),
+                Address = $"{member.Address}",
+                Status = $"{member.Status}",
+                Roles = [.. member.Roles.Order(StringComparer.Ordinal)],
+                IsReachable = IsReachable(member),
+                IsSelf = IsSelf(member),
+                IsLeader = member.Address.Equals(Leader),
+            }),
         ];
 
     /// <remarks>No member becomes Up while another is unreachable, and programs must not wait for that.</remarks>

@@ -130,7 +130,7 @@ internal sealed class Membership
             CancellationToken.None
         );
 
-    /// <inheritdoc cref="IIridiumCluster.SubscribeAsync"/>
+    /// <summary>Subscribes to events; see <c>IridiumCluster.SubscribeAsync</c>.</summary>
     public IAsyncEnumerable<NodeEvent> SubscribeAsync(CancellationToken cancellationToken = default) =>
         Events.SubscribeAsync(cancellationToken);
 

@@ -46,7 +46,7 @@ internal sealed class NodeEvents
         }
     }
 
-    /// <inheritdoc cref="IIridiumCluster.SubscribeAsync"/>
+    /// <summary>Subscribes to events; see <c>IridiumCluster.SubscribeAsync</c>.</summary>
     public IAsyncEnumerable<NodeEvent> SubscribeAsync(CancellationToken cancellationToken)
     {
         var channel = Channel.CreateBounded<NodeEvent>(

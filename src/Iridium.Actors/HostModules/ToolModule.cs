@@ -153,7 +153,11 @@ internal sealed class ToolModule(
 
     private async Task<NamedTool[]> GetAsync(HostCallContext call, CancellationToken cancellationToken)
     {
-        var notebook = new NotebookContext(call.Tenant, new ProgramId(call.Tenant, call.Program).Key);
+        var notebook = new NotebookContext
+        {
+            Tenant = call.Tenant,
+            Notebook = new ProgramId(call.Tenant, call.Program).Key,
+        };
         try
         {
             return await GetAsync(notebook, cancellationToken).ConfigureAwait(false);

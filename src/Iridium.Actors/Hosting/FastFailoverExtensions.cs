@@ -2,8 +2,8 @@ using Akka.Hosting;
 
 namespace Iridium.Actors;
 
-/// <summary>Tunes Akka.Cluster for a cluster of up to a few dozen nodes.</summary>
-public static class FastFailoverExtensions
+// Tunes Akka.Cluster for a cluster of up to a few dozen nodes.
+public static partial class IridiumHostingExtensions
 {
     /// <summary>
     /// Applies the cluster settings of the <c>iridium</c> tool: faster gossip, and a faster failure detector that
@@ -11,7 +11,7 @@ public static class FastFailoverExtensions
     /// </summary>
     /// <remarks>
     /// The settings affect the whole actor system; those that the application sets itself take precedence. They do not
-    /// change who removes members: see <see cref="StoreMembershipExtensions.WithStoreDowning"/>.
+    /// change who removes members: see <see cref="IridiumHostingExtensions.WithStoreDowning"/>.
     /// </remarks>
     /// <param name="builder">The actor system's builder. Without clustering, the settings have no effect.</param>
     /// <returns>The same builder.</returns>
@@ -19,7 +19,7 @@ public static class FastFailoverExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         using var reader = new StreamReader(
-            typeof(FastFailoverExtensions).Assembly.GetManifestResourceStream("fast-failover.conf")!
+            typeof(IridiumHostingExtensions).Assembly.GetManifestResourceStream("fast-failover.conf")!
         );
         return builder.AddHocon(reader.ReadToEnd(), HoconAddMode.Append);
     }

@@ -4,8 +4,8 @@ using Iridium.Actors.Hosting;
 
 namespace Iridium.Actors;
 
-/// <summary>Reads <see cref="IridiumOptions"/> from HOCON.</summary>
-public static class HoconOptions
+// Reads the options from HOCON.
+public static partial class IridiumHostingExtensions
 {
     /// <summary>
     /// Sets the options from the <c>iridium</c> section: <c>Vm.MaxHeapBytes</c> from <c>iridium.vm.max-heap-bytes</c>,

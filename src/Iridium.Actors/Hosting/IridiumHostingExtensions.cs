@@ -25,14 +25,15 @@ public interface IIridiumBuilder
 /// <summary>
 /// Adds Iridium to an application: <c>AddIridium</c> for its services, and <c>WithIridium</c> for its actors.
 /// </summary>
-public static class IridiumHostingExtensions
+public static partial class IridiumHostingExtensions
 {
     private sealed record Builder(IServiceCollection Services) : IIridiumBuilder;
 
     private sealed record HostRegistration(Action<HostFunctions, IServiceProvider> Add);
 
     /// <summary>
-    /// Registers <see cref="IIridiumClient"/>, <see cref="IIridiumCluster"/> and <see cref="IIridiumTenants"/>.
+    /// Registers <see cref="IIridiumClient"/>, and for operators <see cref="IIridiumAdmin"/>,
+    /// <see cref="IIridiumCluster"/>, <see cref="IIridiumTenants"/> and <see cref="IIridiumTokens"/>.
     /// </summary>
     /// <param name="services">
     /// The application's services. A registered <see cref="TimeProvider"/> is the programs' clock.
@@ -66,13 +67,14 @@ public static class IridiumHostingExtensions
             OptionsOf(provider).Notebooks,
             LoggerOf(provider)
         ));
-        services.TryAddSingleton<IIridiumClient>(provider => new IridiumClient(
+        services.TryAddSingleton(provider => new IridiumClient(
             ProgramId.DefaultTenant,
             provider.GetRequiredService<ClientContext>()
         ));
-        services.TryAddSingleton<IIridiumCluster>(provider => new IridiumCluster(
-            provider.GetRequiredService<ClientContext>()
-        ));
+        services.TryAddSingleton<IIridiumAdmin>(provider => provider.GetRequiredService<IridiumClient>());
+        services.TryAddSingleton<IIridiumClient>(provider => provider.GetRequiredService<IridiumClient>());
+        services.TryAddSingleton(provider => new IridiumCluster(provider.GetRequiredService<ClientContext>()));
+        services.TryAddSingleton<IIridiumCluster>(provider => provider.GetRequiredService<IridiumCluster>());
         services.TryAddSingleton<IIridiumTenants>(provider => new IridiumTenants(
             provider.GetRequiredService<ClientContext>()
         ));

@@ -178,7 +178,7 @@ internal sealed class NodeFactory(
 
     private Formation FormationOf(ActorSystem system, Membership membership)
     {
-        if (!StoreMembershipExtensions.JoinsThroughStore(system))
+        if (!IridiumHostingExtensions.JoinsThroughStore(system))
         {
             return !membership.HasClustering ? Formation.Never
                 : JoinsByItself(system) ? Formation.Automatic

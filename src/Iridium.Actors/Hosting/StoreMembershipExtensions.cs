@@ -4,8 +4,8 @@ using Iridium.Actors.Cluster;
 
 namespace Iridium.Actors;
 
-/// <summary>Lets the store decide who is a member of the cluster.</summary>
-public static class StoreMembershipExtensions
+// Lets the store decide who is a member of the cluster.
+public static partial class IridiumHostingExtensions
 {
     private const string JoinsThroughStoreKey = "iridium-joins-through-store";
 

@@ -200,7 +200,7 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
             CreatedAt = record.Origin.CreatedAt,
             Status = state switch
             {
-                { Status: < ProgramStatus.Faulted } when record.Suspension is not null => ProgramStatus.Suspended,
+                { Status.CanRun: true } when record.Suspension is not null => ProgramStatus.Suspended,
                 { Status: StoredStatus.Passivated, WaitsAt: not null } => ProgramStatus.Waiting,
                 _ => state.Status,
             },
@@ -216,7 +216,7 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
             LastFailure = state.LastFailure,
             Failures = state.Failures,
             Rejection = RejectionOf(record),
-            Tasks = state.Status >= ProgramStatus.Completed ? [] : state.Tasks ?? [],
+            Tasks = state.Status.IsFinal ? [] : state.Tasks ?? [],
         };
     }
 

@@ -296,7 +296,7 @@ internal sealed class CatalogRow(
         if (program.End is { IsNameFree: true })
             commit = commit with { DropsWatches = true };
         bool hasJustEnded = program.End is not null && _state.Status != program.Status;
-        bool hasStartedAgain = program.End is null && _state.Status >= ProgramStatus.Completed;
+        bool hasStartedAgain = program.End is null && _state.Status.IsFinal;
         bool isRowDue =
             _isStateChanged
             || !IsClaimed
@@ -354,8 +354,7 @@ internal sealed class CatalogRow(
             )),
         ];
 
-    private static ProgramStatus ActiveStatus(ProgramStatus status) =>
-        status >= ProgramStatus.Completed ? status : ProgramStatus.Running;
+    private static ProgramStatus ActiveStatus(ProgramStatus status) => status.IsFinal ? status : ProgramStatus.Running;
 
     /// <summary>
     /// A program sleeps on a call only once the callee has stored a watch for it. It still asks again, less often the

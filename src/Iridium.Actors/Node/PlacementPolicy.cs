@@ -94,7 +94,7 @@ internal static class PlacementPolicy
         if (state.Status == ProgramStatus.Faulted)
             return new Placement.Refuse(Faulted(record));
         // A program that was terminated while it could not run has a detail, and its journal does not know of its end.
-        if (state is { Status: >= ProgramStatus.Completed, Detail: not null })
+        if (state is { Status.IsFinal: true, Detail: not null })
             return new Placement.Refuse(Failed.Ended(record.Id, state.Status));
         bool wasLeftAlive = state.Owner == request.ReleasedBy || ownerStatus == OwnerStatus.Revoked;
         return CheckCrashes(state, hasNodeDied: state.Status == ProgramStatus.Running && !wasLeftAlive, now);
@@ -217,7 +217,7 @@ internal static class PlacementPolicy
     public static CatalogState? Stall(CatalogState state, Needs needs, ClusterView view, DateTimeOffset now)
     {
         string? reason = DescribeOutdated(needs.Level, view) ?? DescribeMissing(needs.Functions, view);
-        if (reason is null || reason == state.Detail || state.Status >= ProgramStatus.Faulted)
+        if (reason is null || reason == state.Detail || !state.Status.CanRun)
             return null;
         DateTimeOffset? wakeAt = state.Owner is null ? state.WakeAt : now;
         return state with { Status = ProgramStatus.Stalled, Detail = reason, Owner = null, WakeAt = wakeAt };
@@ -274,11 +274,7 @@ internal static class PlacementPolicy
         && creation is not null
         && (
             record.State.Status == ProgramStatus.Failed
-            || (
-                record.State.Status >= ProgramStatus.Completed
-                && creation.Template is not null
-                && !record.WasStartedBy(creation)
-            )
+            || (record.State.Status.IsFinal && creation.Template is not null && !record.WasStartedBy(creation))
         );
 
     private static Placement CheckCrashes(CatalogState state, bool hasNodeDied, DateTimeOffset now)

@@ -107,15 +107,14 @@ internal sealed class ProgramCatalog(StoreSession session, TimeProvider time)
     public async Task<Deployment> DescribeAsync(DeploymentRecord record)
     {
         Template template = await GetTemplateAsync(record.Tenant, record.Template.Hex).ConfigureAwait(false);
-        return new Deployment(
-            record.Tenant,
-            record.Name,
-            record.Version,
-            template.File,
-            template.ProgramKind,
-            record.DeployedAt
-        )
+        return new Deployment
         {
+            Tenant = record.Tenant,
+            Name = record.Name,
+            Version = record.Version,
+            File = template.File,
+            Kind = template.ProgramKind,
+            DeployedAt = record.DeployedAt,
             Canary = record.Canary,
             RolledBackTo = template.RolledBackTo > 0 ? template.RolledBackTo : null,
             Author = template.Author.Length > 0 ? template.Author : null,

@@ -152,8 +152,7 @@ internal sealed class ProgramOperations(
             return HostResultData.None;
         }
         IProgramStore store = await session.GetAsync().ConfigureAwait(false);
-        return
-            await store.FindProgramAsync(program).ConfigureAwait(false) is { State.Status: < ProgramStatus.Completed }
+        return await store.FindProgramAsync(program).ConfigureAwait(false) is { State.Status.IsFinal: false }
             ? HostResultData.OfProgram(name)
             : HostResultData.None;
     }

@@ -202,7 +202,7 @@ internal sealed class Tenant
         if (isDeleted)
             Requests.ForgetUsage();
         IsStored = stored is not null;
-        stored ??= new TenantDescription(Name, new TenantLimits(), new TenantUsage(0, 0, 0, 0), IsSuspended: false);
+        stored ??= new TenantDescription { Name = Name };
         StoredBytes = stored.Usage.StoredBytes;
         bool isUnchanged =
             (stored.Limits, stored.Grants, stored.Isolation, stored.IsSuspended)

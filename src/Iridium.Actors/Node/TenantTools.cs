@@ -44,10 +44,9 @@ internal sealed class TenantTools(WorkerPool pool, Tenant tenant)
                 new PythonModule(source.Text, source.File),
                 [.. source.Modules.Select(module => (module.Key, module.Value))],
                 [
-                    .. source.Files.Bundles.Select(bundle => new Blob(
-                        Convert.ToHexStringLower(bundle.Hash.Span),
-                        bundle.Bytes
-                    )),
+                    .. Vm
+                        .Image.ProgramFiles.From(source.Files)
+                        .Bundles.Select(bundle => new Blob(Convert.ToHexStringLower(bundle.Hash.Span), bundle.Bytes)),
                 ]
             ),
             HostInterface.Of(host)

@@ -28,7 +28,7 @@ internal static class UpgradePolicy
         {
             after = program.Id.Name;
             bool isBehind = program.Origin.Version < rollout.For(program.Id).Version;
-            if (isBehind && program.State.Status < ProgramStatus.Completed)
+            if (isBehind && !program.State.Status.IsFinal)
                 selected.Add(program.Instance);
             if (selected.Count == limit)
                 break;

@@ -118,9 +118,9 @@ internal static class CatalogQueries
             return 0;
         string wrong = $"NOT {ImportTable.IsPublished("p")}";
         if (query.Status == ProgramStatus.Suspended)
-            wrong += $" OR p.status >= {(int)ProgramStatus.Faulted}";
+            wrong += $" OR p.status >= {StoredStatus.FirstStopped}";
         else if (query.Status is not null)
-            wrong += $" OR p.status < {(int)ProgramStatus.Faulted}";
+            wrong += $" OR p.status < {StoredStatus.FirstStopped}";
         SqlQuery<long> all = Count(new CatalogFilter(query), new CatalogFilter(query).NarrowIndex ?? "origin");
         SqlQuery<long> hidden = Count(
             new CatalogFilter(query).Where($"p.suspension IS NOT NULL AND ({wrong})"),
@@ -246,7 +246,7 @@ internal static class CatalogQueries
         // catalog has a detail instead, and would send its messages after a restore.
         string isAtRest = $"""
             owner IS NULL AND wake_at IS NULL AND (status IN {StoredStatus.PassivatedCodes}
-                OR (status >= {(int)ProgramStatus.Completed} AND detail IS NULL))
+                OR (status >= {StoredStatus.FirstFinal} AND detail IS NULL))
             """;
         return database.QueryAsync(
             $$"""

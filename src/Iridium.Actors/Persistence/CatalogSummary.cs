@@ -25,7 +25,7 @@ internal static class CatalogSummary
             : [];
         SqlQuery<Group> unpublished = Suspended($"NOT {ImportTable.IsPublished("p")}");
         SqlQuery<Group> suspended = Suspended(
-            $"{ImportTable.IsPublished("p")} AND p.status < {(int)ProgramStatus.Faulted}"
+            $"{ImportTable.IsPublished("p")} AND p.status < {StoredStatus.FirstStopped}"
         );
         await transaction.FlushAsync().ConfigureAwait(false);
         IEnumerable<Group> all = narrow is null

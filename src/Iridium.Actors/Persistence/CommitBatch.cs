@@ -245,12 +245,13 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
     {
         string tenant = commits[0].Tenant;
         PendingCommit[] creations = [.. commits.Where(commit => commit.Commit.Kind == CommitKind.Create)];
-        var usage = new TenantUsage(
-            creations.Length,
-            commits.Sum(commit => commit.Commit.UsedCalls),
-            commits.Sum(commit => commit.Commit.UsedFuel),
-            creations.Sum(creation => (long)StoredBytes.Of(creation.Entry?.Data.Length))
-        );
+        var usage = new TenantUsage
+        {
+            Programs = creations.Length,
+            Calls = commits.Sum(commit => commit.Commit.UsedCalls),
+            Fuel = commits.Sum(commit => commit.Commit.UsedFuel),
+            StoredBytes = creations.Sum(creation => (long)StoredBytes.Of(creation.Entry?.Data.Length)),
+        };
         long[] checkpoints = [.. commits.Where(commit => commit.IsCheckpoint).Select(commit => commit.Instance)];
         long[] large = [.. commits.Where(commit => commit.IsLargeAppend).Select(commit => commit.Instance)];
         long[] created = [.. creations.Select(creation => creation.Instance)];
@@ -266,7 +267,7 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
                 CatalogTable.Checkpoint(transaction, commit);
             if (commit.OriginBlobs is not null)
                 OriginTable.Assign(transaction, pending.Origin!, pending.Instance);
-            if (commit.State?.Status >= ProgramStatus.Completed)
+            if (commit.State is { Status.IsFinal: true })
                 WatchTable.MakeDue(transaction, commit.Program.Id);
             else if (commit.WakesCallers || commit.State?.Status == ProgramStatus.Faulted)
                 WatchTable.WakeCallers(transaction, commit.Program.Id);

@@ -147,7 +147,11 @@ internal static class Deletions
             TenantTable.AddUsage(
                 transaction,
                 tenant.Key,
-                new TenantUsage(-tenant.Count(), 0, 0, -tenant.Sum(program => program.BilledBytes)),
+                new TenantUsage
+                {
+                    Programs = -tenant.Count(),
+                    StoredBytes = -tenant.Sum(program => program.BilledBytes),
+                },
                 []
             );
         }

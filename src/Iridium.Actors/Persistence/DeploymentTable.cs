@@ -148,7 +148,7 @@ internal static class DeploymentTable
             row => row.Int(),
             tenant,
             name,
-            (long)ProgramStatus.Completed
+            StoredStatus.FirstFinal
         );
 
     public static async Task<IReadOnlyList<VersionUsage>> CountInstancesAsync(
@@ -169,7 +169,7 @@ internal static class DeploymentTable
                 row => new VersionUsage(row.Int(), row.Long(), row.Long()),
                 tenant,
                 name,
-                (long)ProgramStatus.Completed,
+                StoredStatus.FirstFinal,
                 rejectedVersion
             )
             .ConfigureAwait(false);

@@ -277,8 +277,13 @@ internal static class FailureTable
     private static FailureGroup ReadVersion(SqlRow row)
     {
         SourceLocation place = StoredStatus.ReadPlace(row.Bytes()) ?? SourceLocation.Unknown;
-        return new FailureGroup(row.Text(), row.Text(), ColumnCodec.DecodeText(row.Bytes()), place.File, place.Line)
+        return new FailureGroup
         {
+            Id = row.Text(),
+            Deployment = row.Text(),
+            Exception = ColumnCodec.DecodeText(row.Bytes()),
+            File = place.File,
+            Line = place.Line,
             Number = row.Long(),
             FirstAt = row.Time(),
             LastAt = row.Time(),

@@ -315,12 +315,11 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
 
     private async ValueTask AddUsageAsync(SqlTransaction transaction, ImportBatch batch)
     {
-        var added = new TenantUsage(
-            batch.Parts.Count(part => part.IsFirst),
-            Calls: 0,
-            Fuel: 0,
-            batch.Parts.Sum(part => part.StoredBytes)
-        );
+        var added = new TenantUsage
+        {
+            Programs = batch.Parts.Count(part => part.IsFirst),
+            StoredBytes = batch.Parts.Sum(part => part.StoredBytes),
+        };
         long[] created = [.. batch.Parts.Where(part => part.IsFirst).Select(part => part.Program.Record.Instance)];
         TenantTable.AddUsage(transaction, _tenantId, added, billed: [], created);
         if (quotas.MaxPrograms is { } limit)

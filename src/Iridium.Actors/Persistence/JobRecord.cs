@@ -25,7 +25,7 @@ internal sealed record JobRecord(long Id, JobDescription Description)
 
     public bool IsDeletion => Description.Action is JobAction.DeleteDeployment or JobAction.DeleteTenant;
 
-    public bool IsBatch => Description.Action >= JobAction.Call;
+    public bool IsBatch => Batch.Actions.Contains(Description.Action);
 
     /// <summary>The tenant that sees the job; null for the deletion of a tenant, which only operators see.</summary>
     public string? Owner => Description.Action == JobAction.DeleteTenant ? null : Description.Tenant;

@@ -237,7 +237,7 @@ internal sealed class PendingCallTable(SqlDatabase database)
         return database.QueryAsync(
             $"""
             {Select} AND {scope} AND {start} AND c.expires_at > $4
-                AND p.suspension IS NULL AND p.status < {(int)ProgramStatus.Completed}
+                AND p.suspension IS NULL AND p.status < {StoredStatus.FirstFinal}
             ORDER BY c.created_at, c.id LIMIT $5
             """,
             row => Read(row, now),
@@ -333,23 +333,22 @@ internal sealed class PendingCallTable(SqlDatabase database)
         var key = new HostCallRow(row.Long(), row.Long(), row.Text());
         bool isSettled = row.Bool();
         bool isSuspended = row.LongOrNull() is not null;
-        bool hasProgramEnded = (ProgramStatus)row.Int() >= ProgramStatus.Completed;
+        bool hasProgramEnded = ((ProgramStatus)row.Int()).IsFinal;
         string tenant = row.Text();
         string program = row.Text();
         var kind = (PendingCallKind)row.Int();
         var status = (PendingCallStatus)row.Int();
-        var call = new PendingCall(
-            key.Id,
-            tenant,
-            program,
-            kind,
-            ColumnCodec.DecodeText(row.Bytes()),
-            JsonElement.Parse(row.Bytes()),
-            ColumnCodec.DecodeText(row.Bytes()),
-            row.Time(),
-            row.Time()
-        )
+        var call = new PendingCall
         {
+            Id = key.Id,
+            Tenant = tenant,
+            Program = program,
+            Kind = kind,
+            Function = ColumnCodec.DecodeText(row.Bytes()),
+            Arguments = JsonElement.Parse(row.Bytes()),
+            Description = ColumnCodec.DecodeText(row.Bytes()),
+            CreatedAt = row.Time(),
+            ExpiresAt = row.Time(),
             CallId = DecodeOrNull(row.BytesOrNull()) is { } callKey ? new CallId(program, callKey).ToString() : null,
             DecidedBy = DecodeOrNull(row.BytesOrNull()),
             DecidedAt = row.TimeOrNull(),

@@ -14,7 +14,13 @@ internal sealed record StoredSecret(string Tenant, string Name, string Host, str
     /// <summary>The nonce, the tag and the encrypted value.</summary>
     public byte[] Ciphertext { get; init; } = [];
 
-    public SecretDescription Describe() => new(Name, SecretUse.FromStored(Host, Use), UpdatedAt);
+    public SecretDescription Describe() =>
+        new()
+        {
+            Name = Name,
+            Use = SecretUse.FromStored(Host, Use),
+            UpdatedAt = UpdatedAt,
+        };
 }
 
 /// <summary>Encrypts and decrypts secrets with AES-256-GCM and the keys of the node's configuration.</summary>

@@ -149,7 +149,7 @@ internal sealed class SecretTable(SqlDatabase database)
                 )
                 .ConfigureAwait(false);
             if (page.Count == 0)
-                return new SecretRotation(rotated, unreadable);
+                return new SecretRotation { Rotated = rotated, Unreadable = unreadable };
             List<(StoredSecret Old, StoredSecret New)> changes = [];
             foreach (StoredSecret old in page)
             {

@@ -289,7 +289,7 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
     private void ReportProgress()
     {
         cancellationToken.ThrowIfCancellationRequested();
-        options.Progress?.Report(new StoreProgress(_programs, Math.Max(_programs, _total)));
+        options.Progress?.Report(new OperationProgress(_programs, Math.Max(_programs, _total)));
     }
 
     private void Add(StoreFinding finding)

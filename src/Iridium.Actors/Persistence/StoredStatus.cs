@@ -14,11 +14,14 @@ internal static class StoredStatus
     /// <summary>The codes of passivated programs, as a list in SQL.</summary>
     public const string PassivatedCodes = "(2, 3, 6)";
 
-    /// <summary>
-    /// The code of a passivated program that has open failures. The code of <see cref="ProgramStatus.Failed"/> would
-    /// mean that it has ended.
-    /// </summary>
+    /// <summary>The code of a passivated program that is <see cref="ProgramStatus.Failing"/>.</summary>
     public const long FailedService = 3;
+
+    /// <summary>The stored codes are ordered, for ranges of an index: those from this one cannot run.</summary>
+    public const long FirstStopped = 7;
+
+    /// <summary>The stored codes from this one have ended.</summary>
+    public const long FirstFinal = 8;
 
     private const long Waiting = (long)ProgramStatus.Waiting;
 
@@ -39,12 +42,10 @@ internal static class StoredStatus
     public static long[] CodesOf(ProgramQuery query) =>
         query.Status switch
         {
-            null or ProgramStatus.Suspended when query.IsAlive =>
-            [
-                .. Codes.Where(code => code < (long)ProgramStatus.Completed),
-            ],
+            null or ProgramStatus.Suspended when query.IsAlive => [.. Codes.Where(code => code < FirstFinal)],
             null or ProgramStatus.Suspended => Codes,
-            ProgramStatus.Failed => [FailedService, (long)ProgramStatus.Failed],
+            ProgramStatus.Failed when query.IsShownStatus => [FailedService, (long)ProgramStatus.Failed],
+            ProgramStatus.Failing => [FailedService],
             ProgramStatus.Throttled or ProgramStatus.Restarting => [],
             { } status => [(long)status],
         };
@@ -67,7 +68,7 @@ internal static class StoredStatus
             description.Status is ProgramStatus.Stalled or ProgramStatus.Faulted or ProgramStatus.Suspended;
         return description with
         {
-            Status = cannotRun ? description.Status : ProgramStatus.Failed,
+            Status = cannotRun ? description.Status : ProgramStatus.Failing,
             OpenFailures = record.OpenFailures,
         };
     }

@@ -78,7 +78,7 @@ internal static class Suspensions
     /// <summary>Resumes programs that the transaction has locked.</summary>
     public static SqlStatement Resume(SqlTransaction transaction, long[] instances)
     {
-        transaction.Add(ResumeWatches, instances, (long)ProgramStatus.Completed);
+        transaction.Add(ResumeWatches, instances, StoredStatus.FirstFinal);
         return transaction.Add(
             "UPDATE iridium_program SET suspension = NULL WHERE instance {in $1} AND suspension IS NOT NULL",
             instances

@@ -112,7 +112,7 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
     /// or is about to be, does not show whether a call waits.
     /// </summary>
     private static bool MayBeRetried(ProgramRecord program, DateTimeOffset now, DateTimeOffset cutoff) =>
-        program is { Origin.Kind: ProgramKind.Service, State: { Status: < ProgramStatus.Completed } state }
+        program is { Origin.Kind: ProgramKind.Service, State: { Status.IsFinal: false } state }
         && (
             state.WaitsAt is not null
             || state.Owner is not null

@@ -199,7 +199,7 @@ internal static class TenantTable
         database.WriteAsync("usage", transaction =>
         {
             Create(transaction, tenant);
-            AddUsage(transaction, tenant, new TenantUsage(0, calls, fuel, 0), []);
+            AddUsage(transaction, tenant, new TenantUsage { Calls = calls, Fuel = fuel }, []);
             return ValueTask.FromResult(true);
         });
 
@@ -259,9 +259,10 @@ internal static class TenantTable
     private static LockedTenant ReadLocked(SqlRow row) => new(row.Long());
 
     private static TenantDescription Read(SqlRow row) =>
-        new(
-            row.Text(),
-            new TenantLimits
+        new()
+        {
+            Name = row.Text(),
+            Limits = new TenantLimits
             {
                 MaxPrograms = row.LongOrNull(),
                 MaxStoredBytes = row.LongOrNull(),
@@ -273,10 +274,14 @@ internal static class TenantTable
                 MaxConcurrentHostCalls = (int?)row.LongOrNull(),
                 MaxConcurrentJobs = (int?)row.LongOrNull(),
             },
-            new TenantUsage(row.Long(), row.Long(), row.Long(), row.Long()),
-            row.Bool()
-        )
-        {
+            Usage = new TenantUsage
+            {
+                Programs = row.Long(),
+                Calls = row.Long(),
+                Fuel = row.Long(),
+                StoredBytes = row.Long(),
+            },
+            IsSuspended = row.Bool(),
             Grants = Grants.FromStored(row.Text()),
             Isolation = row.TextOrNull() is { } isolation ? TenantIsolation.Parse(isolation) : null,
         };

@@ -53,15 +53,16 @@ internal static class TokenTable
 
     private static TokenRecord Read(SqlRow row) =>
         new(
-            new AccessToken(
-                row.Text(),
-                row.Text(),
-                (IridiumRoles)row.Int(),
-                row.TextOrNull(),
-                row.Time(),
-                row.TimeOrNull(),
-                row.Bool()
-            ),
+            new AccessToken
+            {
+                Id = row.Text(),
+                Name = row.Text(),
+                Roles = (IridiumRoles)row.Int(),
+                Tenant = row.TextOrNull(),
+                CreatedAt = row.Time(),
+                ExpiresAt = row.TimeOrNull(),
+                IsRevoked = row.Bool(),
+            },
             row.Bytes()
         );
 }

@@ -76,12 +76,11 @@ internal sealed record UsageRecount(long Tenant, long Repairs, TenantUsage Count
                 Repairs
             );
             await transaction.FlushAsync().ConfigureAwait(false);
-            var difference = new TenantUsage(
-                Actual.Programs - Counted.Programs,
-                0,
-                0,
-                Actual.StoredBytes - Counted.StoredBytes
-            );
+            var difference = new TenantUsage
+            {
+                Programs = Actual.Programs - Counted.Programs,
+                StoredBytes = Actual.StoredBytes - Counted.StoredBytes,
+            };
             if (fence.Changes > 0)
                 TenantTable.AddUsage(transaction, Tenant, difference, []);
             return true;

@@ -78,10 +78,11 @@ internal sealed class UsageSamples(SqlDatabase database)
             await transaction.FlushAsync().ConfigureAwait(false);
             Gained[] gains = [.. sampled.Rows, .. failed.Rows, .. unsampled.Rows.Select(one => one.Gain)];
             long storedBytes = unsampled.Rows.Sum(one => one.SampledBytes + one.Gain.StoredBytes);
-            return new UsageHistory(
-                [.. ToIntervals(gains, IndexOf(since, interval), current, interval, storedBytes).Reverse()],
-                [.. Rank(ToTenants(gains)).Take(MaxTenants)]
-            );
+            return new UsageHistory
+            {
+                Intervals = [.. ToIntervals(gains, IndexOf(since, interval), current, interval, storedBytes).Reverse()],
+                Tenants = [.. Rank(ToTenants(gains)).Take(MaxTenants)],
+            };
         });
 
     /// <summary>Samples a page of the tenants whose usage has changed, if a minute has ended.</summary>
@@ -139,13 +140,14 @@ internal sealed class UsageSamples(SqlDatabase database)
         for (long index = current; index >= first; index--)
         {
             IEnumerable<Gained> parts = byIndex[index];
-            yield return new UsageInterval(
-                DateTimeOffset.UnixEpoch.AddTicks(index * interval.Ticks),
-                parts.Sum(part => part.Calls),
-                parts.Sum(part => part.Fuel),
-                parts.Sum(part => part.Failures),
-                storedBytes
-            );
+            yield return new UsageInterval
+            {
+                Start = DateTimeOffset.UnixEpoch.AddTicks(index * interval.Ticks),
+                Calls = parts.Sum(part => part.Calls),
+                Fuel = parts.Sum(part => part.Fuel),
+                Failures = parts.Sum(part => part.Failures),
+                StoredBytes = storedBytes,
+            };
             storedBytes -= parts.Sum(part => part.StoredBytes);
         }
     }

@@ -38,7 +38,7 @@ internal static class WatchTable
                 ColumnCodec.Encode(watch.Target),
                 ColumnCodec.Encode(watch.Function),
                 watch.Arguments,
-                (long)ProgramStatus.Completed,
+                StoredStatus.FirstFinal,
                 caller ?? 0
             );
             await transaction.FlushAsync().ConfigureAwait(false);

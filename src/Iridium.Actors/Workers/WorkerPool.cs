@@ -246,8 +246,12 @@ internal sealed class WorkerPool(
         Worker worker = entry.Worker;
         WorkerReady? ready = worker.Ready.IsCompleted ? worker.Ready.Result : null;
         string? owner = worker.Key is { Kind: IsolationKind.Shared } ? $"shared:{worker.Key.Owner}" : worker.Key?.Owner;
-        return new WorkerDescription(worker.ProcessId, owner, worker.PrivateBytes, worker.CpuTime)
+        return new WorkerDescription
         {
+            ProcessId = worker.ProcessId,
+            Owner = owner,
+            MemoryBytes = worker.PrivateBytes,
+            CpuTime = worker.CpuTime,
             RunsTools = worker.Key?.Role == WorkerRole.Tools,
             Programs = worker.Key?.Role == WorkerRole.Programs ? entry.Users.Count : 0,
             IsReady = ready is not null,

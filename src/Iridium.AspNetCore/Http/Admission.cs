@@ -1,5 +1,4 @@
 using System.Threading.RateLimiting;
-using Iridium.Actors.Client;
 using Iridium.Actors.Node;
 using Iridium.AspNetCore.Responses;
 using Microsoft.Extensions.Options;
@@ -25,7 +24,7 @@ internal sealed class Admission(IServiceProvider services)
     /// </remarks>
     private ClientContext Node =>
         field ??= services.GetService<ClientContext>()
-            ?? ((IridiumClient)services.GetRequiredService<IIridiumClient>()).Context;
+            ?? ((IridiumClient)services.GetRequiredService<IridiumClient>()).Context;
 
     /// <param name="tenant">The tenant that is charged; null for an operator's request about the cluster.</param>
     /// <param name="isCostly">Whether the request compiles, replays or renders, so that only a few run at once.</param>

@@ -21,7 +21,7 @@ internal sealed class ApiRequest : IDisposable
         HttpContext context,
         ApiRoute route,
         Caller caller,
-        IIridiumClient client,
+        IridiumClient client,
         IridiumApiOptions options,
         RequestTicket ticket
     )
@@ -41,7 +41,7 @@ internal sealed class ApiRequest : IDisposable
     public Caller Caller { get; }
 
     /// <summary>The client of the request's tenant.</summary>
-    public IIridiumClient Client { get; }
+    public IridiumClient Client { get; }
 
     public IridiumApiOptions Options { get; }
 

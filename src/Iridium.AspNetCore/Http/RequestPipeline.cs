@@ -15,7 +15,7 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
     private readonly ILogger _logger = services.GetRequiredService<ILoggerFactory>().CreateLogger("Iridium.Api");
 
     // Resolved on first use, because resolving it while routes are mapped could start the actor system too early.
-    private IIridiumClient Client => field ??= services.GetRequiredService<IIridiumClient>();
+    private IridiumClient Client => field ??= services.GetRequiredService<IridiumClient>();
 
     public async Task RunAsync(HttpContext context, ApiRoute route)
     {
@@ -108,7 +108,7 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
             return problem;
         if (failure is OperationCanceledException or ObjectDisposedException)
         {
-            return services.GetRequiredService<IIridiumCluster>().Status is { IsReady: false } status
+            return services.GetRequiredService<IridiumCluster>().Status is { IsReady: false } status
                 ? ApiProblem.Unavailable($"The node is not ready: {status.Reason}")
                 : new ApiProblem(504, "timeout", "The request did not complete in time. It may still take effect.");
         }

@@ -8,7 +8,7 @@ namespace Iridium.AspNetCore.OpenApi;
 /// </summary>
 internal static class DeploymentDocument
 {
-    /// <summary>Returns the template for <see cref="IDeploymentHandle.GetOpenApiAsync"/>.</summary>
+    /// <summary>Returns the template for <see cref="Actors.Client.DeploymentHandle.GetOpenApiAsync"/>.</summary>
     /// <param name="receipt">The type of a send's response.</param>
     public static string TemplateOf(
         ApiRequest request,

@@ -4,6 +4,7 @@ using System.Text.Json.Schema;
 using Iridium.AspNetCore.Access;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
+using Iridium.Client.Http;
 using Microsoft.AspNetCore.Routing.Patterns;
 
 namespace Iridium.AspNetCore.OpenApi;

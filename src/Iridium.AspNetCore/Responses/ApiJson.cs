@@ -20,7 +20,7 @@ internal static class ApiJson
             RespectRequiredConstructorParameters = true,
             // Type hints nest up to 32 deep, and each takes two levels of a schema.
             MaxDepth = 128,
-            TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { KeepEscapes } },
+            TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { KeepEscapes, ShowStatuses } },
             Converters =
             {
                 new JsonStringEnumConverter(JsonNamingPolicy.CamelCase, allowIntegerValues: false),
@@ -43,6 +43,15 @@ internal static class ApiJson
     {
         if (type.Type == typeof(PendingCall))
             type.Properties.Single(one => one.PropertyType == typeof(JsonElement)).CustomConverter = new RawConverter();
+    }
+
+    private static void ShowStatuses(JsonTypeInfo type)
+    {
+        foreach (JsonPropertyInfo property in type.Properties)
+        {
+            if (property.PropertyType == typeof(ProgramStatus) && property.Get is { } get)
+                property.Get = owner => ((ProgramStatus)get(owner)!).Shown;
+        }
     }
 
     private sealed class RawConverter : JsonConverter<JsonElement>

@@ -164,11 +164,7 @@ internal static class BatchRoutes
 
     private static async Task<Batch> ReadAsync(ApiRequest request, BatchBody body)
     {
-        JobAction action = ApiRequest.Choose(
-            body.Action,
-            "action",
-            [.. Enum.GetValues<JobAction>().Where(one => one >= JobAction.Call)]
-        );
+        JobAction action = ApiRequest.Choose(body.Action, "action", [.. Batch.Actions]);
         JobRoutes.RequireRoleFor(request, action);
         // A filter can test any variable, and so reveal it.
         if (body.Where is not null && !request.Caller.HasAny(IridiumRoles.Read))

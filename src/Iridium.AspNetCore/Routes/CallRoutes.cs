@@ -1,20 +1,10 @@
 using System.Text.Json;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.Responses;
+using Iridium.Client.Http;
 using Microsoft.Extensions.Options;
 
 namespace Iridium.AspNetCore.Routes;
-
-/// <summary>A call that has been committed and has no result yet.</summary>
-internal sealed record AcceptedCall(string CallId);
-
-/// <param name="Cancelled">False if the call had already completed.</param>
-internal sealed record Cancellation(bool Cancelled);
-
-internal sealed record QueryBody
-{
-    public required string Expression { get; init; }
-}
 
 /// <summary>Calls, sends, results, cancellations and queries.</summary>
 internal sealed class CallRoutes(IServiceProvider services)
@@ -63,7 +53,7 @@ internal sealed class CallRoutes(IServiceProvider services)
                 }
             )
             {
-                Parameters = [IdempotencyKey, Timeout],
+                Parameters = [IdempotencyKey, Timeout, Delay],
                 IsTraffic = true,
             },
             new(
@@ -79,7 +69,7 @@ internal sealed class CallRoutes(IServiceProvider services)
                 }
             )
             {
-                Parameters = [IdempotencyKey, Delay],
+                Parameters = [IdempotencyKey, Delay, Timeout],
                 IsTraffic = true,
             },
             new(
@@ -118,31 +108,19 @@ internal sealed class CallRoutes(IServiceProvider services)
 
     private async Task<JsonElement> CallAsync(ApiRequest request)
     {
-        var options = new CallOptions
-        {
-            IdempotencyKey = request.Text(IdempotencyKey),
-            Timeout = request.Time(Timeout, MaxWait),
-        };
-        if (options.Timeout == TimeSpan.Zero)
-            throw ApiProblem.BadRequest("'timeout' must be above zero. To make a call without waiting, use /send.");
-        (IProgramHandle program, string function, JsonArguments arguments) = await PrepareAsync(request);
-        request.ReleaseParsed();
-        request.RenewDeadline(
-            options.Timeout ?? (Runtime.Limits.CallTimeout < MaxWait ? Runtime.Limits.CallTimeout : MaxWait)
+        (ProgramHandle program, JsonArguments arguments, CallOptions options) = await PrepareAsync(request);
+        return await program.CallAsync<JsonElement>(
+            request.Segment("function"),
+            [arguments],
+            options,
+            request.Cancellation
         );
-        return await program.CallAsync<JsonElement>(function, [arguments], options, request.Cancellation);
     }
 
     private async Task<AcceptedCall> SendAsync(ApiRequest request)
     {
-        var options = new CallOptions
-        {
-            IdempotencyKey = request.Text(IdempotencyKey),
-            Delay = request.Time(Delay, Duration.Max) ?? TimeSpan.Zero,
-        };
-        (IProgramHandle program, string function, JsonArguments arguments) = await PrepareAsync(request);
-        request.ReleaseParsed();
-        CallId id = await program.SendAsync(function, [arguments], options, request.Cancellation);
+        (ProgramHandle program, JsonArguments arguments, CallOptions options) = await PrepareAsync(request);
+        CallId id = await program.SendAsync(request.Segment("function"), [arguments], options, request.Cancellation);
         request.Context.Response.Headers.Location = $"{request.BasePath}/calls/{id}";
         return new AcceptedCall(id.ToString());
     }
@@ -187,12 +165,24 @@ internal sealed class CallRoutes(IServiceProvider services)
         await request.WriteAsync(new AcceptedCall(id.ToString()));
     }
 
-    private static async Task<(IProgramHandle Program, string Function, JsonArguments Arguments)> PrepareAsync(
-        ApiRequest request
-    )
+    private async Task<(ProgramHandle, JsonArguments, CallOptions)> PrepareAsync(ApiRequest request)
     {
-        IProgramHandle program = request.Client.GetProgram(request.Segment("deployment"), request.Segment("key"));
-        using JsonDocument? body = await JsonBody.ReadAsync(request, request.Options.MaxBodyBytes);
-        return (program, request.Segment("function"), new JsonArguments(body?.RootElement ?? default));
+        var options = new CallOptions
+        {
+            IdempotencyKey = request.Text(IdempotencyKey),
+            Timeout = request.Time(Timeout, MaxWait),
+            Delay = request.Time(Delay, Duration.Max) ?? TimeSpan.Zero,
+        };
+        if (options.Timeout == TimeSpan.Zero)
+            throw ApiProblem.BadRequest("'timeout' must be above zero. To make a call without waiting, use /send.");
+        ProgramHandle program = request.Client.GetProgram(request.Segment("deployment"), request.Segment("key"));
+        JsonArguments arguments;
+        using (JsonDocument? body = await JsonBody.ReadAsync(request, request.Options.MaxBodyBytes))
+            arguments = new JsonArguments(body?.RootElement ?? default);
+        request.ReleaseParsed();
+        request.RenewDeadline(
+            options.Timeout ?? (Runtime.Limits.CallTimeout < MaxWait ? Runtime.Limits.CallTimeout : MaxWait)
+        );
+        return (program, arguments, options);
     }
 }

@@ -45,7 +45,7 @@ internal sealed class ClusterRoutes(IServiceProvider services)
 
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromMinutes(30);
 
-    private IIridiumCluster Node => services.GetRequiredService<IIridiumCluster>();
+    private IridiumCluster Node => services.GetRequiredService<IridiumCluster>();
 
     private ExtendedActorSystem System => (ExtendedActorSystem)services.GetRequiredService<ActorSystem>();
 

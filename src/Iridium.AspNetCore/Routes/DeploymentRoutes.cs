@@ -3,37 +3,11 @@ using System.Text.Json.Nodes;
 using Iridium.AspNetCore.Http;
 using Iridium.AspNetCore.OpenApi;
 using Iridium.AspNetCore.Responses;
+using Iridium.Client.Http;
 using Iridium.Palladium;
 using Iridium.Vm.Image;
 
 namespace Iridium.AspNetCore.Routes;
-
-/// <param name="Source">The main module.</param>
-/// <param name="File">The main module's name in tracebacks. The default is made from the deployment's name.</param>
-/// <param name="Modules">
-/// The source of the imported modules by their relative paths, such as <c>shop/orders.py</c>.
-/// </param>
-/// <param name="Files">
-/// The packages and data files by their relative paths, in Base64. Modules can be imported from these too.
-/// </param>
-internal sealed record DeployRequest(
-    string Source,
-    string? File = null,
-    Dictionary<string, string>? Modules = null,
-    Dictionary<string, byte[]>? Files = null,
-    string[]? Arguments = null,
-    Grants? Grants = null
-) : RolloutRequest
-{
-    public override DeployOptions ToOptions(string author) =>
-        base.ToOptions(author) with
-        {
-            Arguments = Arguments,
-            Grants = Grants,
-        };
-}
-
-internal sealed record DeployResult(Deployment Deployment, IReadOnlyList<SourceProblem> Warnings);
 
 internal sealed record DeploymentDetails(
     Deployment Deployment,
@@ -253,11 +227,7 @@ internal static class DeploymentRoutes
                         + $"'{ApiRequest.Shorten(path)}' does not."
                 );
         }
-        if (files.Count == 0)
-            return ProgramFiles.Empty;
-        return new ProgramFiles([
-            FileBundle.Create(files.Select(file => KeyValuePair.Create(file.Key, (ReadOnlyMemory<byte>)file.Value))),
-        ]);
+        return ProgramFiles.From(files.ToDictionary(file => file.Key, file => (ReadOnlyMemory<byte>)file.Value));
     }
 
     private static Dictionary<string, PythonModule> ModulesOf(Dictionary<string, string> sources)

@@ -207,7 +207,7 @@ internal sealed class ProgramRoutes(IServiceProvider services)
 
     private async Task<Dismissal> DismissAsync(ApiRequest request)
     {
-        IProgramHandle program = await FindAsync(request);
+        ProgramHandle program = await FindAsync(request);
         long dismissed = await program.DismissFailuresAsync(request.Cancellation);
         request.AuditDetail = $"{dismissed} failure(s)";
         return new Dismissal(dismissed);
@@ -242,7 +242,7 @@ internal sealed class ProgramRoutes(IServiceProvider services)
     {
         long offset = request.Number(LastEventId, 0, long.MaxValue) ?? request.Number(Offset, 0, long.MaxValue) ?? 0;
         bool follow = request.Flag(Follow);
-        IProgramHandle program = await FindAsync(request);
+        ProgramHandle program = await FindAsync(request);
         // Once the stream has begun, a missing program can no longer be a 404.
         await program.DescribeAsync(request.Cancellation);
         await EventStream.WriteAsync(
@@ -257,7 +257,7 @@ internal sealed class ProgramRoutes(IServiceProvider services)
     {
         if (input is { Line: null, Close: false })
             throw ApiProblem.BadRequest("The body must have 'line', 'close': true, or both.");
-        IProgramHandle program = await FindAsync(request);
+        ProgramHandle program = await FindAsync(request);
         if (input.Line is { } line)
             await program.WriteLineAsync(line, request.Cancellation);
         if (input.Close)
@@ -274,27 +274,27 @@ internal sealed class ProgramRoutes(IServiceProvider services)
     {
         RestorePoint point = RestorePoint.Parse(body.To);
         request.AuditDetail = $"to {point}";
-        IProgramHandle program = await FindAsync(request);
+        ProgramHandle program = await FindAsync(request);
         await program.RestoreAsync(point, request.Cancellation);
         return await program.DescribeAsync(request.Cancellation);
     }
 
     private async Task DeleteAsync(ApiRequest request)
     {
-        IProgramHandle program = await FindAsync(request);
+        ProgramHandle program = await FindAsync(request);
         if (!await program.DeleteAsync(request.Cancellation))
             throw ApiProblem.NotFound($"There is no program '{program.Id}'.");
     }
 
     /// <summary><c>node2/3</c> is an unnamed script if <c>node2</c> is a node's alias and not a deployment.</summary>
-    private async Task<IProgramHandle> FindAsync(ApiRequest request)
+    private async Task<ProgramHandle> FindAsync(ApiRequest request)
     {
         string name = request.Segment("deployment");
         string key = request.Segment("key");
-        IProgramHandle named = request.Client.GetProgram(name, key);
+        ProgramHandle named = request.Client.GetProgram(name, key);
         if (!long.TryParse(key, NumberStyles.None, CultureInfo.InvariantCulture, out long number) || number == 0)
             return named;
-        var cluster = services.GetRequiredService<IIridiumCluster>();
+        var cluster = services.GetRequiredService<IridiumCluster>();
         bool isUnknown =
             name != cluster.Alias
             && !(await cluster.GetMembersAsync(request.Cancellation)).Any(member => member.Alias == name);

@@ -1,51 +1,9 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Iridium.AspNetCore.Http;
+using Iridium.Client.Http;
 
 namespace Iridium.AspNetCore.Routes;
-
-/// <summary>The properties of <see cref="DeployOptions"/> that deploys, rollbacks and their plans share.</summary>
-internal record RolloutRequest
-{
-    public int? CanaryPercent { get; init; }
-
-    public bool Prune { get; init; }
-
-    public bool Force { get; init; }
-
-    public bool AllowFailures { get; init; }
-
-    public bool SkipPlan { get; init; }
-
-    public int? PlanInstances { get; init; }
-
-    public int? ReplayCalls { get; init; }
-
-    public int? ExpectedVersion { get; init; }
-
-    public string? Note { get; init; }
-
-    /// <param name="author">The caller's name. A request cannot choose it.</param>
-    public virtual DeployOptions ToOptions(string author)
-    {
-        var options = new DeployOptions
-        {
-            Author = author,
-            Note = Note,
-            CanaryPercent = CanaryPercent,
-            Prune = Prune,
-            Force = Force,
-            AllowFailures = AllowFailures,
-            SkipPlan = SkipPlan,
-            ExpectedVersion = ExpectedVersion,
-        };
-        return options with
-        {
-            PlanInstances = PlanInstances ?? options.PlanInstances,
-            ReplayCalls = ReplayCalls ?? options.ReplayCalls,
-        };
-    }
-}
 
 /// <param name="Text">The plan as <c>iridium deploy</c> prints it.</param>
 internal sealed record PlanResult(DeploymentPlan Plan, string Text)
@@ -131,7 +89,7 @@ internal static class RolloutRoutes
             ),
         ];
 
-    public static IDeploymentHandle HandleOf(ApiRequest request) =>
+    public static DeploymentHandle HandleOf(ApiRequest request) =>
         request.Client.GetDeploymentHandle(request.Segment("deployment"));
 
     public static bool AcceptsEvents(ApiRequest request) =>
@@ -142,29 +100,29 @@ internal static class RolloutRoutes
     /// </summary>
     public static async Task RespondAsync<T>(
         ApiRequest request,
-        Func<IProgress<RolloutProgress>, CancellationToken, Task<T>> operation
+        Func<IProgress<OperationProgress>, CancellationToken, Task<T>> operation
     )
     {
         if (AcceptsEvents(request))
             await EventStream.WriteAsync(request, "progress", cancellation => ReportAsync(operation, cancellation));
         else
             await request.WriteAsync(
-                await operation(new Reporter<RolloutProgress>(_ => request.RenewDeadline()), request.Cancellation)
+                await operation(new Reporter<OperationProgress>(_ => request.RenewDeadline()), request.Cancellation)
             );
     }
 
     private static async IAsyncEnumerable<ProgressEvent<T>> ReportAsync<T>(
-        Func<IProgress<RolloutProgress>, CancellationToken, Task<T>> operation,
+        Func<IProgress<OperationProgress>, CancellationToken, Task<T>> operation,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
         // A slow client gets only the latest progress.
-        var latest = Channel.CreateBounded<RolloutProgress>(
+        var latest = Channel.CreateBounded<OperationProgress>(
             new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest }
         );
         Task<T> running = RunAsync();
-        RolloutProgress last = default;
-        await foreach (RolloutProgress progress in latest.Reader.ReadAllAsync(CancellationToken.None))
+        OperationProgress last = default;
+        await foreach (OperationProgress progress in latest.Reader.ReadAllAsync(CancellationToken.None))
             yield return new ProgressEvent<T>((last = progress).Completed, progress.Total, default);
         yield return new ProgressEvent<T>(last.Completed, last.Total, await running);
 
@@ -173,7 +131,7 @@ internal static class RolloutRoutes
             try
             {
                 return await operation(
-                    new Reporter<RolloutProgress>(progress => latest.Writer.TryWrite(progress)),
+                    new Reporter<OperationProgress>(progress => latest.Writer.TryWrite(progress)),
                     cancellationToken
                 );
             }
@@ -208,7 +166,7 @@ internal static class RolloutRoutes
 
     private static async Task<Deployment> ChangeAsync(
         ApiRequest request,
-        Func<IDeploymentHandle, Task<Deployment>> change
+        Func<DeploymentHandle, Task<Deployment>> change
     )
     {
         Deployment deployment = await change(HandleOf(request));

@@ -66,9 +66,9 @@ internal sealed record SecretSummary(
 {
     public static SecretSummary Of(SecretDescription secret)
     {
-        (string name, SecretUse use, DateTimeOffset updatedAt) = secret;
+        SecretUse use = secret.Use;
         return new(
-            name,
+            secret.Name,
             use.Host,
             use.Paths,
             use.Header,
@@ -77,7 +77,7 @@ internal sealed record SecretSummary(
             use.Query,
             use.OAuth,
             use.Place,
-            updatedAt
+            secret.UpdatedAt
         );
     }
 }

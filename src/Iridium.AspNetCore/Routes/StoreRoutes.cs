@@ -101,7 +101,7 @@ internal sealed class StoreRoutes(IServiceProvider services)
     /// <summary>Runs an operation without a deadline, and responds with its result or with events.</summary>
     private static async Task RespondAsync<T>(
         ApiRequest request,
-        Func<IProgress<StoreProgress>?, CancellationToken, Task<T>> operation
+        Func<IProgress<OperationProgress>?, CancellationToken, Task<T>> operation
     )
     {
         if (!RolloutRoutes.AcceptsEvents(request))
@@ -114,7 +114,7 @@ internal sealed class StoreRoutes(IServiceProvider services)
         request.AuditDetail = "incomplete";
         await RolloutRoutes.RespondAsync(request, (progress, cancellation) =>
             operation(
-                new Reporter<StoreProgress>(done => progress.Report(new(done.Completed, done.Total))),
+                new Reporter<OperationProgress>(done => progress.Report(new(done.Completed, done.Total))),
                 cancellation
             )
         );
@@ -129,7 +129,7 @@ internal sealed class StoreRoutes(IServiceProvider services)
 
     private static async Task<ImportSummary> ImportAsync(
         ApiRequest request,
-        IProgress<StoreProgress>? progress,
+        IProgress<OperationProgress>? progress,
         CancellationToken cancellationToken
     )
     {
@@ -153,7 +153,7 @@ internal sealed class StoreRoutes(IServiceProvider services)
     {
         var options = new ResumeOptions { Import = request.Text(Import), Deployment = request.Text(Deployment) };
         request.RemoveDeadline();
-        long programs = await request.Client.ResumeAsync(options, request.Cancellation);
+        long programs = await request.Client.ResumeImportedAsync(options, request.Cancellation);
         request.AuditDetail = $"{programs} programs";
         return new ResumeResult(programs);
     }
@@ -164,7 +164,7 @@ internal sealed class StoreRoutes(IServiceProvider services)
         return RespondAsync(request, async (progress, cancellation) =>
         {
             StoreVerification result = await services
-                .GetRequiredService<IIridiumCluster>()
+                .GetRequiredService<IridiumCluster>()
                 .VerifyStoreAsync(options with { Progress = progress }, cancellation);
             request.AuditDetail = $"{result.Repaired} repaired, {result.Unrepaired} remaining";
             return result;

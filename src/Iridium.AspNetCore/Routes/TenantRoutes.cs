@@ -130,7 +130,7 @@ internal sealed class TenantRoutes(IServiceProvider services)
                 $"{Tenant}/resume",
                 IridiumRoles.Admin,
                 "Ends a suspension.",
-                ApiHandler.NoContent(request => Tenants.ResumeAsync(request.Client.Tenant, request.Cancellation))
+                ApiHandler.NoContent(request => Tenants.UnsuspendAsync(request.Client.Tenant, request.Cancellation))
             )
             {
                 IsClusterWide = true,

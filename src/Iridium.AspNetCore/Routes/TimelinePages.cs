@@ -11,7 +11,7 @@ namespace Iridium.AspNetCore.Routes;
 /// </remarks>
 internal sealed class TimelinePages
 {
-    public async Task<Page<TimelineEntry>> ReadAsync(ApiRequest request, IProgramHandle program)
+    public async Task<Page<TimelineEntry>> ReadAsync(ApiRequest request, ProgramHandle program)
     {
         (long position, int seen) = ParseCursor(request.Text(Page.After));
 

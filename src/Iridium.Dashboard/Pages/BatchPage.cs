@@ -186,7 +186,7 @@ internal static class BatchPage
                 $"""
                 <tr><td>{ProgramLink(visit, program.Id.Name)}</td><td>{Status(program.Status)}</td>
                   <td class="wide grow muted">{(
-                    program is { Status: ProgramStatus.Failed, LastFailure: { } failure }
+                    program is { Status.Shown: ProgramStatus.Failed, LastFailure: { } failure }
                         ? visit.Wording.Of(failure)
                         : program.WaitingAt?.ToString()
                 )}</td></tr>

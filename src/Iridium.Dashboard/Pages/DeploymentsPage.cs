@@ -67,7 +67,7 @@ internal static class DeploymentsPage
 
     public static async Task<Html> RenderAsync(Visit visit)
     {
-        IDeploymentHandle deployment = visit.Client.GetDeploymentHandle(visit.Name);
+        DeploymentHandle deployment = visit.Client.GetDeploymentHandle(visit.Name);
         Task<SummaryView> counting = SummaryView.ReadAsync(visit, visit.Name);
         RolloutStatus status = await deployment.GetStatusAsync(visit.Cancellation);
         IReadOnlyList<Deployment> versions = await deployment.ListVersionsAsync(visit.Cancellation);

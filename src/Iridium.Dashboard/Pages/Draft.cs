@@ -38,13 +38,13 @@ internal static partial class Draft
     public static IEnumerable<string> OtherFilesOf(ProgramSource source) =>
         source
             .Modules.Values.Select(module => module.File)
-            .Union(source.Files.Paths)
+            .Union(source.Files.Keys)
             .Where(path => path != source.File && path.EndsWith(".py", StringComparison.Ordinal))
             .Order(StringComparer.Ordinal);
 
     public static string TextOf(ProgramSource source, string path) =>
         source.Modules.Values.FirstOrDefault(module => module.File == path)?.Text
-        ?? (source.Files.TryRead(path, out ReadOnlyMemory<byte> bytes) ? Encoding.UTF8.GetString(bytes.Span) : "");
+        ?? (source.Files.TryGetValue(path, out ReadOnlyMemory<byte> bytes) ? Encoding.UTF8.GetString(bytes.Span) : "");
 
     public static async Task<ProgramSource> ReadAsync(Visit visit)
     {
@@ -76,8 +76,9 @@ internal static partial class Draft
         HashSet<string> removed
     )
     {
-        IEnumerable<FileBundle> bundles = original
-            .Files.Bundles.Select(Change)
+        IEnumerable<FileBundle> bundles = ProgramFiles
+            .From(original.Files)
+            .Bundles.Select(Change)
             .Append(FileBundle.Create(added.Select(Encode)))
             .Where(bundle => !bundle.Files.IsEmpty);
         return original with

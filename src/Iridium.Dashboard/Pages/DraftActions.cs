@@ -200,7 +200,7 @@ internal static class DraftActions
             throw new BadHttpRequestException($"{action} needs the role read too.", StatusCodes.Status403Forbidden);
     }
 
-    private static IDeploymentHandle HandleOf(Visit visit) => visit.Client.GetDeploymentHandle(Draft.NameOf(visit));
+    private static DeploymentHandle HandleOf(Visit visit) => visit.Client.GetDeploymentHandle(Draft.NameOf(visit));
 
     private static JsonElement ParseArguments(string text)
     {

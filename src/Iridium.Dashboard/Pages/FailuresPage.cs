@@ -115,7 +115,12 @@ internal static class FailuresPage
     public static async Task<Html> RenderOpenAsync(Visit visit)
     {
         FailureGroup group = await FindAsync(visit, DateTimeOffset.UtcNow);
-        var query = new ProgramQuery { FailureGroup = group.Id, Status = ProgramStatus.Failed };
+        var query = new ProgramQuery
+        {
+            FailureGroup = group.Id,
+            Status = ProgramStatus.Failed,
+            IsShownStatus = true,
+        };
         long open = await visit.Client.CountProgramsAsync(query, visit.Cancellation);
         if (open == 0)
             return H(
@@ -248,7 +253,7 @@ internal static class FailuresPage
         if (current is null || group.Line == 0 || group.Versions.IsEmpty)
             return None;
         int version = group.Versions[^1];
-        IDeploymentHandle deployment = visit.Client.GetDeploymentHandle(group.Deployment);
+        DeploymentHandle deployment = visit.Client.GetDeploymentHandle(group.Deployment);
         IReadOnlyList<Deployment> kept = await deployment.ListVersionsAsync(visit.Cancellation);
         if (kept.All(one => one.Version != version))
             return None;

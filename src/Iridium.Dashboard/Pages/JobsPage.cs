@@ -110,7 +110,7 @@ internal static class JobsPage
         return Table(rows, H($"There are no such outcomes."), "Program", "Outcome", "Detail");
     }
 
-    private static bool IsBatch(JobDescription job) => job.Action >= JobAction.Call;
+    private static bool IsBatch(JobDescription job) => Batch.Actions.Contains(job.Action);
 
     private static string ToneOf(JobOutcomeStatus status) =>
         status switch

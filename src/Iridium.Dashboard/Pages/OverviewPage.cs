@@ -254,15 +254,16 @@ internal static class OverviewPage
     private static Html Nodes(Visit visit, ImmutableArray<ClusterMember> known, IReadOnlyList<NodeActivity> activity)
     {
         IEnumerable<ClusterMember> members = known.DefaultIfEmpty(
-            new ClusterMember(
-                visit.Cluster.Alias,
-                "not in a cluster",
-                "Up",
-                [],
-                IsReachable: true,
-                IsSelf: true,
-                IsLeader: false
-            )
+            new ClusterMember
+            {
+                Alias = visit.Cluster.Alias,
+                Address = "not in a cluster",
+                Status = "Up",
+                Roles = [],
+                IsReachable = true,
+                IsSelf = true,
+                IsLeader = false,
+            }
         );
         Html rows = Each(members.OrderBy(member => member.Alias, StringComparer.Ordinal), member =>
             NodeRow(member, activity.FirstOrDefault(node => node.Node == member.Alias))

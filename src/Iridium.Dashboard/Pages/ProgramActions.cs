@@ -159,7 +159,7 @@ internal static class ProgramActions
     public static async Task<Html> CallAsync(Visit visit)
     {
         string function = visit.Text("function") ?? "";
-        IProgramHandle program = visit.Field("key") is { Length: > 0 } key
+        ProgramHandle program = visit.Field("key") is { Length: > 0 } key
             ? visit.Client.GetProgram(visit.Name, key)
             : visit.Program;
         visit.AuditDetail = program.Id.Name;

@@ -159,7 +159,7 @@ internal static class ProgramPage
     )
         where T : class
     {
-        IIridiumClient client = visit.Client;
+        IridiumClient client = visit.Client;
         HistoryCache histories = visit.Histories;
         return visit.Reads.ReadAsync(program, part, cancellation =>
             histories.UseAsync(client, program, null, history => read(history, cancellation), cancellation)
@@ -191,7 +191,7 @@ internal static class ProgramPage
 
     /// <summary>A running program has its call as its detail. Any other has the reason why it is held back.</summary>
     private static string DetailOf(Visit visit, ProgramDescription program) =>
-        program.Status is ProgramStatus.Running or ProgramStatus.Waiting or ProgramStatus.Failed
+        program.Status.Shown is ProgramStatus.Running or ProgramStatus.Waiting or ProgramStatus.Failed
             ? program.Detail!
             : visit.Wording.OfCluster(program.Detail!);
 

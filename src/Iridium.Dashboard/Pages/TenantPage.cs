@@ -34,7 +34,13 @@ internal static class TenantPage
     {
         string name = visit.Caller.Tenant;
         TenantDescription tenant = await visit.Tenants.GetAsync(name, visit.Cancellation)
-            ?? new TenantDescription(name, new TenantLimits(), new TenantUsage(0, 0, 0, 0), IsSuspended: false);
+            ?? new TenantDescription
+            {
+                Name = name,
+                Limits = new TenantLimits(),
+                Usage = new TenantUsage(),
+                IsSuspended = false,
+            };
         DateTimeOffset since = new DateTimeOffset(DateTime.UtcNow.Date, TimeSpan.Zero).AddDays(1 - Days);
         UsageHistory history = await visit.Tenants.GetUsageHistoryAsync(
             name,

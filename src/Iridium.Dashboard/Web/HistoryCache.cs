@@ -36,7 +36,7 @@ internal sealed class HistoryCache
     /// </summary>
     /// <param name="position">The position that is needed; null for the program's latest state.</param>
     public async Task<T> UseAsync<T>(
-        IIridiumClient client,
+        IridiumClient client,
         ProgramDescription program,
         long? position,
         Func<IProgramHistory, T> use,

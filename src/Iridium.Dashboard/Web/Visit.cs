@@ -30,10 +30,10 @@ internal sealed class Visit(
 
     public CancellationToken Cancellation => cancellation;
 
-    public IIridiumClient Client =>
-        field ??= context.RequestServices.GetRequiredService<IIridiumClient>().ForTenant(caller.Tenant);
+    public IridiumClient Client =>
+        field ??= context.RequestServices.GetRequiredService<IridiumClient>().ForTenant(caller.Tenant);
 
-    public IIridiumCluster Cluster => context.RequestServices.GetRequiredService<IIridiumCluster>();
+    public IridiumCluster Cluster => context.RequestServices.GetRequiredService<IridiumCluster>();
 
     public IIridiumTenants Tenants => context.RequestServices.GetRequiredService<IIridiumTenants>();
 
@@ -54,7 +54,7 @@ internal sealed class Visit(
         );
 
     /// <summary>The named program, or with <c>node</c> the unnamed script, that the request is about.</summary>
-    public IProgramHandle Program =>
+    public ProgramHandle Program =>
         Client.GetProgram(
             Text("node") is { } node
             && long.TryParse(Name.AsSpan(Name.IndexOf('/') + 1), CultureInfo.InvariantCulture, out long number)

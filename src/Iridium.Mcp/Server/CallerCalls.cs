@@ -15,7 +15,7 @@ namespace Iridium.Mcp.Server;
 /// <param name="identity">Selects the notebooks. No other user of the tenant may have the same.</param>
 /// <param name="audit">Writes a decision to the audit log.</param>
 internal sealed class CallerCalls(
-    IIridiumClient client,
+    IridiumClient client,
     IridiumCaller caller,
     string identity,
     IridiumMcpOptions options,
@@ -31,7 +31,7 @@ internal sealed class CallerCalls(
     private readonly string _notebookPrefix =
         $"mcp-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(identity)))[..IdentityHashLength]}-";
 
-    public IIridiumClient Client => client;
+    public IridiumClient Client => client;
 
     public bool CanApprove => Has(IridiumRoles.Approve);
 

@@ -92,7 +92,7 @@ internal sealed class DeploymentTools(IReadOnlyList<string> published)
     );
 
     /// <summary>Lists the tools of a tenant's current versions, ordered by deployment.</summary>
-    public async Task<List<DeploymentTool>> ListAsync(IIridiumClient client, CancellationToken cancellationToken)
+    public async Task<List<DeploymentTool>> ListAsync(IridiumClient client, CancellationToken cancellationToken)
     {
         List<DeploymentTool> tools = [];
         HashSet<string> names = [.. BuiltInTools.Names];
@@ -112,7 +112,7 @@ internal sealed class DeploymentTools(IReadOnlyList<string> published)
     }
 
     /// <summary>Lists the tools with their schemas, which the tenant's worker writes.</summary>
-    public async Task<List<Tool>> DescribeAsync(IIridiumClient client, CancellationToken cancellationToken)
+    public async Task<List<Tool>> DescribeAsync(IridiumClient client, CancellationToken cancellationToken)
     {
         List<Tool> described = [];
         long bytes = 0;
@@ -174,7 +174,7 @@ internal sealed class DeploymentTools(IReadOnlyList<string> published)
         return $"{safe[..Math.Min(safe.Length, MaxNameLength - HashLength - 1)]}_{hash[..HashLength]}";
     }
 
-    private async Task<List<Deployment>> FindPublishedAsync(IIridiumClient client, CancellationToken cancellationToken)
+    private async Task<List<Deployment>> FindPublishedAsync(IridiumClient client, CancellationToken cancellationToken)
     {
         if (published.Count == 0)
             return [];
@@ -189,7 +189,7 @@ internal sealed class DeploymentTools(IReadOnlyList<string> published)
     }
 
     private async Task<DeploymentTool[]> ReadAsync(
-        IIridiumClient client,
+        IridiumClient client,
         Deployment deployment,
         CancellationToken cancellationToken
     )

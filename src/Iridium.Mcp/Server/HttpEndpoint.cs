@@ -185,11 +185,11 @@ internal sealed class HttpEndpoint
         return server;
     }
 
-    private IIridiumClient ClientOf(IridiumCaller caller)
+    private IridiumClient ClientOf(IridiumCaller caller)
     {
         try
         {
-            return _application.GetRequiredService<IIridiumClient>().ForTenant(caller.Tenant);
+            return _application.GetRequiredService<IridiumClient>().ForTenant(caller.Tenant);
         }
         catch (ArgumentException invalid)
         {

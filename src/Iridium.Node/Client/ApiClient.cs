@@ -1,24 +1,11 @@
 using System.Net;
-using System.Net.Http.Headers;
 using System.Net.ServerSentEvents;
 using System.Security.Authentication;
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Iridium.Node.Options;
 
 namespace Iridium.Node.Client;
-
-/// <summary>The server responded with problem details.</summary>
-internal sealed class ApiException(int status, JsonElement problem) : Exception(problem.Text("detail"))
-{
-    public int Status => status;
-
-    public JsonElement Problem => problem;
-
-    /// <summary>What to do next, if the command knows that better than the status tells.</summary>
-    public string? Advice { get; set; }
-}
 
 /// <summary>Sends requests to the HTTP API of a node or an application.</summary>
 /// <remarks>
@@ -31,8 +18,6 @@ internal sealed class ApiClient : IDisposable
 
     public const string TokenVariable = "IRIDIUM_TOKEN";
 
-    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
-
     private readonly HttpClient _http;
     private readonly CancellationToken _interrupted;
 
@@ -41,32 +26,21 @@ internal sealed class ApiClient : IDisposable
     /// </param>
     public ApiClient(string server, string? token, string? tenant, CancellationToken interrupted)
     {
-        if (
-            !Uri.TryCreate(server.Contains("://") ? server : $"http://{server}", UriKind.Absolute, out Uri? url)
-            || url is not { Scheme: "http" or "https", Query: "", UserInfo: "" }
-        )
-            throw new UserErrorException(
+        Uri.TryCreate(server.Contains("://") ? server : $"http://{server}", UriKind.Absolute, out Uri? url);
+        Address = ApiTransport.AddressOf(url)
+            ?? throw new UserErrorException(
                 new(
                     $"`{server}` is not a server's address",
                     "the server",
                     $"give host:port or a URL such as {DefaultServer}"
                 )
             );
-        Address =
-            url.GetLeftPart(UriPartial.Authority) + (url.AbsolutePath == "/" ? "/api" : url.AbsolutePath.TrimEnd('/'));
         _interrupted = interrupted;
-        // A proxy would see the token of a plain request, and a redirect is usually to a login page.
-        var handler = new SocketsHttpHandler
-        {
-            UseProxy = url is { Scheme: "https", IsLoopback: false },
-            AllowAutoRedirect = false,
-            ConnectTimeout = ConnectTimeout,
-        };
-        _http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
+        _http = new HttpClient(ApiTransport.CreateHandler([url!])) { Timeout = Timeout.InfiniteTimeSpan };
         if (token is { Length: > 0 })
             _http.DefaultRequestHeaders.Add("Authorization", $"Bearer {HeaderValue(token.Trim(), TokenVariable)}");
         if (tenant is not null)
-            _http.DefaultRequestHeaders.Add("Iridium-Tenant", HeaderValue(tenant, "the tenant"));
+            _http.DefaultRequestHeaders.Add(ApiTransport.TenantHeader, HeaderValue(tenant, "the tenant"));
     }
 
     public string Address { get; }
@@ -106,9 +80,7 @@ internal sealed class ApiClient : IDisposable
         string? idempotencyKey = null
     )
     {
-        using HttpRequestMessage request = RequestOf(method, path, json);
-        if (idempotencyKey is not null)
-            request.Headers.Add("Idempotency-Key", HeaderValue(idempotencyKey, "option --idempotency-key"));
+        using HttpRequestMessage request = RequestOf(method, path, json, idempotencyKey);
         using HttpResponseMessage response = await OpenAsync(request);
         return (
             response.StatusCode,
@@ -119,30 +91,30 @@ internal sealed class ApiClient : IDisposable
     /// <summary>Posts a request, and returns its response before the content has arrived.</summary>
     public async Task<HttpResponseMessage> DownloadAsync(string path)
     {
-        using HttpRequestMessage request = RequestOf(HttpMethod.Post, path, json: null);
+        using HttpRequestMessage request = RequestOf(HttpMethod.Post, path);
         return await OpenAsync(request);
     }
 
     public async Task<JsonElement> UploadAsync(string path, HttpContent content, string tenant)
     {
-        using HttpRequestMessage request = RequestOf(HttpMethod.Post, path, json: null);
+        using HttpRequestMessage request = RequestOf(HttpMethod.Post, path);
         request.Content = content;
         request.Headers.ExpectContinue = true;
-        request.Headers.Add("Iridium-Tenant", HeaderValue(tenant, "the tenant"));
+        request.Headers.Add(ApiTransport.TenantHeader, HeaderValue(tenant, "the tenant"));
         using HttpResponseMessage response = await OpenAsync(request);
         return await ReadAsync(response);
     }
 
     public async Task<byte[]> GetBytesAsync(string path)
     {
-        using HttpRequestMessage request = RequestOf(HttpMethod.Get, path, json: null);
+        using HttpRequestMessage request = RequestOf(HttpMethod.Get, path);
         using HttpResponseMessage response = await OpenAsync(request);
         return await ConnectedAsync(response.Content.ReadAsByteArrayAsync(_interrupted));
     }
 
     public async Task PutAsync(string path, HttpContent content)
     {
-        using HttpRequestMessage request = RequestOf(HttpMethod.Put, path, json: null);
+        using HttpRequestMessage request = RequestOf(HttpMethod.Put, path);
         request.Content = content;
         request.Headers.ExpectContinue = true;
         using HttpResponseMessage response = await OpenAsync(request);
@@ -168,13 +140,11 @@ internal sealed class ApiClient : IDisposable
         string? idempotencyKey = null
     )
     {
-        using HttpRequestMessage request = RequestOf(method ?? HttpMethod.Get, path, json);
-        if (idempotencyKey is not null)
-            request.Headers.Add("Idempotency-Key", HeaderValue(idempotencyKey, "option --idempotency-key"));
+        using HttpRequestMessage request = RequestOf(method ?? HttpMethod.Get, path, json, idempotencyKey);
         request.Headers.Accept.ParseAdd("text/event-stream");
         using HttpResponseMessage response = await OpenAsync(request);
         if (response.Content.Headers.ContentType?.MediaType != "text/event-stream")
-            throw NotAnApi(response);
+            throw NotAnApi(response.StatusCode);
         await using IAsyncEnumerator<SseItem<string>> events = SseParser
             .Create(await response.Content.ReadAsStreamAsync(_interrupted))
             .EnumerateAsync(_interrupted)
@@ -200,64 +170,29 @@ internal sealed class ApiClient : IDisposable
                 new("the value cannot be sent in an HTTP header", where, "use only printable ASCII characters")
             );
 
-    private HttpRequestMessage RequestOf(HttpMethod method, string path, string? json)
-    {
-        var request = new HttpRequestMessage(method, Address + path);
-        if (json is not null)
-            request.Content = new StringContent(json, Encoding.UTF8, new MediaTypeHeaderValue("application/json"));
-        // Without this, a server that rejects a large body closes the connection before the client reads why.
-        request.Headers.ExpectContinue = json?.Length > 1 << 16;
-        return request;
-    }
-
-    private async Task<HttpResponseMessage> OpenAsync(HttpRequestMessage request)
-    {
-        HttpResponseMessage response = await ConnectedAsync(
-            _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, _interrupted)
+    private HttpRequestMessage RequestOf(HttpMethod method, string path, string? json = null, string? key = null) =>
+        ApiTransport.RequestOf(
+            method,
+            Address + path,
+            json,
+            key is null ? null : HeaderValue(key, "option --idempotency-key")
         );
-        if (response.IsSuccessStatusCode)
-            return response;
-        using (response)
-        {
-            int status = (int)response.StatusCode;
-            if (response.Content.Headers.ContentType?.MediaType == "application/problem+json")
-            {
-                JsonElement problem = await ReadAsync(response);
-                if (problem.Text("type").StartsWith("urn:iridium:", StringComparison.Ordinal))
-                    throw new ApiException(status, problem);
-            }
-            // An application's own authorization responds before the API does.
-            throw status is 401 or 403
-                ? new ApiException(
-                    status,
-                    JsonElement.Parse(
-                        $$"""{"status":{{status}},"detail":"The application rejected the request's credentials."}"""
-                    )
-                )
-                : NotAnApi(response);
-        }
-    }
 
-    private async Task<JsonElement> ReadAsync(HttpResponseMessage response)
-    {
-        try
-        {
-            return JsonElement.Parse(
-                await ConnectedAsync(response.Content.ReadAsByteArrayAsync(_interrupted)),
-                new JsonDocumentOptions { MaxDepth = 256 }
-            );
-        }
-        catch (JsonException)
-        {
-            throw NotAnApi(response);
-        }
-    }
+    private Task<HttpResponseMessage> OpenAsync(HttpRequestMessage request) =>
+        ConnectedAsync(ApiTransport.OpenAsync(_http, request, _interrupted));
+
+    private Task<JsonElement> ReadAsync(HttpResponseMessage response) =>
+        ConnectedAsync(ApiTransport.ReadAsync(response, _interrupted));
 
     private async Task<T> ConnectedAsync<T>(Task<T> operation)
     {
         try
         {
             return await operation;
+        }
+        catch (HttpRequestException failure) when (failure.StatusCode is { } status)
+        {
+            throw NotAnApi(status);
         }
         catch (HttpRequestException failure) when (failure.InnerException is AuthenticationException tls)
         {
@@ -299,10 +234,10 @@ internal sealed class ApiClient : IDisposable
                 + string.Join('\n', others);
     }
 
-    private UserErrorException NotAnApi(HttpResponseMessage response) =>
+    private UserErrorException NotAnApi(HttpStatusCode status) =>
         new(
             new(
-                $"the response (status {(int)response.StatusCode}) is not from Iridium's API",
+                $"the response (status {(int)status}) is not from Iridium's API",
                 Address,
                 "give the URL under which the application calls MapIridiumApi(), including its path",
                 ExitCode.NotReached

@@ -57,7 +57,7 @@ internal sealed class SourceBundle(string file, PythonDependencies dependencies)
         JsonObject modules = [];
         foreach (string path in files.Paths)
         {
-            files.TryRead(path, out ReadOnlyMemory<byte> content);
+            files.TryGetValue(path, out ReadOnlyMemory<byte> content);
             contents[path] = JsonValue.Create(content.ToArray());
             // As in `iridium run`, the compiler then reports an error in this module if it is imported.
             if (IsOwnModule(path) && !SourceEncoding.TryDecode(content.Span, path, out _, out _))

@@ -6,7 +6,6 @@ using Iridium.Node.Client;
 using Iridium.Node.Options;
 using Iridium.Node.Programs;
 using Iridium.Palladium;
-using Iridium.Vm.Assembly;
 
 namespace Iridium.Node.Commands;
 
@@ -498,7 +497,8 @@ public sealed class IridiumCommand
             return new($"`{name}` is not an option here", "command line", $"use `{way} {name} …`");
         }
         // Any single letter is similar to any other, so a suggestion would be noise.
-        string? suggestion = name.Length <= 2 ? null : Spelling.Nearest(name, command.Options.Select(o => o.Name));
+        string? suggestion =
+            name.Length <= 2 ? null : Vm.Assembly.Spelling.Nearest(name, command.Options.Select(o => o.Name));
         return new(
             $"`{name}` is not an option",
             "command line",

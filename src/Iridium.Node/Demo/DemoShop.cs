@@ -10,7 +10,7 @@ namespace Iridium.Node.Demo;
 /// The shop of <c>iridium dev --demo</c>: carts, orders and a bank under light load. Some orders wait for approval, and
 /// some have failed after their charge, because of a bug to find.
 /// </summary>
-internal sealed class DemoShop(IIridiumClient client, IIridiumCluster cluster)
+internal sealed class DemoShop(IIridiumAdmin client, IIridiumCluster cluster)
 {
     /// <summary>The orders that the shop has when it opens.</summary>
     private const int FirstOrders = 240;
@@ -160,7 +160,7 @@ internal sealed class DemoShop(IIridiumClient client, IIridiumCluster cluster)
         bool isLarge = number % 10 == 3;
         int cents = (isLarge ? 7800 : 450) + 440 * (number % 9);
         object[] arguments = [Customers[number % 11], flat + Addresses[number % Addresses.Length], cents];
-        IProgramHandle order = client.GetProgram("order", $"{1000 + number}");
+        IProgramAdmin order = client.GetProgram("order", $"{1000 + number}");
         var once = new CallOptions { IdempotencyKey = "place" };
         CallId call = await PersistAsync(
             () => order.SendAsync("place", arguments, once, cancellationToken),

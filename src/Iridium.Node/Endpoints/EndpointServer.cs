@@ -53,8 +53,8 @@ internal sealed class EndpointServer(WebApplication application) : IAsyncDisposa
         services
             .AddSingleton(node.GetRequiredService<ILoggerFactory>())
             .AddSingleton(node.GetRequiredService<ActorSystem>())
-            .AddSingleton(node.GetRequiredService<IIridiumClient>())
-            .AddSingleton(node.GetRequiredService<IIridiumCluster>())
+            .AddSingleton(node.GetRequiredService<IridiumClient>())
+            .AddSingleton(node.GetRequiredService<IridiumCluster>())
             .AddSingleton(node.GetRequiredService<IIridiumTenants>())
             .AddSingleton(node.GetRequiredService<IIridiumTokens>())
             .AddSingleton(node.GetRequiredService<IOptions<IridiumOptions>>())
@@ -69,7 +69,7 @@ internal sealed class EndpointServer(WebApplication application) : IAsyncDisposa
             .AddCheck("membership", () => CheckMembership(node));
         security.AddTo(services);
         if (!Telemetry.IsDisabled)
-            Telemetry.AddTo(builder, node.GetRequiredService<IIridiumCluster>().Alias);
+            Telemetry.AddTo(builder, node.GetRequiredService<IridiumCluster>().Alias);
         Listen(builder, security, http, remote, shell);
 
         WebApplication application = builder.Build();

@@ -24,7 +24,7 @@ internal sealed class NodeService(
     ActorSystem system,
     IServiceProvider services,
     HttpSecurity security,
-    IIridiumCluster cluster,
+    IridiumCluster cluster,
     Sessions sessions,
     ShutdownResult result
 ) : BackgroundService
@@ -182,7 +182,7 @@ internal sealed class NodeService(
         await startEndpoints();
         resources.Startup?.Dispose();
         if (options.IsDemo)
-            _ = new DemoShop(services.GetRequiredService<IIridiumClient>(), cluster).RunAsync(
+            _ = new DemoShop(services.GetRequiredService<IridiumClient>(), cluster).RunAsync(
                 options.DevNodes,
                 text => screen.Write(ScreenLine.Lines(text)),
                 stopping

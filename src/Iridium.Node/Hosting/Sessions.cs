@@ -8,7 +8,7 @@ using Iridium.Node.Terminal;
 namespace Iridium.Node.Hosting;
 
 /// <summary>Opens shell sessions on this node, local and remote, and supplies completions for the local one.</summary>
-internal sealed class Sessions(ActorSystem system, IIridiumClient client, IIridiumCluster cluster)
+internal sealed class Sessions(ActorSystem system, IridiumClient client, IridiumCluster cluster)
 {
     private int _count;
     private IActorRef _local = ActorRefs.Nobody;

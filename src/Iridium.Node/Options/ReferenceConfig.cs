@@ -17,7 +17,7 @@ internal static class ReferenceConfig
         ConfigurationFactory.ParseString(
             string.Concat(
                 AkkaAssemblies(typeof(ReferenceConfig).Assembly, [])
-                    .Prepend(typeof(Actors.FastFailoverExtensions).Assembly)
+                    .Prepend(typeof(Actors.IridiumHostingExtensions).Assembly)
                     .Append(typeof(ReferenceConfig).Assembly)
                     .Select(TextOf)
             )

@@ -5,28 +5,28 @@ namespace Iridium.Node.Options;
 /// <summary>The format of a setting's value.</summary>
 public enum SettingKind
 {
-    Text,
-    Alias,
-    Flag,
-    Host,
-    Port,
-    Count,
-    Peer,
-    Level,
-    Path,
-    Location,
-    Format,
-    Isolation,
-    Confinement,
+    Text = 0,
+    Alias = 1,
+    Flag = 2,
+    Host = 3,
+    Port = 4,
+    Count = 5,
+    Peer = 6,
+    Level = 7,
+    Path = 8,
+    Location = 9,
+    Format = 10,
+    Isolation = 11,
+    Confinement = 12,
 }
 
 /// <summary>The source of a value, in order of precedence.</summary>
 public enum Origin
 {
-    Option,
-    Environment,
-    File,
-    Default,
+    Option = 0,
+    Environment = 1,
+    File = 2,
+    Default = 3,
 }
 
 /// <summary>

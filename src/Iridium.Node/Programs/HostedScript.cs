@@ -54,7 +54,7 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
         try
         {
             Task<HostedOutcome> run = RunAsync(
-                host.Services.GetRequiredService<IIridiumClient>(),
+                host.Services.GetRequiredService<IridiumClient>(),
                 image,
                 options,
                 stop.Token
@@ -88,8 +88,8 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
         await host.StartAsync(CancellationToken.None);
         try
         {
-            IProgramHandle script = await host
-                .Services.GetRequiredService<IIridiumClient>()
+            ProgramHandle script = await host
+                .Services.GetRequiredService<IridiumClient>()
                 .SpawnAsync(image, new SpawnOptions { Name = "main", Arguments = arguments }, CancellationToken.None);
             Task<ProgramExit> exiting = FeedInputAsync(script, interrupted);
             await ((Task)exiting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -141,13 +141,13 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
     }
 
     private async Task<HostedOutcome> RunAsync(
-        IIridiumClient client,
+        IridiumClient client,
         ProgramImage image,
         SpawnOptions options,
         CancellationToken token
     )
     {
-        IProgramHandle script = await client.SpawnAsync(image, options, token);
+        ProgramHandle script = await client.SpawnAsync(image, options, token);
         Task<ProgramExit> exiting = FeedInputAsync(script, token);
         // Without a fuel limit there is nothing to poll for while the script runs.
         if (maxFuel == long.MaxValue)
@@ -181,11 +181,11 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
     private static bool IsIdle(ProgramDescription program) =>
         program.HasEnded
         || program.Status == ProgramStatus.Faulted
-        || program is { Pending: 0, Status: ProgramStatus.Idle or ProgramStatus.Waiting or ProgramStatus.Failed }
+        || program is { Pending: 0, Status: ProgramStatus.Idle or ProgramStatus.Waiting or ProgramStatus.Failing }
             && !(program.NextWakeUp <= DateTimeOffset.UtcNow);
 
     private static async Task<ProgramTimer[]> TimersAsync(
-        IIridiumClient client,
+        IridiumClient client,
         ProgramDescription[] programs,
         CancellationToken token
     )
@@ -200,9 +200,9 @@ internal sealed class HostedScript(ConsoleHost console, Config config, long maxF
         return [.. timers.OrderBy(timer => timer.Due)];
     }
 
-    private async Task<ProgramExit> FeedInputAsync(IProgramHandle script, CancellationToken token)
+    private async Task<ProgramExit> FeedInputAsync(ProgramHandle script, CancellationToken token)
     {
-        await foreach (ProgramUpdate update in script.SubscribeAsync(long.MaxValue, token))
+        await foreach (IProgramUpdate update in script.SubscribeAsync(long.MaxValue, token))
         {
             if (update is ProgramExited exited)
                 return exited.Exit;

@@ -28,8 +28,9 @@ internal sealed class PythonFiles(string path, int maxBytes)
     public (PythonScript Script, ProgramSource Source) Compile(string text, string name, HostFunctions? host = null)
     {
         Dictionary<string, PythonModule> modules = [];
-        var source = new ProgramSource(text, name) { Modules = modules, Files = Collect([text]) };
-        return (PythonScript.Compile(text, name, FindAndKeep, host, files: source.Files), source);
+        ProgramFiles collected = Collect([text]);
+        var source = new ProgramSource(text, name) { Modules = modules, Files = collected };
+        return (PythonScript.Compile(text, name, FindAndKeep, host, files: collected), source);
 
         PythonModule? FindAndKeep(string imported)
         {
@@ -79,7 +80,7 @@ internal sealed class PythonFiles(string path, int maxBytes)
             Array.Find(places, Directory.Exists) is { } bare
             && !LibrarySources.Has(name)
             && Directory.EnumerateFiles(bare, "*.py", new EnumerationOptions()).Any()
-            ? new PythonModule("", Path.GetRelativePath(Environment.CurrentDirectory, bare), IsPackage: true)
+            ? new PythonModule("", Path.GetRelativePath(Environment.CurrentDirectory, bare), isPackage: true)
             : null;
     }
 

@@ -96,7 +96,7 @@ internal sealed class BackgroundOutput(ShellOptions options, bool isInteractive,
             Write(ScreenLine.Of(Texts.Suppressed(lines), TextStyle.Quiet));
     }
 
-    public void OnUpdate(ProgramId id, ProgramUpdate update, TimeSpan now)
+    public void OnUpdate(ProgramId id, IProgramUpdate update, TimeSpan now)
     {
         if (!_attached.TryGetValue(id, out Attachment? program))
             return;

@@ -5,16 +5,16 @@ namespace Iridium.Node.Shell;
 /// <summary>The kind of an argument, which determines its completions.</summary>
 public enum ArgumentKind
 {
-    File,
-    Alias,
+    File = 0,
+    Alias = 1,
 
     /// <summary>A named program or an unnamed script.</summary>
-    Program,
-    NamedProgram,
-    Host,
-    Port,
-    Command,
-    Text,
+    Program = 2,
+    NamedProgram = 3,
+    Host = 4,
+    Port = 5,
+    Command = 6,
+    Text = 7,
 }
 
 /// <param name="Name">The name that help shows in angle brackets.</param>

@@ -11,8 +11,8 @@ namespace Iridium.Node.Shell;
 /// </summary>
 internal sealed class ReplActor : ReceiveActor, IWithTimers
 {
-    private readonly IIridiumClient _client;
-    private readonly IIridiumCluster _cluster;
+    private readonly IridiumClient _client;
+    private readonly IridiumCluster _cluster;
     private readonly IScreen _screen;
     private readonly Session _session;
     private readonly PromptEvaluator _prompt;
@@ -24,8 +24,8 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
 
     public ReplActor(
         ShellOptions options,
-        IIridiumClient client,
-        IIridiumCluster cluster,
+        IridiumClient client,
+        IridiumCluster cluster,
         IScreen screen,
         ISourceFiles files
     )
@@ -64,7 +64,7 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
 
     private sealed record Replied(ShellRequest Request, ShellReply Reply, bool IsUnexpected = false);
 
-    private sealed record Updated(Subscription Subscription, ProgramUpdate Update);
+    private sealed record Updated(Subscription Subscription, IProgramUpdate Update);
 
     private sealed record SubscriptionEnded(Subscription Subscription, string? Error);
 
@@ -77,8 +77,8 @@ internal sealed class ReplActor : ReceiveActor, IWithTimers
     /// </summary>
     public static Props Props(
         ShellOptions options,
-        IIridiumClient client,
-        IIridiumCluster cluster,
+        IridiumClient client,
+        IridiumCluster cluster,
         IScreen screen,
         ISourceFiles files
     ) => Akka.Actor.Props.Create(() => new ReplActor(options, client, cluster, screen, files));

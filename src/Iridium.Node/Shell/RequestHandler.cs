@@ -8,8 +8,8 @@ namespace Iridium.Node.Shell;
 
 /// <summary>Executes the requests of one session with the public API of Iridium.Actors.</summary>
 internal sealed class RequestHandler(
-    IIridiumClient client,
-    IIridiumCluster cluster,
+    IridiumClient client,
+    IridiumCluster cluster,
     PromptEvaluator prompt,
     ISourceFiles files,
     ShellOptions options
@@ -38,8 +38,8 @@ internal sealed class RequestHandler(
     /// How long to wait for the named programs, which a node that has not joined yet cannot list.
     /// </param>
     public static async Task<ShellReply.Programs> ListAsync(
-        IIridiumClient client,
-        IIridiumCluster cluster,
+        IridiumClient client,
+        IridiumCluster cluster,
         TimeSpan storeTimeout,
         CancellationToken cancellationToken
     )
@@ -154,7 +154,7 @@ internal sealed class RequestHandler(
     /// <summary>
     /// <c>node2/3</c> is a script if <c>node2</c> is a member, and otherwise instance 3 of the deployment <c>node2</c>.
     /// </summary>
-    private async Task<IProgramHandle> ResolveAsync(string program, CancellationToken token)
+    private async Task<ProgramHandle> ResolveAsync(string program, CancellationToken token)
     {
         int slash = program.IndexOf('/');
         string node = slash < 0 ? cluster.Alias : program[..slash];
@@ -170,14 +170,14 @@ internal sealed class RequestHandler(
     private async Task<ShellReply> SpawnAsync(ShellRequest.Spawn spawn, CancellationToken token)
     {
         bool isNew = spawn.Options.Name is not { } name || !await ExistsAsync(client.GetProgram(name), token);
-        IProgramHandle program = await client.SpawnAsync(spawn.Image, spawn.Options, token);
+        ProgramHandle program = await client.SpawnAsync(spawn.Image, spawn.Options, token);
         return new ShellReply.Spawned(program.Id, spawn.Image.File, isNew);
     }
 
     private async Task<ShellReply> StartAsync(ShellRequest.Start start, CancellationToken token)
     {
         Deployment deployment = await client.DeployAsync(start.Name, start.Source, start.Options, token);
-        IProgramHandle singleton = client.GetProgram(start.Name);
+        ProgramHandle singleton = client.GetProgram(start.Name);
         bool isFirst = deployment is { IsNew: true, Version: 1 },
             isNew = isFirst || !await ExistsAsync(singleton, token);
         try
@@ -193,7 +193,7 @@ internal sealed class RequestHandler(
         return new ShellReply.Started(deployment, singleton.Id, isNew);
     }
 
-    private async Task<ShellReply> KillAsync(IProgramHandle program, bool all, CancellationToken token)
+    private async Task<ShellReply> KillAsync(ProgramHandle program, bool all, CancellationToken token)
     {
         ProgramId id = program.Id;
         if (id.Node is not null)
@@ -219,7 +219,7 @@ internal sealed class RequestHandler(
     }
 
     private static async Task<ShellReply> InspectAsync(
-        IProgramHandle program,
+        ProgramHandle program,
         int traceInstructions,
         CancellationToken token
     )
@@ -243,7 +243,7 @@ internal sealed class RequestHandler(
         return new ShellReply.History(program, debugger.Start());
     }
 
-    private static async Task<bool> ExistsAsync(IProgramHandle program, CancellationToken token)
+    private static async Task<bool> ExistsAsync(ProgramHandle program, CancellationToken token)
     {
         try
         {

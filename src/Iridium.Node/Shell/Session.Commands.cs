@@ -9,7 +9,7 @@ namespace Iridium.Node.Shell;
 /// <summary>Validates commands and turns them into requests.</summary>
 internal sealed partial class Session
 {
-    /// <summary>The limit of <see cref="IProgramHandle.InspectAsync"/>.</summary>
+    /// <summary>The limit of <see cref="IProgramAdmin.InspectAsync"/>.</summary>
     public const int MaxTraceInstructions = 100;
 
     private const int DefaultTraceInstructions = 20;

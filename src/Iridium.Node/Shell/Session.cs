@@ -158,7 +158,7 @@ internal sealed partial class Session
     }
 
     /// <param name="now">A monotonic time, for the rate limit.</param>
-    public void OnProgramUpdate(ProgramId program, ProgramUpdate update, TimeSpan now)
+    public void OnProgramUpdate(ProgramId program, IProgramUpdate update, TimeSpan now)
     {
         if (IsClosed)
             return;

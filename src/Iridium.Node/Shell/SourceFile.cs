@@ -39,7 +39,7 @@ public abstract record SourceFile
     public sealed record Found(string Name, ReadOnlyMemory<byte> Bytes) : SourceFile
     {
         /// <summary>The files that the assembly includes, which were read together with it.</summary>
-        public ImmutableArray<PromptInclude> Includes { get; private init; } = [];
+        internal ImmutableArray<PromptInclude> Includes { get; private init; } = [];
 
         /// <summary>
         /// The Python file with the modules that it imports; <see langword="null"/> if the file is not Python.
@@ -55,7 +55,7 @@ public abstract record SourceFile
         /// <summary>Returns a copy with the source compiled or assembled.</summary>
         /// <param name="read">Reads the includes of an assembly file.</param>
         /// <param name="compile">Compiles Python, given its text and name, with what it imports.</param>
-        public Found Translate(
+        internal Found Translate(
             SourceResolver? read = null,
             Func<string, string, (PythonScript, ProgramSource)>? compile = null
         )

@@ -5,7 +5,7 @@ namespace Iridium.Node.Terminal;
 /// <summary>
 /// Shows the progress of an export or a verification. Unlike <see cref="Progress{T}"/>, it reports in order.
 /// </summary>
-internal sealed class StoreProgressBar(ProgressBar bar) : IProgress<StoreProgress>
+internal sealed class StoreProgressBar(ProgressBar bar) : IProgress<OperationProgress>
 {
-    public void Report(StoreProgress value) => bar.Report(value.Completed, value.Total);
+    public void Report(OperationProgress value) => bar.Report(value.Completed, value.Total);
 }

@@ -6,25 +6,25 @@ namespace Iridium.Node.Text;
 public enum TextStyle
 {
     /// <summary>The shell's own messages.</summary>
-    Plain,
+    Plain = 0,
 
     /// <summary>A program's output.</summary>
-    Output,
+    Output = 1,
 
     /// <summary>A column heading or a name.</summary>
-    Heading,
+    Heading = 2,
 
     /// <summary>A success.</summary>
-    Good,
+    Good = 3,
 
     /// <summary>A warning.</summary>
-    Warning,
+    Warning = 4,
 
     /// <summary>An error.</summary>
-    Bad,
+    Bad = 5,
 
     /// <summary>Secondary detail.</summary>
-    Quiet,
+    Quiet = 6,
 }
 
 /// <summary>A run of text in one style.</summary>

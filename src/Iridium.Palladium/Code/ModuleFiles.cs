@@ -20,20 +20,20 @@ internal static partial class ModuleFiles
     {
         if (FolderOf(name) is not { } folder)
             return null;
-        return Array.Find([$"{folder}/__init__.py", $"{folder}.py"], path => files.TryRead(path, out _));
+        return Array.Find([$"{folder}/__init__.py", $"{folder}.py"], path => files.TryGetValue(path, out _));
     }
 
     /// <summary>Returns the module with an import name, or null.</summary>
     public static PythonModule? Find(ProgramFiles files, string name)
     {
-        if (PathOf(files, name) is not { } path || !files.TryRead(path, out ReadOnlyMemory<byte> bytes))
+        if (PathOf(files, name) is not { } path || !files.TryGetValue(path, out ReadOnlyMemory<byte> bytes))
             return null;
         return new PythonModule(Decode(bytes.Span), path, IsPackage(name, path));
     }
 
     /// <summary>Returns the number of bytes in a module's source, or 0.</summary>
     public static int LengthOf(ProgramFiles files, string name) =>
-        PathOf(files, name) is { } path && files.TryRead(path, out ReadOnlyMemory<byte> bytes) ? bytes.Length : 0;
+        PathOf(files, name) is { } path && files.TryGetValue(path, out ReadOnlyMemory<byte> bytes) ? bytes.Length : 0;
 
     /// <summary>
     /// Decides where a module comes from at run time: a file, the library, or a folder without <c>__init__.py</c>. A

@@ -71,7 +71,7 @@ internal static class RuntimeCompiler
                 .GetOrAdd(name, _ =>
                     UnitCompiler.CompileModule(
                         name,
-                        ModuleFiles.Find(files, name) ?? new PythonModule("", name, IsPackage: true),
+                        ModuleFiles.Find(files, name) ?? new PythonModule("", name, isPackage: true),
                         budget
                     )
                 );

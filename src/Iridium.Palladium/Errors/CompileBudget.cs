@@ -112,14 +112,15 @@ internal sealed class CompileBudget(CancellationToken cancellationToken)
 internal sealed class ProgramTooLargeException(string file, string reason) : Exception(reason)
 {
     public SourceError ToError() =>
-        new(
-            SourceErrorKind.SyntaxError,
-            file,
-            1,
-            1,
-            1,
-            "",
-            $"the program is too large: {Message}",
-            "split it into several programs, or pass large data as an argument"
-        );
+        new()
+        {
+            Kind = SourceErrorKind.SyntaxError,
+            File = file,
+            Line = 1,
+            Column = 1,
+            Length = 1,
+            LineText = "",
+            Message = $"the program is too large: {Message}",
+            Hint = "split it into several programs, or pass large data as an argument",
+        };
 }

@@ -23,7 +23,19 @@ internal sealed class ErrorList(SourceText source)
         (int line, int column) = source.Locate(span.Start);
         string text = source.Line(line);
         int length = Math.Clamp(span.End - span.Start, 1, Math.Max(1, text.Length - column + 1));
-        _errors.Add(new SourceError(kind, source.Name, line, column, length, text, message, hint));
+        _errors.Add(
+            new SourceError
+            {
+                Kind = kind,
+                File = source.Name,
+                Line = line,
+                Column = column,
+                Length = length,
+                LineText = text,
+                Message = message,
+                Hint = hint,
+            }
+        );
     }
 
     public void Add(Span span, string message, string? hint = null) =>

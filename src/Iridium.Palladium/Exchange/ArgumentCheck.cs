@@ -79,7 +79,8 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options, bool followsS
         JsonTypeInfo info = options.GetTypeInfo(type);
         string name = PythonTypes.Of(type);
         Assembly converter = info.Converter.GetType().Assembly;
-        bool isOfApplication = converter != typeof(JsonSerializer).Assembly && converter != GetType().Assembly;
+        bool isOfIridium = converter == GetType().Assembly || converter == typeof(TupleConverter).Assembly;
+        bool isOfApplication = converter != typeof(JsonSerializer).Assembly && !isOfIridium;
         if (name == "Any" && followsSchema)
             return new Shape(name, (value, _) =>
                 HasBytes(value)

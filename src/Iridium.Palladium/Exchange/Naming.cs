@@ -1,14 +1,12 @@
 using System.Reflection;
 using System.Text.Json;
-using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
 
 namespace Iridium.Palladium.Exchange;
 
 /// <summary>The default rules for naming .NET members in Python.</summary>
 internal static class Naming
 {
-    public static JsonSerializerOptions Default { get; } = MakeDefault();
+    public static JsonSerializerOptions Default => PythonJson.Default;
 
     /// <summary>Returns a method's name in Python: <c>ChargeCardAsync</c> is <c>charge_card</c>.</summary>
     public static string OfFunction(string method) => JsonNamingPolicy.SnakeCaseLower.ConvertName(WithoutAsync(method));
@@ -27,18 +25,4 @@ internal static class Naming
 
     private static string WithoutAsync(string method) =>
         method is [_, .., 'A', 's', 'y', 'n', 'c'] ? method[..^5] : method;
-
-    private static JsonSerializerOptions MakeDefault()
-    {
-        var options = new JsonSerializerOptions
-        {
-            PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
-            PropertyNameCaseInsensitive = true,
-            NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
-            TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
-            Converters = { new JsonStringEnumConverter(), new TupleConverter() },
-        };
-        options.MakeReadOnly();
-        return options;
-    }
 }

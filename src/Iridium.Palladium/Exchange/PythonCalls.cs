@@ -512,6 +512,7 @@ internal sealed class PythonCalls(
         )
         {
             FollowsTimeout = PythonTraceback.FollowsTimeout(Values.Exceptions.Uncaught),
+            ReadAttributes = ExceptionReader.AttributesOf,
             Serialized = PythonTraceback.Serialize(
                 Values,
                 Values.Exceptions.Uncaught,
@@ -605,7 +606,7 @@ internal sealed class PythonCalls(
             ),
             _ => (nameof(Limits.Fuel), $"The program was ended after {limits.Fuel} instructions: see Limits.Fuel."),
         };
-        return new LimitException(limit, message + effects) { Fault = fault, Location = location };
+        return new LimitException(limit, message + effects) { FaultCode = (int)fault, Location = location };
     }
 
     private MissingFunctionException Missing(string function, Value found)

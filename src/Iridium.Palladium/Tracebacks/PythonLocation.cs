@@ -8,7 +8,7 @@ namespace Iridium.Palladium.Tracebacks;
 /// <param name="Line">The 1-based line number.</param>
 /// <param name="Depth">The number of active calls in user code.</param>
 /// <param name="Source">The source line, if the image includes it.</param>
-public sealed record PythonLocation(string File, int Line, int Depth, string Source)
+internal sealed record PythonLocation(string File, int Line, int Depth, string Source)
 {
     /// <summary>Returns the current location, or null if no user code is active.</summary>
     public static PythonLocation? Of(PythonMachine machine) =>

@@ -36,7 +36,13 @@ internal sealed class WaitingCodeReview(
             int line = function.PositionOf(instruction).Line;
             if (function.Code.Retained is { } source)
                 report.OldCode.Add(
-                    new WaitingCode(name, source.Lines.File, Math.Max(source.Lines.FirstLine, line), source.Version)
+                    new WaitingCode
+                    {
+                        Function = name,
+                        File = source.Lines.File,
+                        Line = Math.Max(source.Lines.FirstLine, line),
+                        Version = source.Version,
+                    }
                 );
             if (function.Code.Kind.HasFlag(FunctionKind.Module))
                 continue;

@@ -5,14 +5,14 @@ namespace Iridium.Actors;
 /// <summary>The functions that a version of a deployment offers its callers.</summary>
 /// <param name="Documentation">The main module's docstring, if it has one.</param>
 /// <param name="Functions">The functions whose names do not start with an underscore, in source order.</param>
-public sealed record DeploymentInterface(string? Documentation, ImmutableArray<FunctionDescription> Functions);
+internal sealed record DeploymentInterface(string? Documentation, ImmutableArray<FunctionDescription> Functions);
 
 /// <summary>A function of a <see cref="DeploymentInterface"/>.</summary>
 /// <param name="Name">The function's name.</param>
 /// <param name="Signature">Its header as it is written, on one line.</param>
 /// <param name="Documentation">Its docstring, if it has one.</param>
 /// <param name="Parameters">The parameters that a caller can name.</param>
-public sealed record FunctionDescription(
+internal sealed record FunctionDescription(
     string Name,
     string Signature,
     string? Documentation,
@@ -25,10 +25,10 @@ public sealed record FunctionDescription(
 /// Its type in JSON Schema, such as <c>string</c>; <see langword="null"/> for a class, a union or any value.
 /// </param>
 /// <param name="IsRequired">Whether it has no default value.</param>
-public sealed record ParameterDescription(string Name, string? JsonType, bool IsRequired);
+internal sealed record ParameterDescription(string Name, string? JsonType, bool IsRequired);
 
 /// <summary>The JSON Schemas (draft 2020-12) of a function, in UTF-8. Each has its classes as <c>$defs</c>.</summary>
 /// <param name="Function">The function's name.</param>
 /// <param name="Arguments">The schema of an object that holds the arguments by name.</param>
 /// <param name="Result">The schema of the result.</param>
-public sealed record FunctionSchemas(string Function, ReadOnlyMemory<byte> Arguments, ReadOnlyMemory<byte> Result);
+internal sealed record FunctionSchemas(string Function, ReadOnlyMemory<byte> Arguments, ReadOnlyMemory<byte> Result);

@@ -7,7 +7,7 @@ namespace Iridium.Actors;
 /// untrusted code.
 /// </summary>
 /// <remarks>If it has neither a result nor an error, the call waits for a request, a timer or another call.</remarks>
-public sealed record DraftResult
+internal sealed record DraftResult
 {
     /// <summary>Whether the instance does not exist, so that the call ran on a new one.</summary>
     public bool IsNewInstance { get; init; }
@@ -38,4 +38,4 @@ public sealed record DraftResult
 /// <param name="Name">Its name.</param>
 /// <param name="Before">Its value before the call; <see langword="null"/> if the call created it.</param>
 /// <param name="After">Its value after the call.</param>
-public sealed record DraftVariable(string Name, string? Before, string After);
+internal sealed record DraftVariable(string Name, string? Before, string After);

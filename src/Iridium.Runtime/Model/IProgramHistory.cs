@@ -11,7 +11,7 @@ namespace Iridium.Actors;
 /// node. The copy calls nothing outside itself. The methods compute, and a search can take seconds. This type is not
 /// thread-safe.
 /// </remarks>
-public interface IProgramHistory
+internal interface IProgramHistory
 {
     /// <summary>The oldest retained position.</summary>
     long Start { get; }
@@ -113,7 +113,7 @@ public interface IProgramHistory
 /// <param name="Instruction">The next instruction, disassembled; empty if the program has ended.</param>
 /// <param name="Registers">The integer registers.</param>
 /// <param name="FloatRegisters">The float registers.</param>
-public sealed record AssemblyState(
+internal sealed record AssemblyState(
     RunResult Result,
     string Instruction,
     ImmutableArray<int> Registers,
@@ -121,7 +121,7 @@ public sealed record AssemblyState(
 );
 
 /// <summary>What one step of a debugger is.</summary>
-public enum StepKind
+internal enum StepKind
 {
     /// <summary>One instruction.</summary>
     Instruction,
@@ -142,7 +142,7 @@ public enum StepKind
 /// <summary>A source line at which a debugger stops.</summary>
 /// <param name="File">As in <see cref="ProgramFrame.File"/>.</param>
 /// <param name="Line">The line's number, from 1.</param>
-public sealed record Breakpoint(string File, int Line);
+internal sealed record Breakpoint(string File, int Line);
 
 /// <summary>An active call of a Python function.</summary>
 /// <param name="Function">The function's qualified name.</param>
@@ -153,7 +153,7 @@ public sealed record Breakpoint(string File, int Line);
 /// empty.
 /// </param>
 /// <param name="IsTopLevel">Whether it is a module's top-level code, which has no local variables.</param>
-public sealed record ProgramFrame(string Function, string File, int Line, string Source, bool IsTopLevel);
+internal sealed record ProgramFrame(string Function, string File, int Line, string Source, bool IsTopLevel);
 
 /// <summary>A change of a variable.</summary>
 /// <param name="Before">Its earlier value, shortened; <see langword="null"/> if it did not exist.</param>
@@ -162,7 +162,7 @@ public sealed record ProgramFrame(string Function, string File, int Line, string
 /// Whether the current line makes the change. Otherwise the value is an argument, or an upgrade or a restore has set
 /// it.
 /// </param>
-public sealed record VariableChange(string? Before, string? After, bool IsByLine)
+internal sealed record VariableChange(string? Before, string? After, bool IsByLine)
 {
     /// <summary>
     /// If the shortened values of the whole variable do not show the change, the path of the part that changed, which
@@ -172,7 +172,7 @@ public sealed record VariableChange(string? Before, string? After, bool IsByLine
 }
 
 /// <summary>What a <see cref="TimelineEntry"/> records.</summary>
-public enum TimelineEntryKind
+internal enum TimelineEntryKind
 {
     /// <summary>A service's top-level code, or one run of a script.</summary>
     TopLevel,
@@ -223,7 +223,7 @@ public enum TimelineEntryKind
 /// <param name="Name">The function's name, or a description of the event.</param>
 /// <param name="Start">The position at which it began, or the oldest known position within it.</param>
 /// <param name="End">The position at which it ended; <see langword="null"/> if it is still in flight.</param>
-public sealed record TimelineEntry(TimelineEntryKind Kind, string Name, long Start, long? End)
+internal sealed record TimelineEntry(TimelineEntryKind Kind, string Name, long Start, long? End)
 {
     /// <summary>The arguments, as Python would print them.</summary>
     public string Arguments { get; init; } = "";

@@ -1,18 +1,5 @@
 namespace Iridium.Actors;
 
-/// <summary>How a program is used.</summary>
-public enum ProgramKind
-{
-    /// <summary>It runs to its end.</summary>
-    Script = 0,
-
-    /// <summary>It runs its top-level code once, then serves calls of its functions.</summary>
-    Service = 1,
-
-    /// <summary>It runs what is typed at a prompt; see <c>IInteractiveSession</c>.</summary>
-    Interactive = 2,
-}
-
 /// <summary>What a program is doing. It does not depend on whether the program is in memory.</summary>
 public enum ProgramStatus
 {
@@ -46,11 +33,7 @@ public enum ProgramStatus
     /// <summary>It ran to its end.</summary>
     Completed = 8,
 
-    /// <summary>
-    /// A script or the top-level code of a service has raised an exception, which ends the program. A service also has
-    /// this status after a sent call, a timer or a background task has failed, until the failure is dismissed. It still
-    /// serves calls then.
-    /// </summary>
+    /// <summary>It has ended, because a script or the top-level code of a service has raised an exception.</summary>
     Failed = 9,
 
     /// <summary>It was stopped.</summary>
@@ -61,36 +44,47 @@ public enum ProgramStatus
 
     /// <summary>It was imported or moved elsewhere, and does not run until it is resumed. It has not ended.</summary>
     Suspended = 12,
+
+    /// <summary>
+    /// It is a service whose sent call, timer or background task has failed, and has not been retried or dismissed. It
+    /// still serves calls. The tool, the HTTP API and the dashboard list it as failed.
+    /// </summary>
+    Failing = 13,
 }
 
 /// <summary>An asyncio task that waits.</summary>
-/// <param name="Name">The task's name.</param>
-/// <param name="Call">
-/// The id of the async call whose task it is, by which that can be cancelled; <see langword="null"/> for any other
-/// task.
-/// </param>
-/// <param name="Function">The innermost function that it is in, preferring the program's own code.</param>
-/// <param name="File">The file of that function; empty if the task runs only library code.</param>
-/// <param name="Line">The line that waits, from 1; 0 without a file.</param>
-/// <param name="Source">The text of that line.</param>
-/// <param name="WaitsFor">
-/// What it waits for, such as <c>Event approved</c> or <c>host function host.charge()</c>.
-/// </param>
-/// <param name="Until">
-/// When its <c>sleep</c>, <c>wait</c>, <c>wait_for</c> or <c>timeout</c> ends at the latest; <see langword="null"/> if
-/// none has a deadline.
-/// </param>
-public sealed record ProgramTask(
-    string Name,
-    string? Call,
-    string Function,
-    string File,
-    int Line,
-    string Source,
-    string WaitsFor,
-    DateTimeOffset? Until
-)
+public sealed record ProgramTask
 {
+    /// <summary>The task's name.</summary>
+    public required string Name { get; init; }
+
+    /// <summary>
+    /// The id of the async call whose task it is, by which that can be cancelled; <see langword="null"/> for any other
+    /// task.
+    /// </summary>
+    public required string? Call { get; init; }
+
+    /// <summary>The innermost function that it is in, preferring the program's own code.</summary>
+    public required string Function { get; init; }
+
+    /// <summary>The file of that function; empty if the task runs only library code.</summary>
+    public required string File { get; init; }
+
+    /// <summary>The line that waits, from 1; 0 without a file.</summary>
+    public required int Line { get; init; }
+
+    /// <summary>The text of that line.</summary>
+    public required string Source { get; init; }
+
+    /// <summary>What it waits for, such as <c>Event approved</c> or <c>host function host.charge()</c>.</summary>
+    public required string WaitsFor { get; init; }
+
+    /// <summary>
+    /// When its <c>sleep</c>, <c>wait</c>, <c>wait_for</c> or <c>timeout</c> ends at the latest; <see langword="null"/>
+    /// if none has a deadline.
+    /// </summary>
+    public required DateTimeOffset? Until { get; init; }
+
     /// <summary>
     /// Identifies it among the program's waiting tasks, whose names need not be unique; see
     /// <see cref="VariableQuery.TaskId"/>.
@@ -99,26 +93,36 @@ public sealed record ProgramTask(
 }
 
 /// <summary>A failure that is kept with a program.</summary>
-/// <param name="Time">When it happened.</param>
-/// <param name="Function">The function that failed; empty for top-level code and faults.</param>
-/// <param name="Type">
-/// The Python exception's class, the limit's name, <c>Crash</c>, <c>Skipped</c>, <c>Undelivered</c> or <c>Fault</c>.
-/// </param>
-/// <param name="Message">What happened.</param>
-/// <param name="Traceback">Where it happened; may be empty.</param>
-public sealed record ProgramFailure(
-    DateTimeOffset Time,
-    string Function,
-    string Type,
-    string Message,
-    string Traceback
-);
+public sealed record ProgramFailure
+{
+    /// <summary>Creates a failure.</summary>
+    public ProgramFailure(DateTimeOffset time, string function, string type, string message, string traceback) =>
+        (Time, Function, Type, Message, Traceback) = (time, function, type, message, traceback);
+
+    /// <summary>When it happened.</summary>
+    public DateTimeOffset Time { get; init; }
+
+    /// <summary>The function that failed; empty for top-level code and faults.</summary>
+    public string Function { get; init; }
+
+    /// <summary>
+    /// The Python exception's class, the limit's name, <c>Crash</c>, <c>Skipped</c>, <c>Undelivered</c> or
+    /// <c>Fault</c>.
+    /// </summary>
+    public string Type { get; init; }
+
+    /// <summary>What happened.</summary>
+    public string Message { get; init; }
+
+    /// <summary>Where it happened; may be empty.</summary>
+    public string Traceback { get; init; }
+}
 
 /// <summary>A call that a program has scheduled.</summary>
 /// <param name="Due">When it fires.</param>
 /// <param name="Program">The name of the program to call.</param>
 /// <param name="Function">The function to call.</param>
-public sealed record ProgramTimer(DateTimeOffset Due, string Program, string Function);
+internal sealed record ProgramTimer(DateTimeOffset Due, string Program, string Function);
 
 /// <summary>When a script that has ended is started again, within the limits of <c>RestartOptions</c>.</summary>
 public enum RestartPolicy

@@ -5,7 +5,7 @@ namespace Iridium.Actors;
 /// <summary>A variable of a Python program.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="Value">Its value as Python would print it, shortened to one line.</param>
-public sealed record ProgramVariable(string Name, string Value)
+internal sealed record ProgramVariable(string Name, string Value)
 {
     /// <summary>
     /// Its path from the variable that contains it, such as <c>orders['a7'].lines[0]</c>; for a variable, its name.
@@ -23,7 +23,7 @@ public sealed record ProgramVariable(string Name, string Value)
 /// <param name="Path">A <see cref="ProgramVariable.Path"/>; empty for the variables themselves.</param>
 /// <param name="Offset">The index of the first to return.</param>
 /// <param name="Count">How many to return, up to <see cref="MaxCount"/>.</param>
-public sealed record VariableQuery(string Path = "", int Offset = 0, int Count = 100)
+internal sealed record VariableQuery(string Path = "", int Offset = 0, int Count = 100)
 {
     /// <summary>The largest page.</summary>
     public const int MaxCount = 10_000;
@@ -38,4 +38,4 @@ public sealed record VariableQuery(string Path = "", int Offset = 0, int Count =
 /// <summary>The result of a <see cref="VariableQuery"/>. It is empty if the path leads nowhere.</summary>
 /// <param name="Variables">The requested range.</param>
 /// <param name="Total">How many there are in all.</param>
-public sealed record VariablePage(ImmutableArray<ProgramVariable> Variables, int Total);
+internal sealed record VariablePage(ImmutableArray<ProgramVariable> Variables, int Total);

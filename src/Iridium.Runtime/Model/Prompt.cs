@@ -5,7 +5,7 @@ using Iridium.Vm.Execution;
 namespace Iridium.Actors;
 
 /// <summary>Source code to evaluate in the VM of a prompt.</summary>
-public abstract record PromptSource
+internal abstract record PromptSource
 {
     private PromptSource(string text) => Text = text;
 
@@ -34,10 +34,10 @@ public abstract record PromptSource
 /// <param name="Path">The operand of <c>.include</c>.</param>
 /// <param name="IncludedBy">The name of the file that has the directive.</param>
 /// <param name="Source">The included file.</param>
-public sealed record PromptInclude(string Path, string IncludedBy, IncludedSource Source);
+internal sealed record PromptInclude(string Path, string IncludedBy, IncludedSource Source);
 
 /// <summary>What became of a <see cref="PromptSource"/>.</summary>
-public abstract record PromptOutcome
+internal abstract record PromptOutcome
 {
     private PromptOutcome() { }
 
@@ -59,7 +59,7 @@ public abstract record PromptOutcome
 }
 
 /// <summary>A part of a prompt's VM that can be shown or cleared.</summary>
-public enum VmPart
+internal enum VmPart
 {
     /// <summary>The registers of assembly.</summary>
     Registers,
@@ -78,7 +78,7 @@ public enum VmPart
 }
 
 /// <summary>A copy of a part of a prompt's VM.</summary>
-public abstract record VmView
+internal abstract record VmView
 {
     private VmView() { }
 

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Iridium.Actors;
 
-/// <summary>A point in a durable program's retained history; see <c>IProgramHandle.RestoreAsync</c>.</summary>
+/// <summary>A point in a durable program's retained history; see <c>IProgramAdmin.RestoreAsync</c>.</summary>
 public sealed record RestorePoint
 {
     private const string BeforeUpgradeText = "before-upgrade";

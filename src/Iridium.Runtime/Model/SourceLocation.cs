@@ -4,12 +4,19 @@ using System.Globalization;
 namespace Iridium.Actors;
 
 /// <summary>A line of a program's source.</summary>
-/// <param name="File">The file's name, as tracebacks show it.</param>
-/// <param name="Line">The line, from 1.</param>
-public sealed record SourceLocation(string File, int Line)
+public sealed record SourceLocation
 {
     /// <summary>A location is a key of an index, so only the end of a longer name is kept.</summary>
     internal const int MaxFileLength = 200;
+
+    /// <summary>Creates a location from a file name and a line number.</summary>
+    public SourceLocation(string file, int line) => (File, Line) = (file, line);
+
+    /// <summary>The file's name, as tracebacks show it.</summary>
+    public string File { get; init; }
+
+    /// <summary>The line, from 1.</summary>
+    public int Line { get; init; }
 
     /// <summary>Stands for a place outside the program's own Python code.</summary>
     internal static SourceLocation Unknown { get; } = new("", 0);

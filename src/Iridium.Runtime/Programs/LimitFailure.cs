@@ -18,7 +18,7 @@ internal sealed class LimitFailure(RecordedLimits limits, string tenant)
     public CallResult Of(string subject, LimitException exceeded, bool keepsChanges = false, string effects = "")
     {
         string message =
-            MessageOf(subject, exceeded.Fault)
+            MessageOf(subject, (Fault)exceeded.FaultCode)
             + (keepsChanges ? " Variables stay as the call left them, and no finally block has run." : "")
             + effects;
         return CallResult.Failed(

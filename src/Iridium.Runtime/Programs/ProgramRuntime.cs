@@ -215,19 +215,18 @@ internal sealed class ProgramRuntime
             [
                 .. new WaitingTasks(current.Python, loop)
                     .Read(MaxDescribedTasks)
-                    .Select(task => new ProgramTask(
-                        task.Name,
-                        _inbox.FindTask(task.Call) is { Sender: not 0 } call
+                    .Select(task => new ProgramTask
+                    {
+                        Name = task.Name,
+                        Call = _inbox.FindTask(task.Call) is { Sender: not 0 } call
                             ? new CallId(_context.Id.Name, call.Key.ToString()).ToString()
                             : null,
-                        task.Function,
-                        Excerpt.Of(task.File),
-                        task.Line,
-                        task.Source,
-                        task.WaitsFor,
-                        task.Deadline is { } due ? _log.Clock.ToWall(due) : null
-                    )
-                    {
+                        Function = task.Function,
+                        File = Excerpt.Of(task.File),
+                        Line = task.Line,
+                        Source = task.Source,
+                        WaitsFor = task.WaitsFor,
+                        Until = task.Deadline is { } due ? _log.Clock.ToWall(due) : null,
                         Id = task.Id,
                     }),
             ]

@@ -87,7 +87,7 @@ internal sealed class FilterRunner(
         {
             return examine();
         }
-        catch (LimitException exceeded) when (exceeded.Fault is Fault.None or Fault.FuelLimit)
+        catch (LimitException exceeded) when ((Fault)exceeded.FaultCode is Fault.None or Fault.FuelLimit)
         {
             return Outcome(SearchVerdict.OutOfFuel, "");
         }

@@ -76,7 +76,7 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
                 names.ElementAtOrDefault(~next)?.StartsWith($"{name}.", StringComparison.Ordinal) == true
                 && ModuleFiles.PathOf(files, name) is null
                 && !LibrarySources.Has(name);
-            return isFolder ? new PythonModule("", name.Replace('.', '/'), IsPackage: true) : null;
+            return isFolder ? new PythonModule("", name.Replace('.', '/'), isPackage: true) : null;
         }
     }
 

@@ -6,7 +6,7 @@ namespace Iridium.Vm.Assembly;
 /// <param name="Name">The file name shown in errors.</param>
 /// <param name="Text">The source code.</param>
 /// <param name="Error">The decoding error from <see cref="SourceEncoding"/>, if the file is not valid text.</param>
-public sealed record IncludedSource(string Name, string Text, Diagnostic? Error = null)
+internal sealed record IncludedSource(string Name, string Text, Diagnostic? Error = null)
 {
     /// <summary>Decodes a file's raw bytes.</summary>
     public static IncludedSource Decode(string name, ReadOnlySpan<byte> bytes) =>
@@ -19,10 +19,10 @@ public sealed record IncludedSource(string Name, string Text, Diagnostic? Error 
 /// Resolves <c>.include 'path'</c>, or returns null if the source does not exist. The assembler never reads files
 /// itself.
 /// </summary>
-public delegate IncludedSource? SourceResolver(string path, string includedBy);
+internal delegate IncludedSource? SourceResolver(string path, string includedBy);
 
 /// <summary>Options for the assembler.</summary>
-public sealed record AssemblerOptions
+internal sealed record AssemblerOptions
 {
     /// <summary>The default options, which do not allow includes.</summary>
     public static AssemblerOptions Default { get; } = new();
@@ -43,14 +43,14 @@ public static class Assembler
     /// <summary>
     /// Assembles source text. Invalid source is reported in the result and does not cause an exception.
     /// </summary>
-    public static AssemblyResult Assemble(
-        string source,
-        string fileName = "source",
-        AssemblerOptions? options = null
-    ) => Continue(source, fileName, options ?? AssemblerOptions.Default, new AssemblyStart()).Finish();
+    public static AssemblyResult Assemble(string source, string fileName = "source") =>
+        Assemble(source, fileName, null);
+
+    internal static AssemblyResult Assemble(string source, string fileName, AssemblerOptions? options) =>
+        Continue(source, fileName, options ?? AssemblerOptions.Default, new AssemblyStart()).Finish();
 
     /// <summary>Assembles a file's raw bytes, which must be UTF-8.</summary>
-    public static AssemblyResult Assemble(
+    internal static AssemblyResult Assemble(
         ReadOnlySpan<byte> source,
         string fileName = "source",
         AssemblerOptions? options = null
@@ -63,7 +63,7 @@ public static class Assembler
     internal static AssemblyRun Continue(string source, string fileName, AssemblerOptions options, AssemblyStart start)
     {
         var diagnostics = new DiagnosticList();
-        var file = new SourceFile(fileName, source);
+        var file = new AssemblySource(fileName, source);
         var preprocessor = new Preprocessor(options.Include, diagnostics);
         List<Token> tokens = preprocessor.Expand(file);
         List<Statement> statements = Parser.Parse(tokens, preprocessor.MacroNames, diagnostics);

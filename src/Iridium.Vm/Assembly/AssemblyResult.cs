@@ -7,20 +7,30 @@ namespace Iridium.Vm.Assembly;
 /// <param name="Address">The instruction's byte address.</param>
 /// <param name="File">The source file's name.</param>
 /// <param name="Line">The 1-based line number.</param>
-public readonly record struct SourceLine(int Address, string File, int Line);
+internal readonly record struct SourceLine(int Address, string File, int Line);
 
 /// <summary>The result of assembling: an image or a list of errors.</summary>
-/// <param name="Image">The image bytes, or null if there are errors.</param>
-/// <param name="Symbols">All symbols that could be resolved.</param>
-/// <param name="Diagnostics">The errors, in source order.</param>
-/// <param name="Lines">The source line of each instruction, in address order.</param>
-public sealed record AssemblyResult(
-    byte[]? Image,
-    SymbolTable Symbols,
-    ImmutableArray<Diagnostic> Diagnostics,
-    ImmutableArray<SourceLine> Lines
-)
+public sealed record AssemblyResult
 {
+    internal AssemblyResult(
+        byte[]? image,
+        SymbolTable symbols,
+        ImmutableArray<Diagnostic> diagnostics,
+        ImmutableArray<SourceLine> lines
+    ) => (Image, Symbols, Diagnostics, Lines) = (image, symbols, diagnostics, lines);
+
+    /// <summary>The image bytes, or null if there are errors.</summary>
+    public byte[]? Image { get; init; }
+
+    /// <summary>All symbols that could be resolved.</summary>
+    internal SymbolTable Symbols { get; init; }
+
+    /// <summary>The errors, in source order.</summary>
+    internal ImmutableArray<Diagnostic> Diagnostics { get; init; }
+
+    /// <summary>The source line of each instruction, in address order.</summary>
+    internal ImmutableArray<SourceLine> Lines { get; init; }
+
     /// <summary>Whether the source had no errors, so that <see cref="Image"/> is available.</summary>
     [MemberNotNullWhen(true, nameof(Image))]
     public bool Succeeded => Image is not null;

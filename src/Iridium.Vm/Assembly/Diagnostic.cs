@@ -3,7 +3,7 @@ using System.Text;
 namespace Iridium.Vm.Assembly;
 
 /// <summary>The kind of an assembler error.</summary>
-public enum DiagnosticKind
+internal enum DiagnosticKind
 {
     /// <summary>A syntax error, such as an unexpected character or an unterminated string.</summary>
     Syntax,
@@ -63,7 +63,7 @@ public enum DiagnosticKind
 /// <param name="LineText">The source line.</param>
 /// <param name="Message">The problem.</param>
 /// <param name="Hint">A suggested fix, or null.</param>
-public sealed record Diagnostic(
+internal sealed record Diagnostic(
     DiagnosticKind Kind,
     string File,
     int Line,

@@ -9,7 +9,7 @@ namespace Iridium.Vm.Assembly;
 /// Converts an image to source text that assembles to the same bytes. Bytes that no instruction would produce are
 /// written as <c>.byte</c>.
 /// </summary>
-public static class Disassembler
+internal static class Disassembler
 {
     private const int BytesPerLine = 16;
 

@@ -4,13 +4,13 @@ using System.Text;
 namespace Iridium.Vm.Assembly;
 
 /// <summary>Splits a source into tokens. Spaces, line breaks and comments are only separators.</summary>
-internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
+internal sealed class Lexer(AssemblySource file, DiagnosticList diagnostics)
 {
     private readonly string _text = file.Text;
     private readonly List<Token> _tokens = [];
     private int _at;
 
-    public static List<Token> Tokenize(SourceFile file, DiagnosticList diagnostics) =>
+    public static List<Token> Tokenize(AssemblySource file, DiagnosticList diagnostics) =>
         new Lexer(file, diagnostics).Tokenize();
 
     private char Current => _at < _text.Length ? _text[_at] : '\0';
@@ -23,7 +23,7 @@ internal sealed class Lexer(SourceFile file, DiagnosticList diagnostics)
         while (_at < _text.Length)
         {
             char c = Current;
-            if (char.IsWhiteSpace(c) || c == SourceFile.ByteOrderMark)
+            if (char.IsWhiteSpace(c) || c == AssemblySource.ByteOrderMark)
                 _at++;
             else if (c == ';')
                 SkipComment();

@@ -35,7 +35,7 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
 
     public IEnumerable<string> MacroNames => _macros.Keys;
 
-    public List<Token> Expand(SourceFile source)
+    public List<Token> Expand(AssemblySource source)
     {
         List<Token> tokens = Lexer.Tokenize(source, diagnostics);
         Expand(tokens, 0);
@@ -142,7 +142,7 @@ internal sealed class Preprocessor(SourceResolver? resolver, DiagnosticList diag
         else if (source.Error is not null)
             diagnostics.Add(source.Error);
         else
-            Expand(path, Lexer.Tokenize(new SourceFile(source.Name, source.Text), diagnostics), depth);
+            Expand(path, Lexer.Tokenize(new AssemblySource(source.Name, source.Text), diagnostics), depth);
         return at;
     }
 

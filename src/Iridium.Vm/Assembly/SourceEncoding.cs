@@ -5,7 +5,7 @@ using System.Text;
 namespace Iridium.Vm.Assembly;
 
 /// <summary>Decodes source files, which are UTF-8 with or without a byte order mark.</summary>
-public static class SourceEncoding
+internal static class SourceEncoding
 {
     /// <summary>Decodes a source file.</summary>
     /// <param name="bytes">The whole file.</param>
@@ -20,7 +20,7 @@ public static class SourceEncoding
     )
     {
         int wrong = FirstInvalidByte(bytes);
-        text = wrong < 0 ? Encoding.UTF8.GetString(bytes).TrimStart(SourceFile.ByteOrderMark) : null;
+        text = wrong < 0 ? Encoding.UTF8.GetString(bytes).TrimStart(AssemblySource.ByteOrderMark) : null;
         error = wrong < 0 ? null : Explain(bytes, wrong, fileName);
         return wrong < 0;
     }
@@ -55,8 +55,8 @@ public static class SourceEncoding
         // valid.
         string text = wide?.GetString(bytes) ?? Encoding.UTF8.GetString(bytes);
         int position = wide is null ? Encoding.UTF8.GetCharCount(bytes[..wrong]) : 0;
-        var file = new SourceFile(fileName, text);
-        if (text.StartsWith(SourceFile.ByteOrderMark))
+        var file = new AssemblySource(fileName, text);
+        if (text.StartsWith(AssemblySource.ByteOrderMark))
             position = Math.Max(0, position - 1);
         return Diagnostic.At(
             new Span(file, position, position + 1),

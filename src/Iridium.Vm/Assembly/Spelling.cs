@@ -4,7 +4,7 @@ namespace Iridium.Vm.Assembly;
 /// Computes "Did you mean" suggestions: the closest known word, if it is close enough to be a typo. Ties go to the
 /// first.
 /// </summary>
-public static class Spelling
+internal static class Spelling
 {
     /// <summary>Finds the known word closest to a misspelled one.</summary>
     /// <returns>Null if no known word is close enough.</returns>

@@ -4,7 +4,7 @@ using System.Globalization;
 namespace Iridium.Vm.Assembly;
 
 /// <summary>The kind of a <see cref="Symbol"/>.</summary>
-public enum SymbolKind
+internal enum SymbolKind
 {
     /// <summary>A code label. The value is its byte address.</summary>
     Code,
@@ -20,7 +20,7 @@ public enum SymbolKind
 /// <param name="Name">The name.</param>
 /// <param name="Kind">The kind of symbol.</param>
 /// <param name="Value">The address, offset or number.</param>
-public sealed record Symbol(string Name, SymbolKind Kind, double Value)
+internal sealed record Symbol(string Name, SymbolKind Kind, double Value)
 {
     /// <summary>Formats the symbol for a listing.</summary>
     public string ToText() =>
@@ -34,7 +34,7 @@ public sealed record Symbol(string Name, SymbolKind Kind, double Value)
 
 /// <summary>The symbols of a source.</summary>
 /// <param name="Symbols">The symbols in declaration order.</param>
-public sealed record SymbolTable(ImmutableArray<Symbol> Symbols)
+internal sealed record SymbolTable(ImmutableArray<Symbol> Symbols)
 {
     /// <summary>A table without symbols.</summary>
     public static SymbolTable Empty { get; } = new([]);

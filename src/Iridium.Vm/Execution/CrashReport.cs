@@ -9,7 +9,7 @@ namespace Iridium.Vm.Execution;
 /// <summary>
 /// Describes how a run ended: the instruction, its location, the registers, and the preceding events.
 /// </summary>
-public sealed record CrashReport
+internal sealed record CrashReport
 {
     /// <summary>The machine's identifier.</summary>
     public required Guid Id { get; init; }

@@ -8,7 +8,7 @@ namespace Iridium.Vm.Execution;
 /// <param name="Address">The byte address.</param>
 /// <param name="Instruction">The disassembled instruction.</param>
 /// <param name="Changes">The new values of the registers that changed, and of the flag.</param>
-public sealed record TraceEntry(int Address, string Instruction, string Changes)
+internal sealed record TraceEntry(int Address, string Instruction, string Changes)
 {
     /// <summary>Formats the entry as one line.</summary>
     public string ToText() =>
@@ -19,7 +19,7 @@ public sealed record TraceEntry(int Address, string Instruction, string Changes)
 /// An engine that runs one instruction at a time, with breakpoints and a trace of recent instructions. It is slower
 /// than other engines but interchangeable with them, so a host can switch to it for one program.
 /// </summary>
-public sealed class Debugger : IEngine
+internal sealed class Debugger : IEngine
 {
     private readonly SortedSet<int> _breakpoints = [];
     private readonly Queue<TraceEntry> _trace = new();

@@ -52,7 +52,7 @@ public enum Fault
 }
 
 /// <summary>Extension methods for <see cref="Fault"/>.</summary>
-public static class Faults
+internal static class Faults
 {
     /// <summary>Describes a fault for display.</summary>
     public static string ToText(this Fault fault) =>

@@ -9,7 +9,7 @@ namespace Iridium.Vm.Execution;
 /// An instance serves one machine at a time. All calls of one slice come from the thread that runs it. A backstop is
 /// not deterministic, so leave it off while committed events are replayed.
 /// </remarks>
-public interface IBackstop
+internal interface IBackstop
 {
     /// <summary>
     /// The bytes that the machine's slices have really allocated, up to the latest <see cref="Check"/>. When they far

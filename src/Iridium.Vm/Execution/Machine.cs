@@ -30,7 +30,7 @@ public abstract class Machine
     /// slices. Leave it null during a replay. When it trips, the engine throws a <see cref="HostFailureException"/>. An
     /// <see cref="AssemblyMachine"/> has no native functions, and ignores it.
     /// </summary>
-    public IBackstop? Backstop { get; set; }
+    internal IBackstop? Backstop { get; set; }
 
     /// <summary>The byte address of the next instruction or, after a crash, of the faulting one.</summary>
     public abstract int ProgramCounter { get; }

@@ -6,39 +6,51 @@ public enum Stop
     /// <summary>
     /// The slice's fuel or output is used up, or the machine has not run yet. Run it again to continue.
     /// </summary>
-    OutOfFuel,
+    OutOfFuel = 0,
 
     /// <summary>
     /// The program is waiting for the host. See <see cref="Machine.PendingRequest"/> and <see cref="Machine.Reply"/>.
     /// </summary>
-    Waiting,
+    Waiting = 1,
 
     /// <summary>The program executed HLT (code 0) or EXIT (its own code).</summary>
-    Halted,
+    Halted = 2,
 
     /// <summary>The program ran past its last instruction. The code is 1.</summary>
-    RanOff,
+    RanOff = 3,
 
     /// <summary>The program executed an illegal instruction. The code is 1.</summary>
-    Illegal,
+    Illegal = 4,
 
     /// <summary>The program crashed. The code is the number of the <see cref="Fault"/>.</summary>
-    Crashed,
+    Crashed = 5,
 
     /// <summary>The next instruction has a breakpoint. Only a debugger returns this.</summary>
-    Breakpoint,
+    Breakpoint = 6,
 
     /// <summary>The program raised an exception and did not catch it. The code is 1.</summary>
-    Raised,
+    Raised = 7,
 }
 
 /// <summary>The result of a slice.</summary>
-/// <param name="Stop">The reason that the slice ended.</param>
-/// <param name="Fault">The fault, if the program crashed.</param>
-/// <param name="Code">The exit code, or 0 if the program has not ended.</param>
-/// <param name="FuelUsed">The fuel used by this slice: one unit per word of each executed instruction.</param>
-public readonly record struct RunResult(Stop Stop, Fault Fault, int Code, long FuelUsed)
+public readonly record struct RunResult
 {
+    /// <summary>Creates the result of a slice.</summary>
+    public RunResult(Stop stop, Fault fault, int code, long fuelUsed) =>
+        (Stop, Fault, Code, FuelUsed) = (stop, fault, code, fuelUsed);
+
+    /// <summary>The reason that the slice ended.</summary>
+    public Stop Stop { get; init; }
+
+    /// <summary>The fault, if the program crashed.</summary>
+    public Fault Fault { get; init; }
+
+    /// <summary>The exit code, or 0 if the program has not ended.</summary>
+    public int Code { get; init; }
+
+    /// <summary>The fuel used by this slice: one unit per word of each executed instruction.</summary>
+    public long FuelUsed { get; init; }
+
     /// <summary>The result that represents a rejected image: a crash before the first instruction.</summary>
     public static RunResult InvalidImage => new(Stop.Crashed, Fault.Image, (int)Fault.Image, 0);
 

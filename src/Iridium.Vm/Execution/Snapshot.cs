@@ -8,7 +8,7 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Execution;
 
 /// <summary>The reason that a snapshot cannot be restored.</summary>
-public enum SnapshotError
+internal enum SnapshotError
 {
     /// <summary>The snapshot was restored.</summary>
     None,
@@ -38,7 +38,7 @@ public enum SnapshotError
 /// <summary>The result of restoring a snapshot.</summary>
 /// <param name="Machine">The restored machine, or null on failure.</param>
 /// <param name="Error">The reason for the failure.</param>
-public sealed record RestoreResult(Machine? Machine, SnapshotError Error)
+internal sealed record RestoreResult(Machine? Machine, SnapshotError Error)
 {
     /// <summary>Whether the snapshot was restored, so that <see cref="Machine"/> is available.</summary>
     [MemberNotNullWhen(true, nameof(Machine))]
@@ -72,7 +72,7 @@ public sealed record RestoreResult(Machine? Machine, SnapshotError Error)
 ///  112  integer registers, 128; float registers; stack; heap without trailing zeros; CRC-32C of all preceding bytes, 4
 /// </code>
 /// </summary>
-public static class Snapshot
+internal static class Snapshot
 {
     private const byte FormatVersion = 2;
     private const int RegistersAt = 112;

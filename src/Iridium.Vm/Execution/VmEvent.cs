@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Iridium.Vm.Execution;
 
 /// <summary>The kind of a <see cref="VmEvent"/>. The host records events because machines have no clock.</summary>
-public enum VmEventKind
+internal enum VmEventKind
 {
     /// <summary>The program started.</summary>
     Start,
@@ -20,7 +20,7 @@ public enum VmEventKind
 /// <param name="Time">The time of the event.</param>
 /// <param name="Kind">The kind of event.</param>
 /// <param name="Code">The exit code, or 0 for a start.</param>
-public sealed record VmEvent(Guid Id, DateTimeOffset Time, VmEventKind Kind, int Code)
+internal sealed record VmEvent(Guid Id, DateTimeOffset Time, VmEventKind Kind, int Code)
 {
     /// <summary>Creates the event for the start of a program.</summary>
     public static VmEvent Started(Machine machine, DateTimeOffset time) => new(machine.Id, time, VmEventKind.Start, 0);

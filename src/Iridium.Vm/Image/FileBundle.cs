@@ -7,7 +7,7 @@ namespace Iridium.Vm.Image;
 /// An immutable group of files, such as one Python package. Bundles with the same files have the same
 /// <see cref="Bytes"/> and the same <see cref="Hash"/>.
 /// </summary>
-public sealed class FileBundle
+internal sealed class FileBundle
 {
     /// <summary>The maximum number of characters in a path.</summary>
     public const int MaxPathLength = 1000;

@@ -1,7 +1,7 @@
 namespace Iridium.Vm.Image;
 
 /// <summary>The reason that an image is invalid.</summary>
-public enum ImageErrorKind
+internal enum ImageErrorKind
 {
     /// <summary>The image is shorter than a header.</summary>
     TooShort,
@@ -47,7 +47,7 @@ public enum ImageErrorKind
 /// <param name="Kind">The kind of defect.</param>
 /// <param name="Address">The byte offset of the defect in the image.</param>
 /// <param name="Message">A description for display.</param>
-public sealed record ImageError(ImageErrorKind Kind, int Address, string Message)
+internal sealed record ImageError(ImageErrorKind Kind, int Address, string Message)
 {
     /// <inheritdoc/>
     public override string ToString() => Message;

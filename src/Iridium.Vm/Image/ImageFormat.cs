@@ -14,7 +14,7 @@ namespace Iridium.Vm.Image;
 ///  68 –      read-only section, code, and the file section: each bundle's length, then its bytes
 /// </code>
 /// </summary>
-public static class ImageFormat
+internal static class ImageFormat
 {
     internal const int VersionOffset = 4;
     internal const int FilesLengthOffset = 60;

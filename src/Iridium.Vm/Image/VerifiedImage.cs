@@ -54,7 +54,7 @@ public class VerifiedImage
     /// The defects for which a version 1 image would be rejected. A version 0 image is accepted for compatibility and
     /// faults only if it executes a defect. The host can show these as warnings.
     /// </summary>
-    public ImmutableArray<ImageError> Warnings { get; }
+    internal ImmutableArray<ImageError> Warnings { get; }
 
     /// <summary>
     /// The SHA-256 hash of the version, data, code start, code and files. It ties a snapshot to its program.

@@ -6,14 +6,23 @@ using Iridium.Vm.Isa;
 namespace Iridium.Vm.Image;
 
 /// <summary>The result of verifying an image.</summary>
-/// <param name="Image">The verified image, or null if it was rejected.</param>
-/// <param name="Error">The reason for the rejection.</param>
-public sealed record VerificationResult(VerifiedImage? Image, ImageError? Error)
+public sealed record VerificationResult
 {
+    internal VerificationResult(VerifiedImage? image, ImageError? error) => (Image, Error) = (image, error);
+
+    /// <summary>The verified image, or null if it was rejected.</summary>
+    public VerifiedImage? Image { get; init; }
+
+    /// <summary>The reason for the rejection.</summary>
+    internal ImageError? Error { get; init; }
+
     /// <summary>Whether the image is valid, so that <see cref="Image"/> is available.</summary>
     [MemberNotNullWhen(true, nameof(Image))]
     [MemberNotNullWhen(false, nameof(Error))]
     public bool Accepted => Image is not null;
+
+    /// <summary>Returns why the image was rejected; empty if it was not.</summary>
+    public string ErrorText() => Error?.Message ?? "";
 }
 
 /// <summary>
@@ -30,12 +39,11 @@ public static class Verifier
     /// <summary>Verifies an image.</summary>
     /// <param name="image">The untrusted image bytes.</param>
     /// <param name="limits">Supplies the maximum image size.</param>
+    public static VerificationResult Verify(ReadOnlyMemory<byte> image, Limits? limits = null) =>
+        Verify(image, limits, null);
+
     /// <param name="library">The library for version 2 programs.</param>
-    public static VerificationResult Verify(
-        ReadOnlyMemory<byte> image,
-        Limits? limits = null,
-        IImageLoader? library = null
-    )
+    internal static VerificationResult Verify(ReadOnlyMemory<byte> image, Limits? limits, IImageLoader? library)
     {
         try
         {

@@ -18,7 +18,7 @@ namespace Iridium.Vm.Interactive;
 /// Registers, stack and heap carry over between lines. A crash empties the stack, and also the heap if it was full. A
 /// complete program, which has both sections, starts on a reset machine as if it ran alone.
 /// </remarks>
-public sealed class InteractiveProgram
+internal sealed class InteractiveProgram
 {
     private readonly AssemblerOptions _options;
     private ArrayBufferWriter<byte> _code = new();

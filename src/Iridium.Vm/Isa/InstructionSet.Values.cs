@@ -1,6 +1,6 @@
 namespace Iridium.Vm.Isa;
 
-public static partial class InstructionSet
+internal static partial class InstructionSet
 {
     // csharpier-ignore
     /// <summary>

@@ -3,7 +3,7 @@ using System.Collections.Frozen;
 namespace Iridium.Vm.Isa;
 
 /// <summary>One row of the instruction table.</summary>
-public sealed class Instruction
+internal sealed class Instruction
 {
     internal Instruction(Opcode opcode, string name, OperandForm form, int version, string effect)
     {
@@ -45,7 +45,7 @@ public sealed class Instruction
 /// reference. A test takes every row through all of them. In the descriptions, "addr" is the address of the instruction
 /// itself.
 /// </summary>
-public static partial class InstructionSet
+internal static partial class InstructionSet
 {
     /// <summary>The number of registers in each register file.</summary>
     public const int RegisterCount = 32;

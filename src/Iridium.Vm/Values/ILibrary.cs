@@ -6,7 +6,7 @@ namespace Iridium.Vm.Values;
 /// The built-in functions, types and modules available to programs. A library is immutable and shared by all programs.
 /// The VM does not depend on any particular library.
 /// </summary>
-public interface ILibrary : IImageLoader
+internal interface ILibrary : IImageLoader
 {
     /// <summary>The library version. It must change whenever anything that a snapshot can refer to changes.</summary>
     internal string Version { get; }

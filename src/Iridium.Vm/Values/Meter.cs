@@ -9,7 +9,7 @@ namespace Iridium.Vm.Values;
 /// formulas, not from the runtime, so a limit is reached at the same instruction on every machine. Code that allocates
 /// or loops takes a meter.
 /// </summary>
-public sealed class Meter
+internal sealed class Meter
 {
     /// <summary>Allocating this many bytes costs one unit of fuel, and so does each allocation.</summary>
     private const int BytesPerFuel = 128;

@@ -7,7 +7,7 @@ namespace Iridium.Vm.Values;
 /// <remarks>
 /// For common errors, native functions use <c>NativeCall.Raise</c>, which is about a hundred times cheaper.
 /// </remarks>
-public sealed class ProgramError : Exception
+internal sealed class ProgramError : Exception
 {
     internal ProgramError(ExceptionObject exception) => Raised = exception;
 

@@ -10,7 +10,7 @@ namespace Iridium.Vm.Values;
 /// The machine of a version 2 image, as its host sees it. The program's frames and objects are in
 /// <see cref="Values"/>, which a rollback replaces. This type is not thread-safe.
 /// </summary>
-public sealed class PythonMachine : Machine
+internal sealed class PythonMachine : Machine
 {
     /// <summary>A trace shows a longer string only by its type.</summary>
     private const int MaxTracedLength = 40;

@@ -12,7 +12,7 @@ namespace Iridium.Vm.Values;
 /// so comparing with a tag is a comparison with a constant and storing one needs no write barrier. That is twice as
 /// fast.
 /// </remarks>
-public readonly struct Value
+internal readonly struct Value
 {
     /// <summary>The object, or a tag that identifies the kind of value in <see cref="Bits"/>.</summary>
     public readonly object? Ref;

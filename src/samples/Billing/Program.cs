@@ -37,9 +37,9 @@ app.MapHealthChecks("/health");
 // dashboard.
 app.MapPost(
         "/merchants/{name:alpha:maxlength(128)}",
-        async (string name, IIridiumClient iridium, IIridiumTenants tenants, IIridiumTokens tokens) =>
+        async (string name, IIridiumAdmin iridium, IIridiumTenants tenants, IIridiumTokens tokens) =>
         {
-            IIridiumClient merchant = iridium.ForTenant(name);
+            IIridiumAdmin merchant = iridium.ForTenant(name);
             if (await merchant.GetDeploymentAsync("subscription") is not null)
                 return Results.Conflict($"The merchant {name} exists.");
 

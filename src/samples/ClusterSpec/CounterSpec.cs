@@ -21,7 +21,7 @@ public sealed class CounterSpec : TestKit, IAsyncLifetime
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory();
     private readonly List<IHost> _hosts = [];
 
-    private sealed record Node(ActorSystem System, IIridiumClient Client, IIridiumCluster Iridium)
+    private sealed record Node(ActorSystem System, IIridiumAdmin Client, IIridiumCluster Iridium)
     {
         public Address Address => Cluster.Get(System).SelfAddress;
     }
@@ -30,9 +30,8 @@ public sealed class CounterSpec : TestKit, IAsyncLifetime
     public async Task A_counter_keeps_its_total_when_its_node_fails()
     {
         Node first = await StartNodeAsync("first");
-        await first.Iridium.StartClusterAsync();
+        await first.Iridium.WaitUntilReadyAsync().WaitAsync(Timeout);
         Node second = await StartNodeAsync("second");
-        await second.Iridium.JoinAsync(first.Address.Host!, first.Address.Port!.Value);
         await second.Iridium.WaitUntilReadyAsync().WaitAsync(Timeout);
 
         // Start the program on one node, and call it through the other.
@@ -41,7 +40,7 @@ public sealed class CounterSpec : TestKit, IAsyncLifetime
             new ProgramSource(await File.ReadAllTextAsync("counter.py"), "counter.py")
         );
         await second.Client.GetProgram("counter", "ada").StartAsync(node: "second");
-        IProgramHandle counter = first.Client.GetProgram("counter", "ada");
+        IProgramAdmin counter = first.Client.GetProgram("counter", "ada");
         Assert.Equal(5, await counter.CallAsync<int>("add", [5]));
         Assert.Equal("second", (await counter.DescribeAsync()).Node);
 
@@ -84,8 +83,8 @@ public sealed class CounterSpec : TestKit, IAsyncLifetime
                 .WithClustering()
                 .WithIridium()
                 .WithFastFailover()
-                // Of two nodes, the default resolver keeps the lower address, even if that node has failed.
-                .WithStoreDowning()
+                // The nodes find each other through the store, which also decides when one has failed.
+                .WithStoreMembership()
         );
         IHost host = builder.Build();
         _hosts.Add(host);
@@ -93,7 +92,7 @@ public sealed class CounterSpec : TestKit, IAsyncLifetime
         IServiceProvider services = host.Services;
         return new Node(
             services.GetRequiredService<ActorSystem>(),
-            services.GetRequiredService<IIridiumClient>(),
+            services.GetRequiredService<IIridiumAdmin>(),
             services.GetRequiredService<IIridiumCluster>()
         );
     }

@@ -5,14 +5,14 @@ namespace Iridium.Actors.Tests.Archives;
 /// <summary>Exports to and imports from memory, and takes archives apart.</summary>
 internal static class ArchiveFiles
 {
-    public static async Task<byte[]> ExportAsync(this IIridiumClient client, ExportOptions? options = null)
+    public static async Task<byte[]> ExportAsync(this IridiumClient client, ExportOptions? options = null)
     {
         var archive = new MemoryStream();
         await client.ExportAsync(archive, options);
         return archive.ToArray();
     }
 
-    public static Task<ImportSummary> ImportAsync(this IIridiumClient client, byte[] archive) =>
+    public static Task<ImportSummary> ImportAsync(this IridiumClient client, byte[] archive) =>
         client.ImportAsync(new MemoryStream(archive));
 
     public static async Task<List<ArchiveRecord>> RecordsOfAsync(byte[] archive)

@@ -32,7 +32,7 @@ public sealed class DamageTests : IDisposable
         long last = _store.Scalar("SELECT MAX(sequence) FROM iridium_journal");
         _store.Execute(damage.Replace("LAST", $"{last}"), [1, 2, 3]);
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle notes = node.Client.GetProgram("notes");
+        ProgramHandle notes = node.Client.GetProgram("notes");
 
         await Assert.ThrowsAsync<ProgramFaultedException>(() => notes.Call("show"));
         StoreFinding finding = Assert.Single((await node.Cluster.VerifyStoreAsync(Repair)).Findings);
@@ -78,7 +78,7 @@ public sealed class DamageTests : IDisposable
     [InlineData("UPDATE iridium_program SET unbilled_bytes = 999", StoreFindingKind.Usage)]
     [InlineData("UPDATE iridium_usage SET programs = programs + 5, stored_bytes = 1", StoreFindingKind.Usage)]
     [InlineData("INSERT INTO iridium_journal VALUES (7, 1, 0, 0, @bytes)", StoreFindingKind.Reference)]
-    public async Task What_no_state_depends_on_is_repaired(string damage, StoreFindingKind kind)
+    internal async Task What_no_state_depends_on_is_repaired(string damage, StoreFindingKind kind)
     {
         await FillAsync(async notes =>
         {
@@ -125,7 +125,7 @@ public sealed class DamageTests : IDisposable
         await FillAsync(notes => notes.CallAsync<int>("note", ["z"], keyed), crashes: false);
         _store.Execute("UPDATE iridium_call SET data = @bytes", [10, 1, 7]);
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle notes = node.Client.GetProgram("notes");
+        ProgramHandle notes = node.Client.GetProgram("notes");
 
         var error = await Assert.ThrowsAsync<ProgramRejectedException>(() =>
             notes.CallAsync<int>("note", ["z"], keyed)
@@ -145,7 +145,7 @@ public sealed class DamageTests : IDisposable
         await FillAsync(_ => Task.CompletedTask, crashes: false);
         _store.Execute(damage, [1, 2, 3]);
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle notes = node.Client.GetProgram("notes");
+        ProgramHandle notes = node.Client.GetProgram("notes");
 
         Assert.Equal(StoreFindingKind.Code, (await node.Cluster.VerifyStoreAsync()).Findings[0].Kind);
         await Assert.ThrowsAsync<ProgramFaultedException>(() => notes.Call("show"));
@@ -200,7 +200,7 @@ public sealed class DamageTests : IDisposable
 
         async Task WorkAsync(int worker)
         {
-            IProgramHandle counter = node.Client.GetProgram("counter", $"{worker}");
+            ProgramHandle counter = node.Client.GetProgram("counter", $"{worker}");
             for (int call = 1; call <= 30; call++)
             {
                 await counter.CallAsync<object?>("work", [], new CallOptions { IdempotencyKey = $"{call}" });
@@ -230,17 +230,17 @@ public sealed class DamageTests : IDisposable
 
     /// <summary>Stores a program with two notes, a snapshot, five more notes and a last step.</summary>
     /// <param name="crashes">Whether the node ends without a last snapshot or catalog row.</param>
-    private async Task FillAsync(Func<IProgramHandle, Task> last, bool crashes = true)
+    private async Task FillAsync(Func<ProgramHandle, Task> last, bool crashes = true)
     {
         await using (TestNode first = await TestNode.StartAsync(_store.Location))
         {
-            IProgramHandle notes = await first.DeployAsync("notes", Notes);
+            ProgramHandle notes = await first.DeployAsync("notes", Notes);
             await notes.Call("note", "a");
             await notes.Call("note", "b");
         }
         await using (TestNode second = await TestNode.StartAsync(_store.Location))
         {
-            IProgramHandle notes = second.Client.GetProgram("notes");
+            ProgramHandle notes = second.Client.GetProgram("notes");
             foreach (string note in (string[])["c", "d", "e", "f", "g"])
                 await notes.Call("note", note);
             await last(notes);

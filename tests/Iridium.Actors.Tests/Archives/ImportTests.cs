@@ -15,7 +15,7 @@ public sealed class ImportTests : IAsyncLifetime
     {
         await using TestNode node = await TestNode.StartAsync(":memory:");
         await node.DeployAsync("counter", $"{Sources.Counter}\nprint('hello')");
-        IProgramHandle counter = node.Client.GetProgram("counter", "a");
+        ProgramHandle counter = node.Client.GetProgram("counter", "a");
         await counter.CallAsync<int>("add", [1], new CallOptions { IdempotencyKey = "key" });
         await node.DeployAsync("counter", $"{Sources.Counter}\nextra = 1");
         await counter.Call("add", 2);
@@ -168,7 +168,7 @@ public sealed class ImportTests : IAsyncLifetime
             records[at] = Mutate(records[at], random);
             if (random.Next(4) == 0)
                 records.Insert(random.Next(records.Count), records[at]);
-            IIridiumClient client = _node.Client.ForTenant($"t{round}");
+            IridiumClient client = _node.Client.ForTenant($"t{round}");
             Exception? error = await Record.ExceptionAsync(async () =>
             {
                 await client.ImportAsync(await ArchiveFiles.ForgeAsync(records));
@@ -250,7 +250,7 @@ public sealed class ImportTests : IAsyncLifetime
     [Fact]
     public async Task An_existing_deployment_is_left_alone()
     {
-        IProgramHandle counter = await _node.DeployAsync("counter", Sources.Counter);
+        ProgramHandle counter = await _node.DeployAsync("counter", Sources.Counter);
         await counter.Call("add", 5);
         byte[] archive = await Sample.Value;
 
@@ -264,7 +264,7 @@ public sealed class ImportTests : IAsyncLifetime
     [Fact]
     public async Task An_archive_reaches_no_other_tenant_and_gets_no_free_work()
     {
-        IProgramHandle victim = await _node.DeployAsync("counter", Sources.Counter, tenant: "victim");
+        ProgramHandle victim = await _node.DeployAsync("counter", Sources.Counter, tenant: "victim");
         await victim.Call("add", 100);
         List<ArchiveRecord> records = await ArchiveFiles.RecordsOfAsync(await Sample.Value);
         records[0].Header.Tenant = "victim";
@@ -272,7 +272,7 @@ public sealed class ImportTests : IAsyncLifetime
         LastProgram(records).Calls = 1L << 50;
 
         await _node.Client.ImportAsync(await ArchiveFiles.ForgeAsync(records));
-        await _node.Client.ResumeAsync();
+        await _node.Client.ResumeImportedAsync();
 
         Assert.Equal(4, await _node.Client.GetProgram("counter", "a").Call<int>("add", 1));
         await TestNode.Until(async () => (await _node.Tenants.GetAsync("default"))!.Usage.Calls == 1);
@@ -296,7 +296,7 @@ public sealed class ImportTests : IAsyncLifetime
         await Assert.ThrowsAsync<ProgramNotFoundException>(() =>
             _node.Client.GetProgram("counter", "00001").DescribeAsync()
         );
-        Assert.Equal(0, await _node.Client.ResumeAsync());
+        Assert.Equal(0, await _node.Client.ResumeImportedAsync());
         await _node.AssertIntactAsync();
 
         await _node.CrashAsync();
@@ -402,7 +402,7 @@ public sealed class ImportTests : IAsyncLifetime
     [Fact]
     public async Task A_failed_import_of_a_script_leaves_the_deployment_that_it_had_joined()
     {
-        IProgramHandle script = await _node.SpawnAsync("print(1)", new SpawnOptions { Name = "script" });
+        ProgramHandle script = await _node.SpawnAsync("print(1)", new SpawnOptions { Name = "script" });
         await script.WaitForExitAsync();
         List<ArchiveRecord> records = await ArchiveFiles.RecordsOfAsync(
             await _node.Client.ExportAsync(new ExportOptions { Program = "script" })
@@ -486,7 +486,7 @@ public sealed class ImportTests : IAsyncLifetime
             "iridium_import",
         ];
         Assert.All(tables, table => Assert.Equal(0, _store.Count(table)));
-        var none = new TenantUsage(0, 0, 0, 0);
+        var none = new TenantUsage();
         Assert.Equal(none, (await _node.Tenants.GetAsync("default"))?.Usage ?? none);
     }
 }

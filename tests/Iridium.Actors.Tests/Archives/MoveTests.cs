@@ -38,8 +38,8 @@ public sealed class MoveTests : IDisposable
     {
         await using TestNode source = await StartAsync(":memory:");
         await using TestNode target = await StartAsync(_store.Location);
-        IIridiumClient old = source.Client.ForTenant("acme");
-        IIridiumClient moved = target.Client.ForTenant("globex");
+        IridiumClient old = source.Client.ForTenant("acme");
+        IridiumClient moved = target.Client.ForTenant("globex");
         await source.DeployAsync("shop", Shop, tenant: "acme");
         var once = new CallOptions { IdempotencyKey = "once" };
         await old.GetProgram("shop", "ada").CallAsync<int>("note", ["first"], once);
@@ -54,7 +54,7 @@ public sealed class MoveTests : IDisposable
         ImportSummary import = await moved.ImportAsync(await old.ExportAsync(new ExportOptions { Move = true }));
 
         Assert.Equal((3, 1), (import.Archive.Programs, import.Archive.Deployments));
-        foreach (IIridiumClient client in new[] { old, moved })
+        foreach (IridiumClient client in new[] { old, moved })
         {
             await Assert.ThrowsAsync<ProgramSuspendedException>(() => client.GetProgram("shop", "ada").Call("show"));
             await Assert.ThrowsAsync<ProgramSuspendedException>(() => client.GetProgram("shop", "new").Call("show"));
@@ -66,10 +66,10 @@ public sealed class MoveTests : IDisposable
         Assert.Equal(new Canary(1, 1), (await moved.GetDeploymentAsync("shop"))!.Canary);
 
         _time.Advance(TimeSpan.FromHours(2));
-        Assert.Equal(3, await moved.ResumeAsync(new ResumeOptions { Import = import.Id }));
+        Assert.Equal(3, await moved.ResumeImportedAsync(new ResumeOptions { Import = import.Id }));
 
         // Reading the output activates nothing, so only the scheduler can have fired the timer.
-        IProgramHandle ada = moved.GetProgram("shop", "ada");
+        ProgramHandle ada = moved.GetProgram("shop", "ada");
         await TestNode.Until(() => _store.Count("iridium_output") == 2);
         // The store shows a commit before the program's node learns of it, and releases its output.
         await TestNode.Until(async () => await ada.OutputAsync(follow: false) != "first\n");
@@ -85,7 +85,7 @@ public sealed class MoveTests : IDisposable
         Assert.Equal("first\n", await old.GetProgram("shop", "ada").OutputAsync(follow: false));
         await target.AssertIntactAsync();
 
-        Assert.Equal(3, await old.ResumeAsync());
+        Assert.Equal(3, await old.ResumeImportedAsync());
         Assert.Equal(1, await old.GetProgram("shop", "new").Call<int>("note", "again"));
     }
 
@@ -97,11 +97,11 @@ public sealed class MoveTests : IDisposable
         await using TestNode target = await TestNode.StartAsync(_store.Location);
         await (await source.DeployAsync("elder", Parent, modules: ("kid", "age = 1"))).Call("grow");
         await target.Client.ImportAsync(await source.Client.ExportAsync(new ExportOptions { Move = true }));
-        await target.Client.ResumeAsync();
+        await target.Client.ResumeImportedAsync();
         // A node that looks for deleted activations begins with the oldest of each deployment.
         await target.Client.GetProgram("elder", "other").StartAsync();
         ProgramDescription child = await target.Client.ListProgramsAsync(new() { Parent = "elder" }).SingleAsync();
-        IProgramHandle kid = target.Client.GetProgram(child.Id);
+        ProgramHandle kid = target.Client.GetProgram(child.Id);
         Assert.Equal(1, await kid.QueryAsync<int>("age"));
 
         await target.Client.GetProgram("elder").DeleteAsync();
@@ -140,13 +140,13 @@ public sealed class MoveTests : IDisposable
 
         await target.Client.ImportAsync(await source.Client.ExportAsync(new ExportOptions { Move = true }));
         // The senders run first, and must wait for their suspended recipients rather than fail.
-        await target.Client.ResumeAsync(new ResumeOptions { Deployment = "ring" });
+        await target.Client.ResumeImportedAsync(new ResumeOptions { Deployment = "ring" });
         await TestNode.Until(() => target.Services.Memory.Programs > 0);
-        await target.Client.ResumeAsync();
+        await target.Client.ResumeImportedAsync();
 
         foreach (string key in keys)
         {
-            IProgramHandle sink = target.Client.GetProgram("sink", key);
+            ProgramHandle sink = target.Client.GetProgram("sink", key);
             await TestNode.Until(async () => (await sink.Call<int[]>("show")).Length >= Last);
             Assert.Equal(Enumerable.Range(1, Last), await sink.Call<int[]>("show"));
         }
@@ -158,7 +158,7 @@ public sealed class MoveTests : IDisposable
     {
         await using TestNode node = await StartAsync(_store.Location);
         await node.DeployAsync("shop", Shop);
-        IProgramHandle ada = node.Client.GetProgram("shop", "ada");
+        ProgramHandle ada = node.Client.GetProgram("shop", "ada");
         await ada.Call("note", "kept");
         await ada.Call("tell", "bob", "one");
         var backup = new MemoryStream();
@@ -195,17 +195,17 @@ public sealed class MoveTests : IDisposable
     public async Task A_started_program_moves_although_its_script_was_deleted()
     {
         await using TestNode node = await StartAsync(_store.Location);
-        IProgramHandle script = await node.SpawnAsync(
+        ProgramHandle script = await node.SpawnAsync(
             "import counter\nfrom iridium import start\nstart(counter, 'child').add(5)",
             new SpawnOptions { Name = "parent" },
             ("counter", Sources.Counter)
         );
         await script.WaitForExitAsync();
         await script.DeleteAsync();
-        IIridiumClient copy = node.Client.ForTenant("copy");
+        IridiumClient copy = node.Client.ForTenant("copy");
 
         await copy.ImportAsync(await node.Client.ExportAsync());
-        await copy.ResumeAsync();
+        await copy.ResumeImportedAsync();
 
         Assert.Equal(6, await copy.GetProgram("child").Call<int>("add", 1));
     }
@@ -217,11 +217,11 @@ public sealed class MoveTests : IDisposable
         await node.DeployAsync("shop", Shop);
         await node.Client.GetProgram("shop", "bob").StartAsync();
         await node.Client.GetProgram("shop", "ada").Call("observe", "bob");
-        IIridiumClient copy = node.Client.ForTenant("copy");
+        IridiumClient copy = node.Client.ForTenant("copy");
         await copy.ImportAsync(await node.Client.ExportAsync());
-        await copy.ResumeAsync();
+        await copy.ResumeImportedAsync();
 
-        foreach (IIridiumClient client in new[] { copy, node.Client })
+        foreach (IridiumClient client in new[] { copy, node.Client })
         {
             Assert.Empty(await client.GetProgram("shop", "ada").Call<string[]>("show"));
             await client.GetProgram("shop", "bob").TerminateAsync();
@@ -246,15 +246,15 @@ public sealed class MoveTests : IDisposable
         Dictionary<string, string> results = [];
         await using (TestNode source = await StartAsync(_store.Location))
         {
-            IProgramHandle hoard = await source.DeployAsync("hoard", Hoard);
+            ProgramHandle hoard = await source.DeployAsync("hoard", Hoard);
             for (int index = 0; index < 20; index++)
                 results[$"{index}"] = await hoard.CallAsync<string>("keep", [], new() { IdempotencyKey = $"{index}" });
         }
         await using TestNode node = await StartAsync(_store.Location);
-        IIridiumClient copy = node.Client.ForTenant("copy");
+        IridiumClient copy = node.Client.ForTenant("copy");
 
         await copy.ImportAsync(await node.Client.ExportAsync());
-        await copy.ResumeAsync();
+        await copy.ResumeImportedAsync();
 
         foreach ((string key, string result) in results)
             Assert.Equal(
@@ -272,7 +272,7 @@ public sealed class MoveTests : IDisposable
         await using (TestNode node = await StartAsync(":memory:"))
         {
             await node.DeployAsync("shop", Shop);
-            IProgramHandle ada = node.Client.GetProgram("shop", "ada");
+            ProgramHandle ada = node.Client.GetProgram("shop", "ada");
             await ada.Call("visit");
             await ada.Call("note", "old");
             await node.DeployAsync("shop", $"{Shop}\nextra = 1");

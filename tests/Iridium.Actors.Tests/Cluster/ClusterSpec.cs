@@ -18,7 +18,7 @@ public sealed class ClusterSpec
             two = await StartAsync("two"),
             three = await StartAsync("three");
         await TestNode.JoinAsync(one, two, three);
-        var subscriptions = new List<IAsyncEnumerator<ProgramUpdate>>();
+        var subscriptions = new List<IAsyncEnumerator<IProgramUpdate>>();
         for (int count = 0; count < 2; count++)
         {
             subscriptions.Add(
@@ -39,7 +39,7 @@ public sealed class ClusterSpec
             )
         );
 
-        foreach (IAsyncEnumerator<ProgramUpdate> updates in subscriptions)
+        foreach (IAsyncEnumerator<IProgramUpdate> updates in subscriptions)
         {
             Assert.True(await updates.MoveNextAsync().AsTask().WaitAsync(Timeout));
             Assert.Equal(ProgramStatus.Lost, Assert.IsType<ProgramExited>(updates.Current).Exit.Status);
@@ -98,7 +98,7 @@ public sealed class ClusterSpec
             """
         );
 
-    private static async Task<string> OutputOf(IProgramHandle script) =>
+    private static async Task<string> OutputOf(ProgramHandle script) =>
         string.Concat(
             await script
                 .ReadOutputAsync(follow: true)

@@ -34,7 +34,7 @@ public sealed class JoinPolicyTests
     [InlineData("node1", JoinFailure.AliasTaken)]
     [InlineData("", JoinFailure.InvalidAlias)]
     [InlineData("no de", JoinFailure.InvalidAlias)]
-    public void A_node_may_join_unless_an_available_member_has_its_alias(string alias, JoinFailure? rejection) =>
+    internal void A_node_may_join_unless_an_available_member_has_its_alias(string alias, JoinFailure? rejection) =>
         Assert.Equal(rejection, Check(alias)?.Reason);
 
     [Fact]

@@ -29,7 +29,7 @@ public sealed class PartitionSpec : IAsyncLifetime
     public async Task One_broken_link_costs_its_younger_end_and_its_programs_continue()
     {
         TestNode[] nodes = await FormAsync(3, options => options.BrokenLinkTimeout = TimeSpan.FromSeconds(1));
-        IProgramHandle counter = await StartCounterAsync(nodes[0], on: "node2");
+        ProgramHandle counter = await StartCounterAsync(nodes[0], on: "node2");
 
         await SetLinksAsync(nodes[1], [nodes[0]], Blackhole.Instance);
 
@@ -45,7 +45,7 @@ public sealed class PartitionSpec : IAsyncLifetime
     public async Task While_a_lost_member_blocks_gossip_programs_move_a_joiner_hosts_and_a_node_stops()
     {
         TestNode[] nodes = await FormAsync(3, options => options.UnreachableTimeout = Never);
-        IProgramHandle counter = await StartCounterAsync(nodes[0], on: "node3");
+        ProgramHandle counter = await StartCounterAsync(nodes[0], on: "node3");
 
         // Its port stays open, as a lost machine's seems to.
         await SetLinksAsync(nodes[2], nodes[..2], Blackhole.Instance);
@@ -88,7 +88,7 @@ public sealed class PartitionSpec : IAsyncLifetime
     {
         const string Patient = "akka.cluster.failure-detector.acceptable-heartbeat-pause = 1h";
         TestNode[] nodes = await FormAsync(3, options => options.LeaseDuration = Never, Patient);
-        IProgramHandle counter = await StartCounterAsync(nodes[1], on: nodes[ended].Cluster.Alias);
+        ProgramHandle counter = await StartCounterAsync(nodes[1], on: nodes[ended].Cluster.Alias);
 
         await nodes[ended].CrashAsync();
 
@@ -131,7 +131,7 @@ public sealed class PartitionSpec : IAsyncLifetime
     public async Task A_deletion_waits_for_an_owner_that_is_unreachable_and_holds_its_lease()
     {
         TestNode[] nodes = await FormAsync(2, options => options.BrokenLinkTimeout = options.SlowLinkTimeout = Never);
-        IProgramHandle counter = await StartCounterAsync(nodes[0], on: "node2");
+        ProgramHandle counter = await StartCounterAsync(nodes[0], on: "node2");
         await SetLinksAsync(nodes[1], [nodes[0]], Blackhole.Instance);
         await TestNode.Until(() => !nodes[0].Services.Membership.View.Find("node2")!.IsReachable);
 
@@ -168,9 +168,9 @@ public sealed class PartitionSpec : IAsyncLifetime
 
     private static int CountMembers(TestNode node) => ClusterOf(node).State.Members.Count;
 
-    private static async Task<IProgramHandle> StartCounterAsync(TestNode node, string on)
+    private static async Task<ProgramHandle> StartCounterAsync(TestNode node, string on)
     {
-        IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
+        ProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
         await counter.StartAsync(on);
         await counter.Call("add", 1);
         return counter;

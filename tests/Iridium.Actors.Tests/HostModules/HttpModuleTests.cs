@@ -57,7 +57,7 @@ public sealed class HttpModuleTests : IAsyncLifetime
     public async Task Requests_have_the_shape_of_requests_and_of_urllib()
     {
         await using TestNode node = await StartAsync(WebServer.PublicNetwork, http => http.AllowedHosts = "*");
-        IProgramHandle app = await node.DeployAsync(
+        ProgramHandle app = await node.DeployAsync(
             "app",
             """
             import asyncio, json
@@ -123,7 +123,7 @@ public sealed class HttpModuleTests : IAsyncLifetime
         await using TestNode node = await StartAsync(WebServer.PublicNetwork, http =>
             (http.AllowedHosts, http.MaxBytes) = ("*", 1000)
         );
-        IProgramHandle app = await node.DeployAsync("app", Source);
+        ProgramHandle app = await node.DeployAsync("app", Source);
         string url = _server.Url;
         (string Url, object Options, string Expected)[] cases =
         [
@@ -148,8 +148,8 @@ public sealed class HttpModuleTests : IAsyncLifetime
     public async Task Hosts_are_checked_for_each_request_and_redirect_although_a_connection_is_open()
     {
         await using TestNode node = await StartAsync(WebServer.PublicNetwork);
-        IProgramHandle open = await node.DeployAsync("app", Source, tenant: "globex");
-        IProgramHandle limited = await node.DeployAsync("app", Source, tenant: "acme");
+        ProgramHandle open = await node.DeployAsync("app", Source, tenant: "globex");
+        ProgramHandle limited = await node.DeployAsync("app", Source, tenant: "acme");
         Assert.Contains("has no grant http-hosts", await limited.Call<string>("get", _server.Url));
         await node.Tenants.SetGrantsAsync("globex", new Grants { HttpHosts = ["*"] });
         await node.Tenants.SetGrantsAsync("acme", new Grants { HttpHosts = [_server.Host] });
@@ -171,7 +171,7 @@ public sealed class HttpModuleTests : IAsyncLifetime
     public async Task A_private_address_needs_the_grant_of_the_tenant_and_of_the_deployment()
     {
         await using TestNode node = await StartAsync(WebServer.Network, http => http.AllowedHosts = "*");
-        IProgramHandle app = await node.DeployAsync("app", Source, tenant: "acme");
+        ProgramHandle app = await node.DeployAsync("app", Source, tenant: "acme");
         (string[] Granted, bool IsAllowed)[] cases =
         [
             (["127.0.0.0/8"], true),
@@ -200,7 +200,7 @@ public sealed class HttpModuleTests : IAsyncLifetime
         ];
         foreach ((int index, (Grants own, bool isAllowed)) in deployments.Index())
         {
-            IIridiumClient client = node.Client.ForTenant("acme");
+            IridiumClient client = node.Client.ForTenant("acme");
             await client.DeployAsync(
                 $"own{index}",
                 TestNode.Source(Source, "app.py"),
@@ -231,7 +231,7 @@ public sealed class HttpModuleTests : IAsyncLifetime
             "acme",
             new Grants { HttpHosts = ["*"], PrivateHosts = ["0.0.0.0/0", "::/0", "*.test"] }
         );
-        IProgramHandle app = await node.DeployAsync("app", Source, tenant: "acme");
+        ProgramHandle app = await node.DeployAsync("app", Source, tenant: "acme");
         node.Get<NodePorts>().Add(_server.Port);
         peer.Get<NodePorts>().Add(_server.MirrorPort);
         await TestNode.Until(() =>
@@ -259,7 +259,7 @@ public sealed class HttpModuleTests : IAsyncLifetime
         using TinyProxy proxy = await TinyProxy.StartAsync();
         await using (TestNode node = await StartBehindAsync("node:hunter2"))
         {
-            IProgramHandle app = await node.DeployAsync("app", Source);
+            ProgramHandle app = await node.DeployAsync("app", Source);
             node.Get<NodePorts>().Add(_server.MirrorPort);
             Assert.Equal("200", await app.Call<string>("get", $"http://direct.test:{_server.PlainPort}"));
             Assert.Empty(proxy.Targets);
@@ -296,7 +296,7 @@ public sealed class HttpModuleTests : IAsyncLifetime
             "app",
             new ProgramSource(Former, "app.py") { Modules = new Dictionary<string, PythonModule> { ["http"] = stub } }
         );
-        IProgramHandle app = node.Client.GetProgram("app");
+        ProgramHandle app = node.Client.GetProgram("app");
 
         Assert.Equal(1, await app.Call<int>("add"));
         var failure = await Assert.ThrowsAsync<UncaughtException>(() => app.Call("get", _server.Url));

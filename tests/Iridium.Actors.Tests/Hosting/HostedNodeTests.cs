@@ -24,7 +24,7 @@ public sealed class HostedNodeTests
         );
         var cluster = Akka.Cluster.Cluster.Get(first.Services.GetRequiredService<ActorSystem>());
         IAsyncEnumerator<NodeEvent> events = first
-            .Services.GetRequiredService<IIridiumCluster>()
+            .Services.GetRequiredService<IridiumCluster>()
             .SubscribeAsync()
             .GetAsyncEnumerator();
         await cluster.JoinAsync(cluster.SelfAddress);
@@ -37,8 +37,8 @@ public sealed class HostedNodeTests
         );
         MemberChanged hello = await events.NextAsync<MemberChanged>(changed => changed.Change == MemberChange.Hello);
 
-        var client = first.Services.GetRequiredService<IIridiumClient>();
-        IProgramHandle script = await client.SpawnAsync(
+        var client = first.Services.GetRequiredService<IridiumClient>();
+        ProgramHandle script = await client.SpawnAsync(
             new ProgramSource("print(3 * 4)", "price.py"),
             new SpawnOptions { Node = hello.Alias }
         );

@@ -106,8 +106,7 @@ public sealed class SubscriptionsTests
 
     private Updates Read(ReadUpdates cursor) => Assert.IsType<Updates>(_subscriptions.Poll(Requester, cursor, now: 0));
 
-    private void Print(string text) =>
-        _subscriptions.Add(new OutputChunk(_subscriptions.End, default, text, IsError: false));
+    private void Print(string text) => _subscriptions.Add(new OutputChunk(_subscriptions.End, default, text, false));
 
     private void Exit(int run, bool isFinal) =>
         _subscriptions.Add(new StepEffect.Exited(new ProgramExit(ProgramStatus.Failed, 1, 0, run), isFinal));

@@ -253,7 +253,13 @@ public sealed class CatalogTests : StoreTest
         await Store.UpdateTenantAsync(Tenant, new() { IsSuspended = true });
         await Store.AddUsageAsync(Tenant, 2, 20);
         Assert.Equal(
-            new TenantDescription(Tenant, limits, new TenantUsage(0, 3, 30, 0), true),
+            new TenantDescription
+            {
+                Name = Tenant,
+                Limits = limits,
+                Usage = new TenantUsage { Calls = 3, Fuel = 30 },
+                IsSuspended = true,
+            },
             await Store.FindTenantAsync(Tenant)
         );
 

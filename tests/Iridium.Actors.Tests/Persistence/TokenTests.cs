@@ -1,4 +1,3 @@
-using Iridium.Actors.Client;
 using Iridium.Actors.Persistence;
 
 namespace Iridium.Actors.Tests.Persistence;

@@ -35,7 +35,7 @@ public sealed class BatchTests : IAsyncLifetime
     private readonly FaultyStore _faults = new();
     private TestNode _node = null!;
 
-    private IIridiumJobs Jobs => _node.Client.Jobs;
+    private IridiumJobs Jobs => _node.Client.Jobs;
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -176,7 +176,7 @@ public sealed class BatchTests : IAsyncLifetime
         await StartAsync(6, passivates: true);
         CallId waiting = await Program(0).SendAsync("approve", []);
         await Program(3).SendAsync("note", ["fails"]);
-        await TestNode.Until(Program(3), order => order.Status == ProgramStatus.Failed);
+        await TestNode.Until(Program(3), order => order.Status == ProgramStatus.Failing);
         await UntilPassivatedAsync();
         _store.Execute(
             $"UPDATE iridium_program SET status = {(int)ProgramStatus.Faulted} WHERE name IN ('order/4', 'order/5')"
@@ -344,7 +344,7 @@ public sealed class BatchTests : IAsyncLifetime
         Assert.Throws<ArgumentException>(() => _node.Client.ListProgramsAsync(all with { After = "order/1" }));
     }
 
-    private IProgramHandle Program(int key) => _node.Client.GetProgram("order", $"{key}");
+    private ProgramHandle Program(int key) => _node.Client.GetProgram("order", $"{key}");
 
     private Task<string> StateAsync(int key) => Program(key).Call<string>("state");
 

@@ -44,7 +44,7 @@ public sealed class CallTests : IDisposable
     public async Task A_client_gets_the_public_attributes_of_an_exception_and_its_whole_traceback()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle app = await node.DeployAsync("app", Source);
+        ProgramHandle app = await node.DeployAsync("app", Source);
 
         var raised = await Assert.ThrowsAsync<UncaughtException>(() => app.CallAsync<object>("relay", []));
 
@@ -57,7 +57,7 @@ public sealed class CallTests : IDisposable
     public async Task Attributes_that_expand_are_limited_together()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle app = await node.DeployAsync(
+        ProgramHandle app = await node.DeployAsync(
             "app",
             """
             def fail():
@@ -79,7 +79,7 @@ public sealed class CallTests : IDisposable
         CallId call;
         await using (TestNode first = await TestNode.StartAsync(_store.Location))
         {
-            IProgramHandle app = await first.DeployAsync("app", Source);
+            ProgramHandle app = await first.DeployAsync("app", Source);
             call = await app.SendAsync("parent", []);
             await first.Client.GetProgram("app", "child").CallAsync<object>("has", ["waits"]);
             await first.CrashAsync();
@@ -98,9 +98,9 @@ public sealed class CallTests : IDisposable
     public async Task A_deleted_instance_starts_again_on_the_latest_version_without_its_state_and_watches()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: Passivate);
-        IProgramHandle app = await node.DeployAsync("app", Source);
-        IProgramHandle child = node.Client.GetProgram("app", "child");
-        IProgramHandle other = node.Client.GetProgram("app", "other");
+        ProgramHandle app = await node.DeployAsync("app", Source);
+        ProgramHandle child = node.Client.GetProgram("app", "child");
+        ProgramHandle other = node.Client.GetProgram("app", "other");
         await other.CallAsync<object>("note", ["exists"]);
         await child.CallAsync<object>("follow", ["other"]);
         Task waiting = child.CallAsync<object>("wait", []);
@@ -126,8 +126,8 @@ public sealed class CallTests : IDisposable
     public async Task A_passivated_parent_gets_the_result_of_a_child_that_has_deleted_itself()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: Passivate);
-        IProgramHandle app = await node.DeployAsync("app", Source);
-        IProgramHandle child = node.Client.GetProgram("app", "child");
+        ProgramHandle app = await node.DeployAsync("app", Source);
+        ProgramHandle child = node.Client.GetProgram("app", "child");
         CallId call = await app.SendAsync("await_last", []);
         await child.CallAsync<object>("has", ["last waits"]);
         await TestNode.Until(app, described => described.Node is null);

@@ -42,7 +42,7 @@ public sealed class CooperationTests : IDisposable
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         await node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
-        IProgramHandle sender = await node.DeployAsync(
+        ProgramHandle sender = await node.DeployAsync(
             "peer",
             $"{Peer}\ndef post(name): send(instance(name, 'b').receive, 7)"
         );
@@ -77,13 +77,13 @@ public sealed class CooperationTests : IDisposable
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
         await using TestNode node = await TestNode.StartAsync(_store.Location, time: time);
         await node.DeployAsync("peer", Peer);
-        IProgramHandle[] peers = [node.Client.GetProgram("peer", "a"), node.Client.GetProgram("peer", "b")];
+        ProgramHandle[] peers = [node.Client.GetProgram("peer", "a"), node.Client.GetProgram("peer", "b")];
         CallId[] calls = [await peers[0].SendAsync("cross", ["b"]), await peers[1].SendAsync("cross", ["a"])];
 
-        foreach (IProgramHandle peer in peers)
+        foreach (ProgramHandle peer in peers)
             await TestNode.Until(peer, described => described.NextWakeUp is not null);
         time.Advance(TimeSpan.FromSeconds(1));
-        foreach (IProgramHandle peer in peers)
+        foreach (ProgramHandle peer in peers)
             await TestNode.Until(peer, described => described.Pending == 2);
         time.Advance(TestNode.Patience);
 
@@ -92,7 +92,7 @@ public sealed class CooperationTests : IDisposable
             result.StartsWith("peer/b did not return", StringComparison.Ordinal)
             || result.StartsWith("peer/a did not return", StringComparison.Ordinal)
         );
-        foreach (IProgramHandle peer in peers)
+        foreach (ProgramHandle peer in peers)
             Assert.Equal("pong", await peer.Call<string>("ping"));
     }
 
@@ -100,7 +100,7 @@ public sealed class CooperationTests : IDisposable
     public async Task A_script_starts_finds_and_ends_services()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle script = await node.SpawnAsync(
+        ProgramHandle script = await node.SpawnAsync(
             """
             import counter, other
             from iridium import Ended, end, find, start
@@ -139,7 +139,7 @@ public sealed class CooperationTests : IDisposable
             "peer",
             $"{Peer}\nfrom iridium import watch\ndef observe(other): watch(instance('peer', other), receive, other)"
         );
-        (IProgramHandle watcher, IProgramHandle watched) = (
+        (ProgramHandle watcher, ProgramHandle watched) = (
             node.Client.GetProgram("peer", "a"),
             node.Client.GetProgram("peer", "b")
         );

@@ -44,9 +44,9 @@ public sealed class CutOffNodeSpec : IAsyncLifetime
     [Trait("Category", "Long")]
     public async Task The_others_take_its_programs_and_the_scheduler_and_it_forwards_calls(bool isSilent)
     {
-        IProgramHandle inDoubt = await StartOnOldestAsync("counter", "in-doubt");
-        IProgramHandle idle = await StartOnOldestAsync("counter", "idle");
-        IProgramHandle alarm = await _oldest.DeployAsync("alarm", Alarm);
+        ProgramHandle inDoubt = await StartOnOldestAsync("counter", "in-doubt");
+        ProgramHandle idle = await StartOnOldestAsync("counter", "idle");
+        ProgramHandle alarm = await _oldest.DeployAsync("alarm", Alarm);
         await alarm.StartAsync("oldest");
         await alarm.Call("arm");
 
@@ -81,7 +81,7 @@ public sealed class CutOffNodeSpec : IAsyncLifetime
     [InlineData(true)]
     public async Task It_fails_reads_instead_of_waiting_for_the_store_and_answers_no_query(bool isSilent)
     {
-        IProgramHandle counter = await StartOnOldestAsync("counter", "replaced");
+        ProgramHandle counter = await StartOnOldestAsync("counter", "replaced");
         IssuedToken issued = await _other.Get<IIridiumTokens>().CreateAsync("shop", IridiumRoles.Call);
         using var patience = new CancellationTokenSource(TestNode.Patience);
 
@@ -104,7 +104,7 @@ public sealed class CutOffNodeSpec : IAsyncLifetime
     [Fact]
     public async Task Nothing_moves_after_a_general_outage_even_if_one_node_returns_later()
     {
-        IProgramHandle durable = await StartOnOldestAsync("counter", "kept");
+        ProgramHandle durable = await StartOnOldestAsync("counter", "kept");
         long epochs = _store.Scalar("SELECT SUM(epoch % 1000003) FROM iridium_program");
 
         _faults[0].Before = _faults[1].Before = FaultyStore.Refuse;
@@ -128,9 +128,9 @@ public sealed class CutOffNodeSpec : IAsyncLifetime
             time: _time
         );
 
-    private async Task<IProgramHandle> StartOnOldestAsync(string deployment, string key)
+    private async Task<ProgramHandle> StartOnOldestAsync(string deployment, string key)
     {
-        IProgramHandle program = _oldest.Client.GetProgram(deployment, key);
+        ProgramHandle program = _oldest.Client.GetProgram(deployment, key);
         await program.StartAsync("oldest");
         await program.Call("add", 1);
         return program;

@@ -18,7 +18,7 @@ public sealed class DeploymentNameTests : IAsyncLifetime
     private readonly FaultyStore _faults = new();
     private TestNode _node = null!;
 
-    private IIridiumClient Client => _node.Client;
+    private IridiumClient Client => _node.Client;
 
     public async Task InitializeAsync()
     {
@@ -35,7 +35,7 @@ public sealed class DeploymentNameTests : IAsyncLifetime
     [Theory, InlineData(false), InlineData(true)]
     public async Task Start_fails_for_the_name_of_a_deployment(bool hasEnded)
     {
-        IProgramHandle billing = await _node.DeployAsync("billing", Billing);
+        ProgramHandle billing = await _node.DeployAsync("billing", Billing);
         if (hasEnded)
         {
             await billing.StartAsync();
@@ -94,9 +94,9 @@ public sealed class DeploymentNameTests : IAsyncLifetime
     public async Task An_import_brings_neither_kind_to_a_name_of_the_other(bool importsDeployment)
     {
         await StartAsync();
-        IIridiumClient other = Client.ForTenant("other");
+        IridiumClient other = Client.ForTenant("other");
         await _node.DeployAsync("billing", Billing, "other");
-        (IIridiumClient from, IIridiumClient to) = importsDeployment ? (other, Client) : (Client, other);
+        (IridiumClient from, IridiumClient to) = importsDeployment ? (other, Client) : (Client, other);
         using var archive = new MemoryStream();
         await from.ExportAsync(archive);
         archive.Position = 0;

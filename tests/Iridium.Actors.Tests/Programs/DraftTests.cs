@@ -29,7 +29,7 @@ public sealed class DraftTests : IDisposable
     public async Task A_call_runs_on_a_copy_that_has_the_state_of_the_instance_and_the_code_of_the_draft()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle counter = await node.DeployAsync("counter", Counter);
+        ProgramHandle counter = await node.DeployAsync("counter", Counter);
         await counter.Call("add", 5);
 
         DraftResult copy = await TryAsync(node, Counter.Replace("* 1", "* 10"), "", "add", "[2]");
@@ -121,7 +121,7 @@ public sealed class DraftTests : IDisposable
     public async Task Each_version_keeps_its_own_author_and_note()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IDeploymentHandle rates = node.Client.GetDeploymentHandle("rates");
+        DeploymentHandle rates = node.Client.GetDeploymentHandle("rates");
         await DeployAsync("VAT = 19", new DeployOptions());
         await DeployAsync("VAT = 20", new DeployOptions { Author = "ada", Note = "New law" });
         await DeployAsync("VAT = 20", new DeployOptions { Author = "alan", Note = "The same source" });

@@ -44,7 +44,7 @@ public sealed class DurabilityTests : IDisposable
         CallId sent;
         await using (TestNode first = await TestNode.StartAsync(_store.Location, time: _time))
         {
-            IProgramHandle counter = await first.DeployAsync("counter", Sources.Counter);
+            ProgramHandle counter = await first.DeployAsync("counter", Sources.Counter);
             await counter.Call("add", 1);
             sent = await counter.SendAsync("add", [10], new CallOptions { Delay = TimeSpan.FromDays(3) });
             await (await first.SpawnAsync(Sources.Till, new SpawnOptions { Name = "till" })).WriteLineAsync("5");
@@ -90,7 +90,7 @@ public sealed class DurabilityTests : IDisposable
     public async Task An_exception_in_a_timer_is_logged_once_and_shown()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: Restless, time: _time);
-        IProgramHandle daily = await node.DeployAsync(
+        ProgramHandle daily = await node.DeployAsync(
             "daily",
             """
             from iridium import send
@@ -174,7 +174,7 @@ public sealed class DurabilityTests : IDisposable
                 options.Vm.MaxCallFuel
             ) = (TimeSpan.FromMilliseconds(1), 1 << 20, 0, 3_000_000)
         );
-        IProgramHandle blob = await node.DeployAsync(
+        ProgramHandle blob = await node.DeployAsync(
             "blob",
             """
             import random
@@ -212,7 +212,7 @@ public sealed class DurabilityTests : IDisposable
         )
             before = await (await ahead.DeployAsync("clock", Source)).Call<double>("now");
         await using TestNode node = await TestNode.StartAsync(_store.Location, time: _time);
-        IProgramHandle clock = node.Client.GetProgram("clock");
+        ProgramHandle clock = node.Client.GetProgram("clock");
 
         CallId nap = await clock.SendAsync("nap", []);
         await TestNode.Until(clock, described => described.NextWakeUp is not null);
@@ -226,7 +226,7 @@ public sealed class DurabilityTests : IDisposable
     public async Task A_full_store_stalls_a_program_and_nothing_is_acknowledged_until_there_is_room()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
+        ProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
         await counter.Call("add", 1);
 
         _store.Fill();
@@ -254,7 +254,7 @@ public sealed class DurabilityTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
             iridium.Services.AddSingleton<IProgramOutputSink>(sink)
         );
-        IProgramHandle ledger = await node.DeployAsync(
+        ProgramHandle ledger = await node.DeployAsync(
             "ledger",
             "booked = []\ndef book(number):\n    print(number)\n    booked.append(number)\n    return booked"
         );
@@ -278,7 +278,7 @@ public sealed class DurabilityTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
             options.Node.PassivateAfter = TimeSpan.FromMilliseconds(200)
         );
-        IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
+        ProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
         for (int count = 0; count < 3; count++)
             await counter.Call("add", 1);
         await TestNode.Until(counter, described => described.Node is null);
@@ -342,7 +342,7 @@ public sealed class DurabilityTests : IDisposable
         Assert.Equal(7, await node.Get<Worker>().Result.Task.WaitAsync(TestNode.Patience));
     }
 
-    private sealed class Worker(IIridiumClient client) : BackgroundService
+    private sealed class Worker(IridiumClient client) : BackgroundService
     {
         public TaskCompletionSource<int> Result { get; } = new();
 

@@ -30,7 +30,7 @@ public sealed class FailedCommitTests : IAsyncLifetime
     [Fact]
     public async Task A_program_survives_the_loss_of_the_reply_to_its_creation()
     {
-        IProgramHandle counter = await _node.DeployAsync("counter", Sources.Counter);
+        ProgramHandle counter = await _node.DeployAsync("counter", Sources.Counter);
         int commits = 0;
         _faults.After = operation =>
             operation.Commit is not null && ++commits == 1 ? FaultyStore.Refuse(operation) : Task.CompletedTask;
@@ -43,7 +43,7 @@ public sealed class FailedCommitTests : IAsyncLifetime
     [Fact]
     public async Task A_creation_that_reaches_the_store_after_its_activation_has_ended_still_runs()
     {
-        IProgramHandle ticker = await _node.DeployAsync("ticker", Ticker);
+        ProgramHandle ticker = await _node.DeployAsync("ticker", Ticker);
         _faults.Before = operation => operation.Commit is null ? Task.CompletedTask : FaultyStore.Refuse(operation);
         // The request is withdrawn, as if its node had failed, so that nothing but the store knows of the program.
         var request = new Actors.Delivery.PendingRequest(ticker.Id, new Wake()) { Creation = Creation.FromDeployment };
@@ -65,7 +65,7 @@ public sealed class FailedCommitTests : IAsyncLifetime
     [Fact]
     public async Task A_node_is_not_ready_while_the_disk_is_full()
     {
-        IProgramHandle counter = await _node.DeployAsync("counter", Sources.Counter);
+        ProgramHandle counter = await _node.DeployAsync("counter", Sources.Counter);
         await counter.Call("add", 1);
         await _node.Cluster.WaitUntilReadyAsync().WaitAsync(TestNode.Patience);
 
@@ -83,7 +83,7 @@ public sealed class FailedCommitTests : IAsyncLifetime
     [Trait("Category", "Long")]
     public async Task A_commit_that_fails_because_of_its_own_data_leaves_the_node_ready()
     {
-        IProgramHandle counter = await _node.DeployAsync("counter", Sources.Counter);
+        ProgramHandle counter = await _node.DeployAsync("counter", Sources.Counter);
         await counter.Call("add", 1);
         await _node.Cluster.WaitUntilReadyAsync().WaitAsync(TestNode.Patience);
 

@@ -48,7 +48,7 @@ public sealed class FailureTests : IDisposable
 
         await node.Client.GetProgram("order", "a").DismissFailuresAsync();
         Assert.Equal(2, await node.Client.CountProgramsAsync(members with { Deployment = "order" }));
-        Assert.Equal(1, await node.Client.CountProgramsAsync(members with { Status = ProgramStatus.Failed }));
+        Assert.Equal(1, await node.Client.CountProgramsAsync(members with { Status = ProgramStatus.Failing }));
         await node.Client.GetProgram("order", "a").DeleteAsync();
         Assert.Equal(1, await node.Client.CountProgramsAsync(members));
     }
@@ -57,7 +57,7 @@ public sealed class FailureTests : IDisposable
     public async Task A_subscriber_gets_each_new_group_once_and_can_continue()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle order = await node.DeployAsync("order", Order);
+        ProgramHandle order = await node.DeployAsync("order", Order);
         using var patience = new CancellationTokenSource(TestNode.Patience);
         await using var groups = node.Client.Failures.SubscribeAsync(0, patience.Token).GetAsyncEnumerator();
 

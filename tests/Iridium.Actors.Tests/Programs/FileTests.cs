@@ -16,14 +16,14 @@ public sealed class FileTests : IDisposable
     {
         await using (TestNode first = await TestNode.StartAsync(_store.Location))
         {
-            IProgramHandle before = await first.DeployAsync("journal", Journal);
+            ProgramHandle before = await first.DeployAsync("journal", Journal);
             await before.WriteFileAsync("in/next.txt", "ab"u8.ToArray());
             await before.Call("note");
             await first.CrashAsync();
         }
 
         await using TestNode second = await TestNode.StartAsync(_store.Location);
-        IProgramHandle after = await second.DeployAsync("journal", Journal + "\ndef end(): log.write('.')");
+        ProgramHandle after = await second.DeployAsync("journal", Journal + "\ndef end(): log.write('.')");
         await after.Call("note");
         await after.Call("end");
 

@@ -53,7 +53,7 @@ public sealed class FrozenStoreTests : IDisposable
         await using TestNode node = await StartAsync(Path.Combine(_folder.FullName, "programs.db"));
         await using FileStream archive = File.OpenRead(Path.Combine(Sources(), release));
         await node.Client.ImportAsync(archive);
-        await node.Client.ResumeAsync();
+        await node.Client.ResumeImportedAsync();
         await UpgradeAndFinishAsync(node);
         if (release != $"{First}.archive")
             await ApproveAsync(node);
@@ -99,7 +99,7 @@ public sealed class FrozenStoreTests : IDisposable
 
         async Task<string[]> FinishAsync(string key)
         {
-            IProgramHandle order = node.Client.GetProgram("orders", key);
+            ProgramHandle order = node.Client.GetProgram("orders", key);
             await order.Call("approve");
             await order.CallAsync<object?>("place", [], new CallOptions { IdempotencyKey = "placed" });
             Assert.Equal("remind", (await order.InspectAsync()).Timers.Single().Function);

@@ -25,15 +25,15 @@ public sealed class FullDiskTests : IDisposable
     public async Task Programs_deployments_and_tenants_can_be_deleted_to_make_room()
     {
         await using TestNode node = await TestNode.StartAsync(Path.Combine(_disk, "programs.db"));
-        IProgramHandle survivor = await node.DeployAsync("survivor", Source);
+        ProgramHandle survivor = await node.DeployAsync("survivor", Source);
         await survivor.Call("keep", "");
-        IProgramHandle[] doomed =
+        ProgramHandle[] doomed =
         [
             await node.DeployAsync("program", Source),
             await node.DeployAsync("deployment", Source),
             await node.DeployAsync("any", Source, tenant: "tenant"),
         ];
-        foreach (IProgramHandle program in doomed)
+        foreach (ProgramHandle program in doomed)
         {
             for (int i = 0; i < 10; i++)
                 await program.Call("keep", Convert.ToBase64String(RandomNumberGenerator.GetBytes(200_000)));

@@ -66,7 +66,7 @@ public sealed class JobTests : IAsyncLifetime
     {
         TestNode first = await StartAsync("a");
         await TestNode.JoinAsync(first);
-        IIridiumClient gone = first.Client.ForTenant("gone");
+        IridiumClient gone = first.Client.ForTenant("gone");
         await PopulateAsync(first, "upgraded", 14);
         await PopulateAsync(first, "deleted", 14);
         await PopulateAsync(first, "counter", 14, gone.Tenant);
@@ -157,7 +157,7 @@ public sealed class JobTests : IAsyncLifetime
         TestNode node = await StartAsync(build: iridium => faults.Install(iridium, _store.Location), time: time);
         faults.Before = operation =>
             operation.Name == nameof(IProgramStore.SweepAsync) ? new TaskCompletionSource().Task : Task.CompletedTask;
-        IProgramHandle alarm = await node.DeployAsync(
+        ProgramHandle alarm = await node.DeployAsync(
             "alarm",
             "from iridium import send\ndef ring(): print('rang')\ndef arm(): send(ring, after=3600)"
         );
@@ -181,7 +181,7 @@ public sealed class JobTests : IAsyncLifetime
         await PopulateAsync(node, "counter", 100);
         await UntilPassivatedAsync();
         await node.DeployAsync("counter", $"{Sources.Counter}\nadded = 1");
-        IDeploymentHandle deployment = node.Client.GetDeploymentHandle("counter");
+        DeploymentHandle deployment = node.Client.GetDeploymentHandle("counter");
 
         JobDescription job = await deployment.StartUpgradeAsync(1);
         JobDescription again = await deployment.StartUpgradeAsync();
@@ -195,7 +195,7 @@ public sealed class JobTests : IAsyncLifetime
         await node.Tenants.SuspendAsync(job.Tenant);
         Assert.StartsWith("Failed", await OutcomeAsync(jobs, job));
         Assert.False(await jobs.CancelAsync(job.Id));
-        await node.Tenants.ResumeAsync(job.Tenant);
+        await node.Tenants.UnsuspendAsync(job.Tenant);
 
         job = await deployment.StartUpgradeAsync(1);
         JobDescription deletion = (await node.Client.StartDeleteDeploymentAsync("counter", 1))!;
@@ -217,8 +217,8 @@ public sealed class JobTests : IAsyncLifetime
     {
         TestNode node = await StartAsync(passivates: false);
         await node.DeployAsync("counter", Sources.Counter);
-        IProgramHandle[] old = [.. Enumerable.Range(0, 3).Select(key => node.Client.GetProgram("counter", $"{key}"))];
-        foreach (IProgramHandle program in old)
+        ProgramHandle[] old = [.. Enumerable.Range(0, 3).Select(key => node.Client.GetProgram("counter", $"{key}"))];
+        foreach (ProgramHandle program in old)
             await program.Call("add", 5);
 
         // This is all that a node has done if it crashes right after the first commit.
@@ -235,7 +235,7 @@ public sealed class JobTests : IAsyncLifetime
                 DateTimeOffset.UtcNow
             );
         await node.DeployAsync("counter", $"{Sources.Counter}\ntotal = 100");
-        IProgramHandle successor = node.Client.GetProgram("counter", "new");
+        ProgramHandle successor = node.Client.GetProgram("counter", "new");
         Assert.Equal(101, await successor.Call<int>("add", 1));
 
         await TestNode.Until(() => node.Services.Memory.Programs == 1);
@@ -255,8 +255,8 @@ public sealed class JobTests : IAsyncLifetime
         TestNode node = await StartAsync();
         await node.DeployAsync("bystander", Sources.Counter);
         await node.Client.GetProgram("bystander").Call("add", 1);
-        IIridiumClient client = node.Client.ForTenant("acme");
-        IProgramHandle program =
+        IridiumClient client = node.Client.ForTenant("acme");
+        ProgramHandle program =
             deleted == "script" ? await SpawnHoarderAsync(client) : await HoardAsync(node, client, deleted);
         await UntilPassivatedAsync();
         Assert.Contains("iridium_blob.data", _store.Search(Code));
@@ -313,7 +313,7 @@ public sealed class JobTests : IAsyncLifetime
         var faults = new FaultyStore();
         TestNode node = await StartAsync(passivates: false, build: iridium => faults.Install(iridium, _store.Location));
         string source = $"import kv\nfrom iridium import instance, watch\ndef act(): {action}";
-        IProgramHandle zombie = await node.DeployAsync("zombie", source, tenant: "acme");
+        ProgramHandle zombie = await node.DeployAsync("zombie", source, tenant: "acme");
         await zombie.StartAsync();
 
         // The node learns of the deletion with its next renewal.
@@ -354,7 +354,7 @@ public sealed class JobTests : IAsyncLifetime
     public async Task A_restore_to_a_version_that_has_been_pruned_says_so_and_leaves_the_program_running()
     {
         TestNode node = await StartAsync(passivates: false);
-        IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
+        ProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
         await counter.Call("add", 1);
         await node.DeployAsync("counter", $"{Sources.Counter}\nadded = 1");
         await counter.Call("add", 1);
@@ -375,7 +375,7 @@ public sealed class JobTests : IAsyncLifetime
         for (int round = 0; round < 2; round++)
         {
             await node.Client.DeleteDeploymentAsync("hoarder");
-            IProgramHandle parent = await node.DeployAsync("hoarder", Hoarder, modules: ("helper", Helper));
+            ProgramHandle parent = await node.DeployAsync("hoarder", Hoarder, modules: ("helper", Helper));
             await parent.Call("spread", round);
         }
         await node.DisposeAsync();
@@ -388,7 +388,7 @@ public sealed class JobTests : IAsyncLifetime
     public async Task History_begins_later_when_its_oldest_version_has_been_pruned()
     {
         TestNode node = await StartAsync(passivates: false);
-        IProgramHandle counter = await node.DeployAsync("counter", $"{Sources.Counter}\nfirst = '{Code}'");
+        ProgramHandle counter = await node.DeployAsync("counter", $"{Sources.Counter}\nfirst = '{Code}'");
         await counter.Call("add", 1);
         for (int version = 2; version <= 3; version++)
         {
@@ -424,9 +424,9 @@ public sealed class JobTests : IAsyncLifetime
             """;
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
         TestNode node = await StartAsync(time: time);
-        IProgramHandle hub = await node.DeployAsync("hub", $"{Sources.Counter}\ndef overflow(): return [0] * 10**9");
+        ProgramHandle hub = await node.DeployAsync("hub", $"{Sources.Counter}\ndef overflow(): return [0] * 10**9");
         await node.DeployAsync("caller", Caller);
-        IProgramHandle[] callers =
+        ProgramHandle[] callers =
         [
             .. Enumerable.Range(0, 40).Select(key => node.Client.GetProgram("caller", $"{key}")),
         ];
@@ -469,15 +469,15 @@ public sealed class JobTests : IAsyncLifetime
     )
     {
         await node.DeployAsync(name, Sources.Counter, tenant: tenant);
-        IIridiumClient client = node.Client.ForTenant(tenant);
+        IridiumClient client = node.Client.ForTenant(tenant);
         await Task.WhenAll(
             Enumerable.Range(0, count).Select(key => client.GetProgram(name, $"{key}").Call("add", key))
         );
     }
 
-    private static async Task<IProgramHandle> SpawnHoarderAsync(IIridiumClient client)
+    private static async Task<ProgramHandle> SpawnHoarderAsync(IridiumClient client)
     {
-        IProgramHandle script = await client.SpawnAsync(
+        ProgramHandle script = await client.SpawnAsync(
             new ProgramSource($"source = '{Code}'\nprint(input())", "script.py"),
             new SpawnOptions { Name = "script", Arguments = [Data] }
         );
@@ -486,10 +486,10 @@ public sealed class JobTests : IAsyncLifetime
         return script;
     }
 
-    private static async Task<IProgramHandle> HoardAsync(TestNode node, IIridiumClient client, string deleted)
+    private static async Task<ProgramHandle> HoardAsync(TestNode node, IridiumClient client, string deleted)
     {
         await node.DeployAsync("hoarder", Hoarder, tenant: client.Tenant, modules: ("helper", Helper));
-        IProgramHandle program = client.GetProgram("hoarder", Data);
+        ProgramHandle program = client.GetProgram("hoarder", Data);
         await program.CallAsync<string>("keep", [Data], new CallOptions { IdempotencyKey = Data });
         await Assert.ThrowsAnyAsync<Palladium.PythonException>(() => program.Call("fail", Data));
         await program.Call("notice", Data);

@@ -13,7 +13,7 @@ public sealed class KeyedRetryTests : IAsyncLifetime
     private readonly FaultyStore _faults = new();
     private readonly TaskCompletionSource _pause = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TestNode _node = null!;
-    private IProgramHandle _counter = null!;
+    private ProgramHandle _counter = null!;
 
     private IReadOnlyList<string>[] Lookups =>
         [.. _faults.Operations.Select(operation => operation.Keys).Where(keys => keys.Count > 0)];

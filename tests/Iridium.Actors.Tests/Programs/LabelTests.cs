@@ -55,7 +55,7 @@ public sealed class LabelTests : IDisposable
     public async Task A_workflow_that_only_waits_afterward_stores_its_label()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle order = await node.DeployAsync("order", Order);
+        ProgramHandle order = await node.DeployAsync("order", Order);
 
         await order.SendAsync("place", []);
 
@@ -84,7 +84,7 @@ public sealed class LabelTests : IDisposable
         var archive = new MemoryStream();
         await node.Client.ExportAsync(archive);
         archive.Position = 0;
-        IIridiumClient copy = node.Client.ForTenant("copy");
+        IridiumClient copy = node.Client.ForTenant("copy");
         await copy.ImportAsync(archive);
         var query = new ProgramQuery { Labels = new Dictionary<string, string> { ["status"] = "new" } };
         Assert.Equal(["status"], (await copy.ListProgramsAsync(query).SingleAsync()).Labels.Keys);

@@ -42,7 +42,7 @@ public sealed class MultiNodeSpec : IAsyncLifetime
             Assert.Equal(Enumerable.Range(1, 20), totals.Order());
         }
         await nodes[0].SpawnAsync("input()", new SpawnOptions { Node = "b" });
-        await using IInteractiveSession prompt = await nodes[0].Client.OpenSessionAsync();
+        await using InteractiveSession prompt = await nodes[0].Client.OpenSessionAsync();
 
         var kit = new TestKit(nodes[0].System);
         foreach (TestNode node in nodes)
@@ -67,7 +67,7 @@ public sealed class MultiNodeSpec : IAsyncLifetime
         TestNode broken = nodes.Single(node => node.Services.Id == home.Profile.Id);
         broken.Services.Workers.Launcher.Starting = start => start.FileName = "/nowhere/worker";
 
-        IProgramHandle counter = nodes[0].Client.ForTenant(WorkerNode.Tenant).GetProgram("counter");
+        ProgramHandle counter = nodes[0].Client.ForTenant(WorkerNode.Tenant).GetProgram("counter");
 
         Assert.Equal(1, await counter.Call<int>("add", 1));
         Assert.Contains("cannot start workers", broken.Cluster.Status.Reason);
@@ -88,8 +88,8 @@ public sealed class MultiNodeSpec : IAsyncLifetime
                 """;
         TestNode[] nodes = await FormAsync("a", "b");
         await nodes[0].DeployAsync("order", Order("first"));
-        IProgramHandle[] orders = [nodes[0].Client.GetProgram("order", "a"), nodes[0].Client.GetProgram("order", "b")];
-        foreach (IProgramHandle order in orders)
+        ProgramHandle[] orders = [nodes[0].Client.GetProgram("order", "a"), nodes[0].Client.GetProgram("order", "b")];
+        foreach (ProgramHandle order in orders)
             await order.StartAsync(order.Id.Key);
         CallId placed = await orders[1].SendAsync("place", []);
         await TestNode.Until(orders[1], described => described.Tasks.Length == 1);
@@ -128,7 +128,7 @@ public sealed class MultiNodeSpec : IAsyncLifetime
     {
         TestNode[] nodes = await FormAsync("a", "b");
         string large = string.Concat(Enumerable.Range(0, 2_000_000).Select(index => $"{index:x8}"));
-        IProgramHandle counter = await nodes[0].DeployAsync("counter", Sources.Counter);
+        ProgramHandle counter = await nodes[0].DeployAsync("counter", Sources.Counter);
         await counter.StartAsync("b");
 
         Task<string> echo = counter.Call<string>("echo", large);
@@ -147,9 +147,9 @@ public sealed class MultiNodeSpec : IAsyncLifetime
     public async Task Programs_move_and_drain_under_load_and_resume_when_their_node_fails()
     {
         TestNode[] nodes = await FormAsync("a", "b", "c");
-        IProgramHandle counter = await nodes[0].DeployAsync("counter", Sources.Counter);
-        IProgramHandle till = await nodes[0].SpawnAsync(Sources.Till, new SpawnOptions { Name = "till", Node = "c" });
-        IProgramHandle script = await nodes[0].SpawnAsync("input()", new SpawnOptions { Node = "c" });
+        ProgramHandle counter = await nodes[0].DeployAsync("counter", Sources.Counter);
+        ProgramHandle till = await nodes[0].SpawnAsync(Sources.Till, new SpawnOptions { Name = "till", Node = "c" });
+        ProgramHandle script = await nodes[0].SpawnAsync("input()", new SpawnOptions { Node = "c" });
         (Task<string> printed, Task<ProgramExit> lost) = (till.OutputAsync(), script.WaitForExitAsync());
         await till.WriteLineAsync("1");
         using var done = new CancellationTokenSource();
@@ -204,7 +204,7 @@ public sealed class MultiNodeSpec : IAsyncLifetime
         _nodes.Add(first);
         await TestNode.JoinAsync(first);
         await first.DeployAsync("counter", Sources.Counter);
-        IProgramHandle[] counters =
+        ProgramHandle[] counters =
         [
             .. Enumerable.Range(0, 40).Select(key => first.Client.GetProgram("counter", $"{key}")),
         ];
@@ -237,7 +237,7 @@ public sealed class MultiNodeSpec : IAsyncLifetime
             equipped = await StartAsync("equipped", hasCharge: true);
         await TestNode.JoinAsync(plain, equipped);
         await equipped.DeployAsync("payment", "from host import charge\ndef pay(): return charge()");
-        IProgramHandle[] programs =
+        ProgramHandle[] programs =
         [
             .. Enumerable.Range(0, 10).Select(key => plain.Client.GetProgram("payment", $"{key}")),
         ];
@@ -327,7 +327,7 @@ public sealed class MultiNodeSpec : IAsyncLifetime
     {
         TestNode first = await StartAsync("a"),
             second = await StartAsync("b");
-        IProgramHandle counter = await first.DeployAsync("counter", Sources.Counter);
+        ProgramHandle counter = await first.DeployAsync("counter", Sources.Counter);
         await counter.Call("add", 1);
 
         Task<int> blocked = second.Client.GetProgram("counter").Call<int>("add", 1);

@@ -45,7 +45,7 @@ public sealed class NextReleaseTests : IDisposable
     {
         await using (TestNode running = await TestNode.StartAsync(_store.Location))
         {
-            IProgramHandle counter = await running.DeployAsync("counter", Counter, "acme");
+            ProgramHandle counter = await running.DeployAsync("counter", Counter, "acme");
             await counter.Call("add", 1);
 
             MigrateAsNextRelease();
@@ -53,7 +53,7 @@ public sealed class NextReleaseTests : IDisposable
             Assert.Equal(2, await counter.Call<int>("add", 1));
         }
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IIridiumClient acme = node.Client.ForTenant("acme");
+        IridiumClient acme = node.Client.ForTenant("acme");
         await acme.DeployAsync("counter", TestNode.Source($"{Counter}\nsecond = True", "counter.py"));
         Assert.Equal(3, await acme.GetProgram("counter").Call<int>("add", 1));
         Assert.Equal(5, await acme.GetProgram("counter", "new").Call<int>("add", 5));
@@ -62,7 +62,7 @@ public sealed class NextReleaseTests : IDisposable
         await acme.ExportAsync(archive);
         archive.Position = 0;
         await node.Client.ImportAsync(archive);
-        await node.Client.ResumeAsync();
+        await node.Client.ResumeImportedAsync();
         Assert.Equal(4, await node.Client.GetProgram("counter").Call<int>("add", 1));
 
         Assert.Empty((await IridiumStore.VerifyAsync(_store.Location, new VerifyOptions { Repair = true })).Findings);
@@ -133,7 +133,7 @@ public sealed class NextReleaseTests : IDisposable
             Assert.True(await store.AddDeploymentAsync(first with { Version = 2, Template = hash }));
         }
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle old = node.Client.GetProgram("counter");
+        ProgramHandle old = node.Client.GetProgram("counter");
 
         Assert.Equal(2, await old.Call<int>("add", 1));
         Assert.True(await old.DescribeAsync() is { Version: 1, Rejection: null });

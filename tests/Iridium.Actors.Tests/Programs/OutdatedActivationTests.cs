@@ -23,7 +23,7 @@ public sealed class OutdatedActivationTests : IAsyncLifetime
     [Fact]
     public async Task One_that_may_lose_the_race_for_a_name_does_not_call_the_winner_deleted()
     {
-        IProgramHandle counter = await _node.DeployAsync("counter", Sources.Counter);
+        ProgramHandle counter = await _node.DeployAsync("counter", Sources.Counter);
         var mayCommit = new TaskCompletionSource();
         _faults.Before = operation => operation.Commit is null ? Task.CompletedTask : mayCommit.Task;
         Task<int> creation = counter.Call<int>("add", 1);
@@ -40,7 +40,7 @@ public sealed class OutdatedActivationTests : IAsyncLifetime
     [Fact]
     public async Task One_that_has_been_replaced_ends_when_it_is_woken()
     {
-        IProgramHandle counter = await _node.DeployAsync("counter", Sources.Counter);
+        ProgramHandle counter = await _node.DeployAsync("counter", Sources.Counter);
         await counter.Call("add", 1);
         long successor = Replace();
 
@@ -54,7 +54,7 @@ public sealed class OutdatedActivationTests : IAsyncLifetime
     [Fact]
     public async Task One_that_has_been_replaced_does_not_repeat_a_failure()
     {
-        IProgramHandle failing = await _node.DeployAsync("failing", "def fail(): raise KeyError()");
+        ProgramHandle failing = await _node.DeployAsync("failing", "def fail(): raise KeyError()");
         CallId call = await failing.SendAsync("fail", []);
         await Assert.ThrowsAsync<UncaughtException>(() => _node.Client.GetResultAsync<object>(call));
         long successor = Replace();

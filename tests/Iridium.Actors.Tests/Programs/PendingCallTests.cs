@@ -43,7 +43,7 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
 
     private IIridiumPendingCalls Pending => _node.Client.PendingCalls;
 
-    private IProgramHandle Shop => _node.Client.GetProgram("shop");
+    private ProgramHandle Shop => _node.Client.GetProgram("shop");
 
     public void Dispose()
     {
@@ -205,9 +205,9 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
 
         await _node.CrashAsync();
         await RestartAsync();
-        IIridiumClient copy = _node.Client.ForTenant("copy");
+        IridiumClient copy = _node.Client.ForTenant("copy");
         await copy.ImportAsync(archive);
-        await copy.ResumeAsync();
+        await copy.ResumeImportedAsync();
 
         Assert.StartsWith("HostOutcomeUnknown: host.mail() was interrupted", await ResultAsync(call));
         Assert.StartsWith("HostOutcomeUnknown", await copy.GetResultAsync<string>(call).WaitAsync(TestNode.Patience));
@@ -261,10 +261,10 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
         await DeployAsync(options => options.Node.PassivateAfter = TimeSpan.FromMilliseconds(50));
         (CallId call, PendingCall pending) = await SendAsync("awaited", "refund", "A1", 9);
         await TestNode.Until(Shop, shop => shop.Node is null);
-        IIridiumClient target = _node.Client.ForTenant("target");
+        IridiumClient target = _node.Client.ForTenant("target");
 
         await target.ImportAsync(await _node.Client.ExportAsync(new ExportOptions { Move = true }));
-        await target.ResumeAsync();
+        await target.ResumeImportedAsync();
 
         await Assert.ThrowsAsync<ProgramSuspendedException>(() => Pending.CompleteAsync(pending.Id));
         PendingCall again = Assert.Single(await target.PendingCalls.WaitAsync("shop").WaitAsync(TestNode.Patience));
@@ -307,7 +307,7 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
             """;
         await DeployAsync();
         var options = new SpawnOptions { Name = "script" };
-        IProgramHandle script = await _node.SpawnAsync(Script, options);
+        ProgramHandle script = await _node.SpawnAsync(Script, options);
         PendingCall pending = Assert.Single(await Pending.WaitAsync("script").WaitAsync(TestNode.Patience));
 
         await _node.SpawnAsync($"{Script}{added}\n", options);
@@ -376,7 +376,7 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
     {
         await DeployAsync();
         _release.SetResult();
-        IProgramHandle other = _node.Client.GetProgram("shop", "other");
+        ProgramHandle other = _node.Client.GetProgram("shop", "other");
         await other.Call("ping");
         await Shop.SendAsync("relay", []);
         await TestNode.Until(async () => await other.QueryAsync<int>("len(outcomes)") == 1);

@@ -18,7 +18,7 @@ public sealed class PlanGateTests : IDisposable
     public async Task A_newly_failing_call_rejects_a_deploy_unless_failures_are_allowed()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle shop = await node.DeployAsync("shop", Working);
+        ProgramHandle shop = await node.DeployAsync("shop", Working);
         await shop.Call("price", "tea");
         await shop.Call("price", "tea");
 
@@ -46,9 +46,9 @@ public sealed class PlanGateTests : IDisposable
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         await DeployAsync(node, Broken);
-        IProgramHandle shop = await node.DeployAsync("shop", Working);
+        ProgramHandle shop = await node.DeployAsync("shop", Working);
         await shop.Call("price", "tea");
-        IDeploymentHandle deployment = node.Client.GetDeploymentHandle("shop");
+        DeploymentHandle deployment = node.Client.GetDeploymentHandle("shop");
 
         Assert.Equal(1, (await RejectedAsync(deployment.RollbackAsync())).NewlyFailingCalls);
         Assert.Equal(3, (await deployment.RollbackAsync(new DeployOptions { AllowFailures = true })).Version);
@@ -58,7 +58,7 @@ public sealed class PlanGateTests : IDisposable
     public async Task A_deploy_right_after_another_is_checked_against_the_calls_before_both()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle shop = await node.DeployAsync("shop", Working);
+        ProgramHandle shop = await node.DeployAsync("shop", Working);
         await shop.Call("price", "tea");
         await DeployAsync(node, $"{Working} + 1");
         await UpgradeIsStoredAsync(2);
@@ -120,7 +120,7 @@ public sealed class PlanGateTests : IDisposable
         List<string> outcomes = [];
         foreach ((int index, (string before, string after, _)) in cases.Index())
         {
-            IProgramHandle program = await node.DeployAsync($"case{index}", $"{Prologue}{before}\ndef ping(): pass");
+            ProgramHandle program = await node.DeployAsync($"case{index}", $"{Prologue}{before}\ndef ping(): pass");
             await Record.ExceptionAsync(() => program.Call("f"));
             if (before.StartsWith(Timer, StringComparison.Ordinal))
                 await timerHasRun.Task.WaitAsync(TestNode.Patience);
@@ -177,9 +177,9 @@ public sealed class PlanGateTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
             iridium.AddHostFunctions(host => host.Add("step", () => 0, new HostFunctionOptions { IsAsync = true }))
         );
-        IProgramHandle shop = await node.DeployAsync("shop", Workflow + Working);
+        ProgramHandle shop = await node.DeployAsync("shop", Workflow + Working);
         await shop.Call("run");
-        IDeploymentHandle deployment = node.Client.GetDeploymentHandle("shop");
+        DeploymentHandle deployment = node.Client.GetDeploymentHandle("shop");
 
         DeploymentPlan plan = await deployment.PlanAsync(TestNode.Source(Workflow + Broken, "shop.py"));
         Assert.Contains("too much work to be replayed in full", plan.ToText());
@@ -195,7 +195,7 @@ public sealed class PlanGateTests : IDisposable
         const string Source = "ready = []\ndef prepare(): ready.append(1)\n";
         const string Migration = "from iridium import migration\n@migration\ndef check(old): assert old['ready']";
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle shop = await node.DeployAsync("shop", Source);
+        ProgramHandle shop = await node.DeployAsync("shop", Source);
         await shop.Call("prepare");
 
         Deployment deployed = await DeployAsync(node, Source + Migration);
@@ -231,8 +231,8 @@ public sealed class PlanGateTests : IDisposable
         (await Assert.ThrowsAsync<DeploymentRejectedException>(() => deploy)).Plan!;
 
     /// <summary>Makes each instance take 11 seconds.</summary>
-    private sealed class SlowProgress(FakeTimeProvider time) : IProgress<RolloutProgress>
+    private sealed class SlowProgress(FakeTimeProvider time) : IProgress<OperationProgress>
     {
-        public void Report(RolloutProgress value) => time.Advance(TimeSpan.FromSeconds(11));
+        public void Report(OperationProgress value) => time.Advance(TimeSpan.FromSeconds(11));
     }
 }

@@ -39,7 +39,7 @@ public sealed class QueryTests : IDisposable
     public async Task A_query_evaluates_any_expression_and_changes_nothing()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle shop = await node.DeployAsync("shop", Shop);
+        ProgramHandle shop = await node.DeployAsync("shop", Shop);
         await shop.Call("add", "tea");
         long fuel = (await shop.DescribeAsync()).Fuel;
 
@@ -82,7 +82,7 @@ public sealed class QueryTests : IDisposable
     public async Task A_query_of_plain_data_gives_the_same_result_as_one_that_copies_the_whole_program()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle program = await node.DeployAsync(
+        ProgramHandle program = await node.DeployAsync(
             "data",
             """
             import collections, decimal
@@ -125,7 +125,7 @@ public sealed class QueryTests : IDisposable
     public async Task A_query_of_plain_data_does_not_pay_for_the_rest_of_the_program()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle program = await node.DeployAsync("data", "status, archive = 'open', 'x' * 5_000_000");
+        ProgramHandle program = await node.DeployAsync("data", "status, archive = 'open', 'x' * 5_000_000");
         await program.StartAsync();
         // Copying the archive once would use this tenant's fuel for more than an hour.
         await node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxFuelPerSecond = 1000 });
@@ -142,7 +142,7 @@ public sealed class QueryTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
             (options.Vm.MaxCallFuel, options.Vm.MaxHeapBytes) = (1_000_000, 1 << 20)
         );
-        IProgramHandle shop = await node.DeployAsync("shop", Shop);
+        ProgramHandle shop = await node.DeployAsync("shop", Shop);
         await shop.StartAsync();
 
         foreach (
@@ -194,7 +194,7 @@ public sealed class QueryTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
             options.Vm.SliceFuel = 1000
         );
-        IProgramHandle shop = await node.DeployAsync("shop", Shop);
+        ProgramHandle shop = await node.DeployAsync("shop", Shop);
         await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => shop.SendAsync("spin", [1_000_000])));
 
         Assert.Empty(await shop.QueryAsync<string[]>("lines"));
@@ -209,7 +209,7 @@ public sealed class QueryTests : IDisposable
             kept;
         await using (TestNode first = await TestNode.StartAsync(_store.Location))
         {
-            IProgramHandle shop = await first.DeployAsync("shop", Shop);
+            ProgramHandle shop = await first.DeployAsync("shop", Shop);
             done = await shop.SendAsync("add", ["tea"]);
             await shop.SendAsync("nap", []);
             queued = await shop.SendAsync("add", ["queued"]);

@@ -42,7 +42,7 @@ public sealed class RetryPropertyTests
 
         while (faults.TryDequeue(out Fault? fault))
         {
-            IProgramHandle order = shop.Client.GetProgram("order", Key);
+            ProgramHandle order = shop.Client.GetProgram("order", Key);
             ProgramDescription failed = await TestNode.Until(order, one => one.OpenFailures == 1);
             await PrepareFaultsAsync();
             Exception? failure = await Record.ExceptionAsync(() => order.RetryAsync());
@@ -76,7 +76,7 @@ public sealed class RetryPropertyTests
 
     private static async Task<CallId> PlaceAsync(RetryShop shop, string key)
     {
-        IProgramHandle order = shop.Client.GetProgram("order", key);
+        ProgramHandle order = shop.Client.GetProgram("order", key);
         CallId call = await order.SendAsync("place", [key]);
         await TestNode.Until(async () => await order.Call<bool>("approve"));
         return call;
@@ -167,18 +167,18 @@ public sealed class RetryPropertyTests
         shop.AssertKeysAreStable();
         Assert.Empty((await shop.Node.Cluster.VerifyStoreAsync()).Findings);
 
-        IProgramHandle OrderOf(string key) => shop.Client.GetProgram("order", key);
+        ProgramHandle OrderOf(string key) => shop.Client.GetProgram("order", key);
 
         async Task UntilStoppedAsync(Fault fault)
         {
-            IProgramHandle order = OrderOf(fault.Key);
+            ProgramHandle order = OrderOf(fault.Key);
             if (fault.Stop == Stop.Fails)
             {
                 await TestNode.Until(order, failed => failed.OpenFailures == 1);
                 return;
             }
             await TestNode.Until(() => shop.Effects().Contains($"{fault.Key}:before {fault.Key}"));
-            IProgramHandle waiter = fault.IsInChild ? shop.Client.GetProgram("child", $"{fault.Key}-work") : order;
+            ProgramHandle waiter = fault.IsInChild ? shop.Client.GetProgram("child", $"{fault.Key}-work") : order;
             await TestNode.Until(waiter, one =>
                 one.Status == ProgramStatus.Waiting && one.Tasks is [{ Source: var line }] && line.Contains("until")
             );

@@ -13,7 +13,7 @@ internal sealed class RetryShop : IAsyncDisposable
 
     public TestNode Node { get; private set; } = null!;
 
-    public IIridiumClient Client => Node.Client;
+    public IridiumClient Client => Node.Client;
 
     public TestStore Store => _store;
 

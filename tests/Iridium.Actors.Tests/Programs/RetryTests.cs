@@ -50,7 +50,7 @@ public sealed class RetryTests : IAsyncLifetime
 
     private readonly RetryShop _shop = new();
 
-    private IProgramHandle Order => _shop.Client.GetProgram("order");
+    private ProgramHandle Order => _shop.Client.GetProgram("order");
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -65,7 +65,7 @@ public sealed class RetryTests : IAsyncLifetime
         await _shop.CrashAsync();
 
         RetryResult tried = await Order.RetryAsync(new RetryOptions { DryRun = true });
-        Assert.Equal(ProgramStatus.Failed, (await Order.DescribeAsync()).Status);
+        Assert.Equal(ProgramStatus.Failing, (await Order.DescribeAsync()).Status);
         RetryResult retry = await Order.RetryAsync(new RetryOptions { Call = call });
 
         Assert.Equal(("order", "place", 2, call), (retry.Program, retry.Function, retry.Version, retry.Call));
@@ -446,7 +446,7 @@ public sealed class RetryTests : IAsyncLifetime
         await _shop.DeployAsync("parcel", Header + Parcel);
         await FailAsync(WithParcel);
         await FixAsync(Parcel, "parcel");
-        IProgramHandle parcel = _shop.Client.GetProgram("parcel");
+        ProgramHandle parcel = _shop.Client.GetProgram("parcel");
 
         await parcel.Call("state");
         await RejectedAsync(RetryRejection.StepWouldRepeat, "parcel called host.step('pack')");
@@ -540,7 +540,7 @@ public sealed class RetryTests : IAsyncLifetime
     public async Task The_steps_that_a_task_group_has_cancelled_are_made_again_with_the_failed_one(string handler)
     {
         const string Go = "def go(): log.append('go')\n";
-        IProgramHandle parcel = await StartParcelAsync(
+        ProgramHandle parcel = await StartParcelAsync(
             $"{Go}async def label():\n    await until(lambda: log)\n    return 'labelled'"
         );
         await parcel.Call("state");
@@ -577,7 +577,7 @@ public sealed class RetryTests : IAsyncLifetime
     [Fact]
     public async Task The_calls_of_a_task_group_to_a_shared_program_are_made_anew_after_its_outage()
     {
-        IProgramHandle parcel = await StartParcelAsync(
+        ProgramHandle parcel = await StartParcelAsync(
             """
             async def post(what):
                 if not log: raise ConnectionError("down")
@@ -641,7 +641,7 @@ public sealed class RetryTests : IAsyncLifetime
                 try: return await asyncio.wait_for(call(instance("parcel").post), 0.2)
                 except TimeoutError: {handler}
             """;
-        IProgramHandle parcel = await StartParcelAsync(
+        ProgramHandle parcel = await StartParcelAsync(
             """
             async def post():
                 log.append("began")
@@ -734,7 +734,7 @@ public sealed class RetryTests : IAsyncLifetime
                 raise KeyError("label")  # bug
                 return instance("parcel", "hub").post()
             """;
-        IProgramHandle parcel = await StartParcelAsync(Source);
+        ProgramHandle parcel = await StartParcelAsync(Source);
         _shop.Break("post");
         CallId call = await FailAsync(WithParcel);
         await _shop.DeployAsync("parcel", Header + Source);
@@ -757,8 +757,8 @@ public sealed class RetryTests : IAsyncLifetime
     [Fact]
     public async Task A_call_to_a_deleted_callee_is_made_anew_only_if_asked_for()
     {
-        IProgramHandle parcel = await StartParcelAsync("def send_parcel(): return host.step('post')");
-        IProgramHandle other = _shop.Client.GetProgram("parcel", "other");
+        ProgramHandle parcel = await StartParcelAsync("def send_parcel(): return host.step('post')");
+        ProgramHandle other = _shop.Client.GetProgram("parcel", "other");
         await other.Call("state");
         _shop.Break("post");
         CallId call = await SendAsync(
@@ -830,7 +830,7 @@ public sealed class RetryTests : IAsyncLifetime
             """;
         await _shop.StartAsync();
         await _shop.DeployAsync("parcel", Header + Shared);
-        IProgramHandle parcel = _shop.Client.GetProgram("parcel");
+        ProgramHandle parcel = _shop.Client.GetProgram("parcel");
         await parcel.Call("state");
         _shop.Break("a");
         _shop.Break("b");
@@ -1070,7 +1070,7 @@ public sealed class RetryTests : IAsyncLifetime
         await _shop.DeployAsync("parcel", Header + Parcel);
         await FailAsync(WithParcel);
         await FixAsync(Parcel, "parcel");
-        IProgramHandle parcel = _shop.Client.GetProgram("parcel");
+        ProgramHandle parcel = _shop.Client.GetProgram("parcel");
         await TestNode.Until(parcel, upgraded => upgraded.Version == 2);
         int histories = 0;
         _shop.Faults.After = operation =>
@@ -1091,7 +1091,7 @@ public sealed class RetryTests : IAsyncLifetime
         await _shop.DeployAsync("parcel", Header + Parcel);
         CallId call = await FailAsync(WithParcel);
         await FixAsync(Parcel, "parcel");
-        IProgramHandle parcel = _shop.Client.GetProgram("parcel");
+        ProgramHandle parcel = _shop.Client.GetProgram("parcel");
         var once = new RetryOptions { IdempotencyKey = "first" };
 
         await parcel.RetryAsync(once);
@@ -1119,7 +1119,7 @@ public sealed class RetryTests : IAsyncLifetime
     public async Task A_call_that_a_restore_has_ended_does_not_count_as_refused()
     {
         const string Source = "async def send_parcel():\n    host.step('post')\n    await until(lambda: False)";
-        IProgramHandle parcel = await StartParcelAsync("");
+        ProgramHandle parcel = await StartParcelAsync("");
         await parcel.Call("state");
         await FixAsync(Source, "parcel");
         await SendAsync(WithParcel);
@@ -1153,7 +1153,7 @@ public sealed class RetryTests : IAsyncLifetime
         await _shop.StartAsync();
         await _shop.DeployAsync("parcel", Header + "def send_parcel():\n    host.step('post')\n    while True: pass");
         await FailAsync(WithParcel);
-        IProgramHandle parcel = _shop.Client.GetProgram("parcel");
+        ProgramHandle parcel = _shop.Client.GetProgram("parcel");
         await parcel.DeleteAsync();
         if (isReplaced)
             await parcel.Call("state");
@@ -1218,7 +1218,7 @@ public sealed class RetryTests : IAsyncLifetime
             """;
         await _shop.StartAsync();
         await _shop.DeployAsync("mail", Header + "def note(text): log.append(text)");
-        IProgramHandle mail = _shop.Client.GetProgram("mail");
+        ProgramHandle mail = _shop.Client.GetProgram("mail");
         _shop.Break("ship");
         CallId call = await SendAsync(Source);
         CallId watching = await Order.SendAsync("watch_for", ["end"]);
@@ -1256,7 +1256,7 @@ public sealed class RetryTests : IAsyncLifetime
     public async Task A_batch_skips_a_failure_that_is_dismissed_after_its_selection()
     {
         _shop.Faults = new FaultyStore();
-        IIridiumClient client = await DeployManyAsync(Charging.Replace("place()", "place(n)"), count: 2);
+        IridiumClient client = await DeployManyAsync(Charging.Replace("place()", "place(n)"), count: 2);
         _shop.Faults.Before = operation =>
             IsHistoryRead(operation) ? client.GetProgram("order", "1").DismissFailuresAsync() : Task.CompletedTask;
 
@@ -1295,7 +1295,7 @@ public sealed class RetryTests : IAsyncLifetime
             return isRetried ? Order.RetryAsync() : Order.DismissFailuresAsync();
         };
 
-        var failed = new ProgramQuery { Deployment = "order", Status = ProgramStatus.Failed };
+        var failed = new ProgramQuery { Deployment = "order", Status = ProgramStatus.Failing };
         JobDescription job = await _shop.Client.Jobs.StartAsync(new Batch(action, failed));
 
         Assert.Equal("Completed 0 0 1", await EndOfAsync(job));
@@ -1350,7 +1350,7 @@ public sealed class RetryTests : IAsyncLifetime
     {
         _shop.Faults = new FaultyStore();
         string source = Charging.Replace("place()", "place(n)");
-        IIridiumClient client = await DeployManyAsync(source, count: 3);
+        IridiumClient client = await DeployManyAsync(source, count: 3);
         await FixAsync(source);
         long damaged = _shop.Store.Scalar("SELECT MIN(instance) FROM iridium_program");
         _shop.Faults.Before = operation =>
@@ -1367,7 +1367,7 @@ public sealed class RetryTests : IAsyncLifetime
     {
         const int InProgress = 16;
         _shop.Faults = new FaultyStore();
-        IIridiumClient client = await DeployManyAsync(Charging.Replace("place()", "place(n)"), InProgress + 4);
+        IridiumClient client = await DeployManyAsync(Charging.Replace("place()", "place(n)"), InProgress + 4);
         var held = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _shop.Faults.Before = operation => IsRetry(operation) ? held.Task : Task.CompletedTask;
 
@@ -1395,7 +1395,7 @@ public sealed class RetryTests : IAsyncLifetime
                 if n == 3: raise ValueError("still wrong")
                 await call(host.step, f"ship {n}")
             """;
-        IIridiumClient client = await DeployManyAsync(Source, count: 6);
+        IridiumClient client = await DeployManyAsync(Source, count: 6);
         await client.GetProgram("order", "2").CallAsync<string>("state", []);
         await client.GetProgram("order", "4").DismissFailuresAsync();
         await FixAsync(Source);
@@ -1437,20 +1437,20 @@ public sealed class RetryTests : IAsyncLifetime
     }
 
     /// <summary>Deploys a workflow, and waits until it has failed in a number of instances.</summary>
-    private async Task<IIridiumClient> DeployManyAsync(string source, int count)
+    private async Task<IridiumClient> DeployManyAsync(string source, int count)
     {
         await _shop.StartAsync();
         await _shop.DeployAsync("order", Header + source);
         for (int key = 0; key < count; key++)
         {
-            IProgramHandle order = _shop.Client.GetProgram("order", $"{key}");
+            ProgramHandle order = _shop.Client.GetProgram("order", $"{key}");
             await order.SendAsync("place", [key]);
             await TestNode.Until(order, failed => failed.OpenFailures == 1);
         }
         return _shop.Client;
     }
 
-    private async Task<IProgramHandle> StartParcelAsync(string source)
+    private async Task<ProgramHandle> StartParcelAsync(string source)
     {
         await _shop.StartAsync();
         await FixAsync(source, "parcel");

@@ -40,7 +40,7 @@ public sealed class RetryWaitingTests : IAsyncLifetime
 
     private readonly RetryShop _shop = new();
 
-    private IProgramHandle Order => _shop.Client.GetProgram("order");
+    private ProgramHandle Order => _shop.Client.GetProgram("order");
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -156,7 +156,7 @@ public sealed class RetryWaitingTests : IAsyncLifetime
     public async Task The_call_of_a_child_goes_on_and_does_not_start_again(bool awaited, bool awaits, bool isCancelled)
     {
         await DeployAsync(Child, "child");
-        IProgramHandle child = _shop.Client.GetProgram("child");
+        ProgramHandle child = _shop.Client.GetProgram("child");
         CallId call = await PlaceAsync(SourceOf(awaited));
         await TestNode.Until(() => _shop.Effects().Length == 1);
         await TestNode.Until(child, one => one.Status == ProgramStatus.Waiting);
@@ -185,7 +185,7 @@ public sealed class RetryWaitingTests : IAsyncLifetime
         _shop.Configure = options => options.Node.PassivateAfter = TimeSpan.FromMilliseconds(500);
         await DeployAsync("async def work():\n    host.step('pack')\n    await until(lambda: False)", "child");
         CallId call = await PlaceAsync("async def place(): return await call(instance('child').work)");
-        IProgramHandle child = _shop.Client.GetProgram("child");
+        ProgramHandle child = _shop.Client.GetProgram("child");
         await TestNode.Until(() => _shop.Effects().Length == 1);
         await TestNode.Until(child, one => one.Status == ProgramStatus.Waiting);
         if (hasLaterCall)
@@ -346,7 +346,7 @@ public sealed class RetryWaitingTests : IAsyncLifetime
     public async Task A_child_whose_call_has_timed_out_is_resumed_with_its_parent()
     {
         await DeployAsync(Child, "child");
-        IProgramHandle child = _shop.Client.GetProgram("child");
+        ProgramHandle child = _shop.Client.GetProgram("child");
         const string Source = "async def place(): return await asyncio.wait_for(call(instance('child').work), 0.5)";
         await DeployAsync(Source);
         CallId call = await Order.SendAsync("place", []);
@@ -419,7 +419,7 @@ public sealed class RetryWaitingTests : IAsyncLifetime
         List<CallId> calls = [];
         for (int key = 0; key < 4; key++)
         {
-            IProgramHandle order = _shop.Client.GetProgram("order", $"{key}");
+            ProgramHandle order = _shop.Client.GetProgram("order", $"{key}");
             calls.Add(await order.SendAsync("place", [key]));
             await TestNode.Until(order, one => one.Status == ProgramStatus.Waiting);
         }
@@ -570,7 +570,7 @@ public sealed class RetryWaitingTests : IAsyncLifetime
         const string Source = "def which(): return 'old'";
         _shop.Configure = options => options.Node.PassivateAfter = TimeSpan.FromHours(1);
         await DeployAsync(Source);
-        IProgramHandle[] orders =
+        ProgramHandle[] orders =
         [
             .. Enumerable.Range(0, 300).Select(key => _shop.Client.GetProgram("order", $"{key}")),
         ];

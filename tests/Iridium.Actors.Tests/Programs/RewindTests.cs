@@ -52,7 +52,7 @@ public sealed class RewindTests : IDisposable
     {
         await using TestNode node = await StartAsync(time: null);
         await node.DeployAsync("shop", Shop);
-        IProgramHandle teller = node.Client.GetProgram("shop", "teller");
+        ProgramHandle teller = node.Client.GetProgram("shop", "teller");
         Assert.Equal(1, await teller.Call<int>("forward", 1));
         _store.BackUp();
         for (int i = 0; i < 3; i++)
@@ -71,7 +71,7 @@ public sealed class RewindTests : IDisposable
     public async Task A_request_from_the_lost_history_has_no_effect()
     {
         await using TestNode node = await StartAsync(time: null);
-        IProgramHandle shop = await node.DeployAsync("shop", Shop);
+        ProgramHandle shop = await node.DeployAsync("shop", Shop);
         await shop.Call("add", 1);
         var stale = new PendingRequest(shop.Id, new Terminate())
         {
@@ -92,7 +92,7 @@ public sealed class RewindTests : IDisposable
     {
         await using (TestNode node = await StartAsync(_time))
         {
-            IProgramHandle shop = await node.DeployAsync("shop", Shop);
+            ProgramHandle shop = await node.DeployAsync("shop", Shop);
             await shop.SendAsync("renew", []);
             await shop.Call("plan");
         }
@@ -116,12 +116,12 @@ public sealed class RewindTests : IDisposable
     {
         await using TestNode node = await StartAsync(_time);
         await (await node.DeployAsync("shop", Shop)).Call("plan");
-        IIridiumClient copy = node.Client.ForTenant("copy");
+        IridiumClient copy = node.Client.ForTenant("copy");
         var archive = new MemoryStream();
         await node.Client.ExportAsync(archive);
         archive.Position = 0;
         await copy.ImportAsync(archive);
-        await copy.ResumeAsync();
+        await copy.ResumeImportedAsync();
 
         _time.Advance(TimeSpan.FromHours(3));
         await TestNode.Until(() => _charges.Count == 4);
@@ -175,7 +175,7 @@ public sealed class RewindTests : IDisposable
         var time = new FakeTimeProvider(now);
         _charges.Clear();
         await using TestNode node = await StartAsync(time);
-        IProgramHandle shop = node.Client.GetProgram("shop");
+        ProgramHandle shop = node.Client.GetProgram("shop");
         string id = await shop.Call<string>("new_id");
         await shop.Call("charge", "by a new call");
         for (int i = 0; i < otherCalls; i++)

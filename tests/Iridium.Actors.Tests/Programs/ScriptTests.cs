@@ -17,7 +17,7 @@ public sealed class ScriptTests : IDisposable
     public async Task A_script_reads_its_lines_and_its_output_can_be_read_from_any_offset(string? name)
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle till = await node.SpawnAsync(Sources.Till, new SpawnOptions { Name = name });
+        ProgramHandle till = await node.SpawnAsync(Sources.Till, new SpawnOptions { Name = name });
 
         await Task.WhenAll(till.WriteLineAsync("3"), till.WriteLineAsync("40"), till.WriteLineAsync(""));
 
@@ -57,13 +57,13 @@ public sealed class ScriptTests : IDisposable
                 TimeSpan.FromHours(1)
             )
         );
-        IProgramHandle script = await node.SpawnAsync(
+        ProgramHandle script = await node.SpawnAsync(
             "input()\nprint('up')\nraise ValueError('down')",
             new SpawnOptions { Name = name, Restart = RestartPolicy.OnCrash }
         );
 
         var story = new List<string>();
-        await foreach (ProgramUpdate update in script.SubscribeAsync())
+        await foreach (IProgramUpdate update in script.SubscribeAsync())
         {
             if (update is InputRequested)
                 await script.WriteLineAsync("");
@@ -91,7 +91,7 @@ public sealed class ScriptTests : IDisposable
     public async Task An_endless_script_can_be_traced_and_terminated(string? name)
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle script = await node.SpawnAsync(
+        ProgramHandle script = await node.SpawnAsync(
             "count = 0\nwhile True: count += 1",
             new SpawnOptions { Name = name }
         );
@@ -109,13 +109,13 @@ public sealed class ScriptTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
             options.Vm.Output.Rate = options.Vm.Output.Burst = int.MaxValue
         );
-        IProgramHandle script = await node.SpawnAsync(
+        ProgramHandle script = await node.SpawnAsync(
             "input()\nfor i in range(2000): print(str(i % 10) * 999)",
             new SpawnOptions { Name = name }
         );
         long read = 0;
 
-        await foreach (ProgramUpdate update in script.SubscribeAsync())
+        await foreach (IProgramUpdate update in script.SubscribeAsync())
         {
             if (update is InputRequested)
             {
@@ -141,8 +141,8 @@ public sealed class ScriptTests : IDisposable
             configure: options => options.Node.PassivateAfter = TimeSpan.FromMilliseconds(20),
             time: time
         );
-        IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
-        IProgramHandle script = await node.SpawnAsync(
+        ProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
+        ProgramHandle script = await node.SpawnAsync(
             "from iridium import instance, send\nsend(instance('counter').add, 7, after=30 * 86400)",
             new SpawnOptions { Name = name }
         );
@@ -163,8 +163,8 @@ public sealed class ScriptTests : IDisposable
     public async Task A_prompt_evaluates_one_text_after_another_and_can_be_interrupted()
     {
         await using TestNode node = await TestNode.StartAsync(store: null);
-        await using IInteractiveSession session = await node.Client.OpenSessionAsync();
-        await using IAsyncEnumerator<ProgramUpdate> updates = session.Program.SubscribeAsync().GetAsyncEnumerator();
+        await using InteractiveSession session = await node.Client.OpenSessionAsync();
+        await using IAsyncEnumerator<IProgramUpdate> updates = session.Program.SubscribeAsync().GetAsyncEnumerator();
 
         await EvaluateAsync("x = 6");
         Assert.Equal("Completed", await NextExitAsync());
@@ -191,7 +191,7 @@ public sealed class ScriptTests : IDisposable
     public async Task The_history_of_a_durable_script_can_be_stepped_through_backward()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle till = await node.SpawnAsync(
+        ProgramHandle till = await node.SpawnAsync(
             $"import time\nbegan = time.time()\nfor i in range(100_000): pass\n{Sources.Till}",
             new SpawnOptions { Name = "till" }
         );

@@ -127,7 +127,7 @@ public sealed class SearchTests : IDisposable
 
         async Task PlaceAsync(int amount)
         {
-            IProgramHandle order = node.Client.GetProgram("order", $"{amount:00}");
+            ProgramHandle order = node.Client.GetProgram("order", $"{amount:00}");
             await order.SendAsync("place", [amount]);
             await TestNode.Until(async () => await order.Call<int>("count") == 1);
         }

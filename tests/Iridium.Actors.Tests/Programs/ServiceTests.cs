@@ -48,7 +48,7 @@ public sealed class ServiceTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
             (options.Limits.MaxQueuedCalls, options.Limits.MaxPendingCalls) = (50, 500)
         );
-        IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
+        ProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
 
         int[] totals = await Task.WhenAll(Enumerable.Range(0, 3000).Select(_ => counter.Call<int>("add", 1)).ToArray());
 
@@ -61,7 +61,7 @@ public sealed class ServiceTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
             (options.Vm.MaxCallFuel, options.Vm.MaxHeapBytes) = (500_000, 1 << 20)
         );
-        IProgramHandle program = await node.DeployAsync(
+        ProgramHandle program = await node.DeployAsync(
             "counter",
             $"{Sources.Counter}\ndef spin():\n    while True: pass\ndef grow():\n    add(100)\n"
                 + $"    return 'x' * 5_000_000"
@@ -96,7 +96,7 @@ public sealed class ServiceTests : IDisposable
     {
         string source = $"import sys\ndef secret(): return 'card'\ndef stop(): {statement}";
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle program = await node.DeployAsync("vault", source);
+        ProgramHandle program = await node.DeployAsync("vault", source);
         PythonProgram embedded = PythonScript.Compile(source).Start();
 
         for (int round = 0; round < 2; round++)
@@ -122,7 +122,7 @@ public sealed class ServiceTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
             iridium.AddHostFunctions(host => host.Add("charge", () => wasCharged = true))
         );
-        IProgramHandle program = await node.DeployAsync(
+        ProgramHandle program = await node.DeployAsync(
             "counter",
             $"from host import charge\nfrom math import sqrt\n{Sources.Counter}\ndef pay(): charge()"
         );
@@ -142,7 +142,7 @@ public sealed class ServiceTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
             iridium.AddHostFunctions(host => host.Add("mail", () => mailed.Task))
         );
-        IProgramHandle program = await node.DeployAsync(
+        ProgramHandle program = await node.DeployAsync(
             "payment",
             """
             from host import mail
@@ -193,7 +193,7 @@ public sealed class ServiceTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
             iridium.AddHostFunctions(host => host.Add("mail", () => mailed.Task))
         );
-        IProgramHandle program = await node.DeployAsync(
+        ProgramHandle program = await node.DeployAsync(
             "payment",
             "from host import mail\ndef pay():\n    mail()\n    raise ValueError('declined')\ndef ping(): pass"
         );
@@ -218,7 +218,7 @@ public sealed class ServiceTests : IDisposable
     {
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
         await using TestNode node = await TestNode.StartAsync(_store.Location, time: time);
-        IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
+        ProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
         var once = new CallOptions { IdempotencyKey = "order 17" };
 
         Assert.All(
@@ -239,7 +239,7 @@ public sealed class ServiceTests : IDisposable
     public async Task A_decimal_keeps_its_digits()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle program = await node.DeployAsync("prices", "def times(price, count): return price * count");
+        ProgramHandle program = await node.DeployAsync("prices", "def times(price, count): return price * count");
 
         Assert.Equal("3.30", $"{await program.Call<decimal>("times", 1.10m, 3)}");
         Assert.Equal(12345678901234567.89m, await program.Call<decimal>("times", 12345678901234567.89m, 1));
@@ -250,7 +250,7 @@ public sealed class ServiceTests : IDisposable
     public async Task A_program_that_ends_itself_returns_its_result_and_keeps_its_name_until_it_is_deleted()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle program = await node.DeployAsync(
+        ProgramHandle program = await node.DeployAsync(
             "counter",
             $"from iridium import end, me\n{Sources.Counter}\ndef close():\n    end(me())\n    return total"
         );
@@ -272,7 +272,7 @@ public sealed class ServiceTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
             iridium.AddHostFunctions(host => host.Add("attempt", () => ++attempts))
         );
-        IProgramHandle program = await node.DeployAsync(
+        ProgramHandle program = await node.DeployAsync(
             "counter",
             $"from host import attempt\nassert attempt() > 2, 'not yet'\n{Sources.Counter}"
         );
@@ -288,7 +288,7 @@ public sealed class ServiceTests : IDisposable
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         await node.DeployAsync("slow", "import time\ndef nap(): time.sleep(3600)");
-        (IProgramHandle terminated, IProgramHandle deleted) = (
+        (ProgramHandle terminated, ProgramHandle deleted) = (
             node.Client.GetProgram("slow", "a"),
             node.Client.GetProgram("slow", "b")
         );
@@ -328,11 +328,8 @@ public sealed class ServiceTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
             options.Limits.MaxPayloadBytes = 1000
         );
-        IProgramHandle counter = await node.DeployAsync(
-            "counter",
-            $"{Sources.Counter}\ndef large(): return 'x' * 2000"
-        );
-        IIridiumClient client = node.Client;
+        ProgramHandle counter = await node.DeployAsync("counter", $"{Sources.Counter}\ndef large(): return 'x' * 2000");
+        IridiumClient client = node.Client;
 
         foreach (string? key in new[] { null, ".", "..", "a\nb", "\0", new string('é', 129), "\uD800" })
             Assert.ThrowsAny<ArgumentException>(() => client.GetProgram("counter", key!));

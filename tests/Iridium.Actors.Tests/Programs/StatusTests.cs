@@ -31,7 +31,7 @@ public sealed class StatusTests : IDisposable
             await OrderOf(first, "waiting").SendAsync("place", [false]);
             // A caller has seen this failure.
             await Assert.ThrowsAnyAsync<Exception>(() => OrderOf(first, "idle").Call("place", true));
-            await TestNode.Until(OrderOf(first, "failed"), order => order.Status == ProgramStatus.Failed);
+            await TestNode.Until(OrderOf(first, "failed"), order => order.Status == ProgramStatus.Failing);
             await TestNode.Until(OrderOf(first, "sleeping"), order => order.WaitingAt?.Line == 7);
             await TestNode.Until(OrderOf(first, "waiting"), order => order.WaitingAt == Approval);
             await TestNode.Until(OrderOf(first, "idle"), order => order.Status == ProgramStatus.Idle);
@@ -54,19 +54,19 @@ public sealed class StatusTests : IDisposable
     public async Task A_failed_service_serves_calls_and_is_failed_until_it_is_dismissed()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle order = await node.DeployAsync("order", Order);
+        ProgramHandle order = await node.DeployAsync("order", Order);
         await order.SendAsync("place", [true]);
         await order.SendAsync("place", [true]);
         await TestNode.Until(order, described => described.OpenFailures == 2);
 
         Assert.Equal("pong", await order.Call<string>("ping"));
-        Assert.True(await order.DescribeAsync() is { Status: ProgramStatus.Failed, HasEnded: false });
+        Assert.True(await order.DescribeAsync() is { Status: ProgramStatus.Failing, HasEnded: false });
         Assert.Equal(2, await order.DismissFailuresAsync());
         Assert.Equal(0, await order.DismissFailuresAsync());
         await TestNode.Until(order, described => described is { Status: ProgramStatus.Idle, LastFailure: not null });
 
         await order.SendAsync("place", [true]);
-        await TestNode.Until(order, described => described is { Status: ProgramStatus.Failed, OpenFailures: 1 });
+        await TestNode.Until(order, described => described is { Status: ProgramStatus.Failing, OpenFailures: 1 });
         await order.TerminateAsync();
         Assert.True((await order.DescribeAsync()).HasEnded);
         await Assert.ThrowsAsync<ProgramRejectedException>(() => order.DismissFailuresAsync());
@@ -77,7 +77,7 @@ public sealed class StatusTests : IDisposable
     {
         await using (TestNode first = await TestNode.StartAsync(_store.Location))
         {
-            IProgramHandle failing = await first.DeployAsync("order", Order);
+            ProgramHandle failing = await first.DeployAsync("order", Order);
             await failing.SendAsync("place", [false]);
             await failing.SendAsync("place", [true]);
             await TestNode.Until(failing, described => described.OpenFailures == 1);
@@ -88,17 +88,17 @@ public sealed class StatusTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
             options.Node.PassivateAfter = TimeSpan.FromMilliseconds(1)
         );
-        IProgramHandle order = node.Client.GetProgram("order");
+        ProgramHandle order = node.Client.GetProgram("order");
         await order.Call("ping");
         await TestNode.Until(order, described => described is { Node: null, Status: ProgramStatus.Waiting });
         await UntilStoredAsync(ProgramStatus.Waiting);
 
         await order.SendAsync("place", [true]);
         await TestNode.Until(order, described => described is { Node: null, OpenFailures: 1 });
-        await UntilStoredAsync(ProgramStatus.Failed);
+        await UntilStoredAsync(ProgramStatus.Failing);
         await order.DismissFailuresAsync();
         await UntilStoredAsync(ProgramStatus.Waiting);
-        await AssertListAsync(node, new ProgramQuery { Status = ProgramStatus.Failed });
+        await AssertListAsync(node, new ProgramQuery { Status = ProgramStatus.Failing });
 
         // The scheduler can still activate the program once more, because of the crash.
         Task UntilStoredAsync(ProgramStatus status) =>
@@ -108,7 +108,7 @@ public sealed class StatusTests : IDisposable
             );
     }
 
-    private static IProgramHandle OrderOf(TestNode node, string key) => node.Client.GetProgram("order", key);
+    private static ProgramHandle OrderOf(TestNode node, string key) => node.Client.GetProgram("order", key);
 
     private static async Task AssertListsAsync(TestNode node)
     {
@@ -123,12 +123,12 @@ public sealed class StatusTests : IDisposable
             Assert.Equal(1, (await node.Client.SummarizeProgramsAsync(all with { WaitingAt = Approval })).Total);
             Assert.Equal(1, (await node.Client.SummarizeProgramsAsync(all with { NamePrefix = "order/s" })).Total);
             await AssertListAsync(node, all, "failed", "idle", "sleeping", "waiting");
-            await AssertListAsync(node, all with { Status = ProgramStatus.Failed }, "failed");
+            await AssertListAsync(node, all with { Status = ProgramStatus.Failing }, "failed");
             await AssertListAsync(node, all with { Status = ProgramStatus.Idle }, "idle");
             await AssertListAsync(node, all with { Status = ProgramStatus.Waiting }, "sleeping", "waiting");
             await AssertListAsync(node, all with { Status = ProgramStatus.Running });
             await AssertListAsync(node, all with { WaitingAt = Approval }, "waiting");
-            await AssertListAsync(node, all with { WaitingAt = Approval, Status = ProgramStatus.Failed });
+            await AssertListAsync(node, all with { WaitingAt = Approval, Status = ProgramStatus.Failing });
             await AssertListAsync(node, all with { CreatedBefore = DateTimeOffset.UnixEpoch });
             await AssertListAsync(
                 node,

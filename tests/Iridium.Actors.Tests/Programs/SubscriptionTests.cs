@@ -12,11 +12,11 @@ public sealed class SubscriptionTests
         var subscriptions = new Subscriptions(0, new Updates(0, [], null, 0, 0, 1, new ProgramAttached("a", 1)));
         var earlier = new ReadUpdates(Subscriber: 7, Offset: 0, Exits: 0, Run: 0, InputRequest: 0, Node: 1);
         var waiting = new Requester(null!, "the later poll");
-        subscriptions.Add(new OutputChunk(0, default, "one\n", IsError: false));
+        subscriptions.Add(new OutputChunk(0, default, "one\n", false));
         Assert.IsType<Accepted>(subscriptions.Poll(waiting, earlier with { Offset = 4 }, now: 0));
 
         subscriptions.Poll(new Requester(null!, "the earlier poll"), earlier, now: 0);
-        subscriptions.Add(new OutputChunk(4, default, "two\n", IsError: false));
+        subscriptions.Add(new OutputChunk(4, default, "two\n", false));
 
         (Requester to, Updates updates) = Assert.Single(subscriptions.TakeResponses());
         Assert.Same(waiting, to);

@@ -57,7 +57,7 @@ public sealed class SuccessorTests : IAsyncLifetime
         Retention,
     }
 
-    private IIridiumClient Client => _node.Client.ForTenant(Tenant);
+    private IridiumClient Client => _node.Client.ForTenant(Tenant);
 
     public async Task InitializeAsync()
     {
@@ -121,10 +121,10 @@ public sealed class SuccessorTests : IAsyncLifetime
         await isJournaled.Task.WaitAsync(TestNode.Patience);
         await Client.ExportAsync(new ExportOptions { Move = true });
         await RemoveChildAsync(Removal.Deletion);
-        IIridiumClient moved = _node.Client.ForTenant("globex");
+        IridiumClient moved = _node.Client.ForTenant("globex");
 
         ImportSummary import = await moved.ImportAsync(await Client.ExportAsync());
-        await moved.ResumeAsync(new ResumeOptions { Import = import.Id });
+        await moved.ResumeImportedAsync(new ResumeOptions { Import = import.Id });
 
         await AssertEndedAsync(moved, run, hasSuccessor: false);
     }
@@ -133,9 +133,9 @@ public sealed class SuccessorTests : IAsyncLifetime
     public async Task A_parent_that_is_imported_with_its_child_gets_the_result()
     {
         CallId run = await RunAndSleepAsync();
-        IIridiumClient moved = _node.Client.ForTenant("globex");
+        IridiumClient moved = _node.Client.ForTenant("globex");
         ImportSummary import = await moved.ImportAsync(await Client.ExportAsync());
-        await moved.ResumeAsync(new ResumeOptions { Import = import.Id });
+        await moved.ResumeImportedAsync(new ResumeOptions { Import = import.Id });
 
         _time.Advance(TimeSpan.FromSeconds(1_000_000_001));
 
@@ -149,7 +149,7 @@ public sealed class SuccessorTests : IAsyncLifetime
     public async Task A_parent_is_woken_although_its_child_never_runs_again(string way)
     {
         await RunAndSleepAsync();
-        IIridiumClient client = Client;
+        IridiumClient client = Client;
         ProgramRecord child = (await _other.FindProgramAsync(ProgramId.Parse(Tenant, "child")))!;
         if (way == "import")
         {
@@ -209,7 +209,7 @@ public sealed class SuccessorTests : IAsyncLifetime
     [Fact]
     public async Task A_start_from_before_a_deletion_does_not_replace_a_successor_that_has_ended()
     {
-        IProgramHandle temp = Client.GetProgram("temp");
+        ProgramHandle temp = Client.GetProgram("temp");
         await Client.GetProgram("parent").Call("hire");
         await temp.DeleteAsync();
         await Client.GetProgram("parent").Call("hire");
@@ -232,7 +232,7 @@ public sealed class SuccessorTests : IAsyncLifetime
     [Fact]
     public async Task A_call_from_before_the_deletion_of_its_deployment_is_not_refused_as_if_it_had_never_run()
     {
-        IProgramHandle child = Client.GetProgram("child");
+        ProgramHandle child = Client.GetProgram("child");
         await child.Call("ping");
         await Client.DeleteDeploymentAsync("child");
         var copy = new Request(child.Id, new Invoke("ping", [], CallMode.Call))
@@ -301,10 +301,10 @@ public sealed class SuccessorTests : IAsyncLifetime
         await Client.ExportAsync(new ExportOptions { Program = "parent", Move = true });
         _faults.Before = FaultyStore.Pass;
         await RemoveChildAsync(removal);
-        IIridiumClient moved = _node.Client.ForTenant("globex");
+        IridiumClient moved = _node.Client.ForTenant("globex");
 
         ImportSummary import = await moved.ImportAsync(await Client.ExportAsync());
-        await moved.ResumeAsync(new ResumeOptions { Import = import.Id });
+        await moved.ResumeImportedAsync(new ResumeOptions { Import = import.Id });
 
         await AssertEndedAsync(moved, run, hasSuccessor: removal == Removal.DeletionAndSuccessor);
     }
@@ -314,7 +314,7 @@ public sealed class SuccessorTests : IAsyncLifetime
     {
         // The parent cannot commit the result of its start(), so each of its activations repeats that.
         _faults.Before = operation => HasHostResult(operation) ? FaultyStore.Refuse(operation) : Task.CompletedTask;
-        IProgramHandle temp = Client.GetProgram("temp");
+        ProgramHandle temp = Client.GetProgram("temp");
         Task hire = Client.GetProgram("parent").Call("hire");
         await TestNode.Until(() => _faults.Operations.Any(HasHostResult));
         await temp.TerminateAsync();
@@ -333,7 +333,7 @@ public sealed class SuccessorTests : IAsyncLifetime
     {
         // A node looks only at the oldest activation of a deployment by itself.
         await Client.GetProgram("bank", "oldest").StartAsync();
-        IProgramHandle bank = Client.GetProgram("bank");
+        ProgramHandle bank = Client.GetProgram("bank");
         await bank.StartAsync();
 
         await DeleteUnannouncedAsync("bank");
@@ -378,7 +378,7 @@ public sealed class SuccessorTests : IAsyncLifetime
         _time.Advance(TimeSpan.FromHours(1));
         await _node.Tenants.SuspendAsync(Tenant);
         await TestNode.Until(() => _store.Scalar("SELECT COUNT(*) FROM iridium_program WHERE owner IS NOT NULL") == 0);
-        await _node.Tenants.ResumeAsync(Tenant);
+        await _node.Tenants.UnsuspendAsync(Tenant);
     }
 
     private async Task RemoveChildAsync(Removal removal)
@@ -393,7 +393,7 @@ public sealed class SuccessorTests : IAsyncLifetime
                 await _node.Tenants.SuspendAsync(Tenant);
                 await Client.GetProgram("child").TerminateAsync();
                 await _other.SweepAsync(_time.GetUtcNow().AddDays(30));
-                await _node.Tenants.ResumeAsync(Tenant);
+                await _node.Tenants.UnsuspendAsync(Tenant);
                 break;
             default:
                 await Client.GetProgram("child").DeleteAsync();
@@ -427,7 +427,7 @@ public sealed class SuccessorTests : IAsyncLifetime
     private static IEnumerable<ProgramEvent> EventsOf(FaultyStore.Operation operation) =>
         operation.Commit?.Entry is { } entry ? JournalEntry.Parser.ParseFrom(entry.Data.Span).Events : [];
 
-    private static async Task AssertEndedAsync(IIridiumClient client, CallId run, bool hasSuccessor)
+    private static async Task AssertEndedAsync(IridiumClient client, CallId run, bool hasSuccessor)
     {
         Task<string> result = client.GetResultAsync<string>(run);
         await TestNode.Until(async () => result.IsCompleted || await ChargesAsync() > 1);
@@ -439,6 +439,6 @@ public sealed class SuccessorTests : IAsyncLifetime
         Task<int> ChargesAsync() => client.GetProgram("bank").QueryAsync<int>("charges");
     }
 
-    private static async Task<bool> ExistsAsync(IIridiumClient client, string name) =>
+    private static async Task<bool> ExistsAsync(IridiumClient client, string name) =>
         await client.ListProgramsAsync().AnyAsync(program => program.Id.Name == name);
 }

@@ -23,7 +23,7 @@ public sealed class TelemetryTests
                 host.Add("trace", () => $"{Activity.Current?.OperationName} {Activity.Current?.TraceId}")
             )
         );
-        IProgramHandle front = await node.DeployAsync(
+        ProgramHandle front = await node.DeployAsync(
             "front",
             """
             from host import trace
@@ -58,7 +58,7 @@ public sealed class TelemetryTests
         await using TestNode a = await TestNode.StartAsync(store.Location, "a", build: AddPing),
             b = await TestNode.StartAsync(store.Location, "b", build: AddPing);
         await TestNode.JoinAsync(a, b);
-        IProgramHandle relay = await a.DeployAsync(
+        ProgramHandle relay = await a.DeployAsync(
             "relay",
             """
             import asyncio
@@ -73,7 +73,7 @@ public sealed class TelemetryTests
                 raise KeyError()
             """
         );
-        IProgramHandle far = a.Client.GetProgram("relay", "far");
+        ProgramHandle far = a.Client.GetProgram("relay", "far");
         await relay.StartAsync("a");
         await far.StartAsync("b");
 
@@ -135,7 +135,7 @@ public sealed class TelemetryTests
         listener.Start();
         await using TestNode node = await TestNode.StartAsync(":memory:");
         await node.DeployAsync("measured", Sources.Counter, tenant: "metered");
-        IProgramHandle counter = node.Client.ForTenant("metered").GetProgram("measured", "secret key");
+        ProgramHandle counter = node.Client.ForTenant("metered").GetProgram("measured", "secret key");
 
         await counter.Call("add", 1);
         await Assert.ThrowsAsync<Palladium.UncaughtException>(() => counter.Call("fail"));

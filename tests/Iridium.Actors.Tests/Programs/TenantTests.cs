@@ -27,7 +27,7 @@ public sealed class TenantTests : IDisposable
         const string Source =
             "import kv\nfrom iridium import find, info\n"
             + "def visit(): return [info().tenant, kv.add('visits'), find('secret') is not None]";
-        (IProgramHandle acme, IProgramHandle globex) = (
+        (ProgramHandle acme, ProgramHandle globex) = (
             await node.DeployAsync("site", Source, tenant: "acme"),
             await node.DeployAsync("site", Source, tenant: "globex")
         );
@@ -43,7 +43,7 @@ public sealed class TenantTests : IDisposable
         Assert.Equal("""["acme",1,false]""", await VisitAsync(await node.DeployAsync("site", Source, tenant: "acme")));
         Assert.Equal("""["globex",2,false]""", await VisitAsync(globex));
 
-        static async Task<string> VisitAsync(IProgramHandle site) =>
+        static async Task<string> VisitAsync(ProgramHandle site) =>
             (await site.Call<System.Text.Json.JsonElement>("visit")).GetRawText();
     }
 
@@ -51,7 +51,7 @@ public sealed class TenantTests : IDisposable
     public async Task A_program_that_sends_to_itself_pauses_at_its_tenants_limit_of_stored_bytes()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle program = await node.DeployAsync(
+        ProgramHandle program = await node.DeployAsync(
             "writer",
             "from iridium import send\ndef write(text): send(write, text, after=0.01)",
             tenant: "acme"
@@ -74,7 +74,7 @@ public sealed class TenantTests : IDisposable
         TenantUsage before;
         await using (TestNode first = await TestNode.StartAsync(_store.Location))
         {
-            IProgramHandle counter = await first.DeployAsync("counter", Sources.Counter, tenant: "acme");
+            ProgramHandle counter = await first.DeployAsync("counter", Sources.Counter, tenant: "acme");
             for (int count = 0; count < 10; count++)
                 await counter.Call("add", 1);
             before = (await first.Tenants.GetAsync("acme"))!.Usage;
@@ -93,7 +93,7 @@ public sealed class TenantTests : IDisposable
     public async Task Each_limit_rejects_with_its_name_and_a_rejected_call_has_no_effect()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle counter = await node.DeployAsync(
+        ProgramHandle counter = await node.DeployAsync(
             "counter",
             $"{Sources.Counter}\n{Fat}\ndef work(): return sum(i for i in range(100_000))",
             tenant: "acme"
@@ -155,7 +155,7 @@ public sealed class TenantTests : IDisposable
         const string Source = "from host import block, quick\ndef slow(): block()\ndef fast(): return quick()";
         await node.Tenants.SetLimitsAsync("hostile", new TenantLimits { MaxConcurrentHostCalls = 20 });
         await node.DeployAsync("caller", Source, tenant: "hostile");
-        IProgramHandle[] hostile =
+        ProgramHandle[] hostile =
         [
             .. Enumerable.Range(0, 40).Select(key => node.Client.ForTenant("hostile").GetProgram("caller", $"{key}")),
         ];
@@ -177,7 +177,7 @@ public sealed class TenantTests : IDisposable
             (options.Vm.Threads, options.Vm.Jit) = (1, false)
         );
         const string Hog = "def go():\n    while True: pass";
-        IProgramHandle victim = await node.DeployAsync("hog", Hog, tenant: "victim");
+        ProgramHandle victim = await node.DeployAsync("hog", Hog, tenant: "victim");
         await node.DeployAsync("hog", Hog, tenant: "hostile");
         await Task.WhenAll(
             Enumerable
@@ -197,7 +197,7 @@ public sealed class TenantTests : IDisposable
         );
         await TestNode.Until(() => node.Services.Memory.Programs == 1);
         hostile = await FuelAsync("hostile");
-        await node.Tenants.ResumeAsync("hostile");
+        await node.Tenants.UnsuspendAsync("hostile");
         await TestNode.Until(async () => await FuelAsync("hostile") > hostile);
         await node.Tenants.DeleteAsync("hostile");
         await TestNode.Until(() => node.Services.Memory.Programs == 1);
@@ -216,7 +216,7 @@ public sealed class TenantTests : IDisposable
         if (isTenants)
             await node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxMemoryBytes = Budget });
         await node.DeployAsync("fat", Fat, tenant: "acme");
-        IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
+        ProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
 
         for (int round = 1; round <= 2; round++)
         {
@@ -256,8 +256,8 @@ public sealed class TenantTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
             (options.Limits.MaxPendingCalls, options.Limits.MaxQueuedCalls) = (8, 1)
         );
-        IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
-        IProgramHandle blocked = await node.DeployAsync(
+        ProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
+        ProgramHandle blocked = await node.DeployAsync(
             "blocked",
             "import time\ndef block(): time.sleep(86400)\ndef ping(): return 1"
         );
@@ -282,8 +282,8 @@ public sealed class TenantTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
             (options.Limits.MaxPendingCalls, options.Limits.MaxQueuedCalls) = (16, 1)
         );
-        IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
-        IProgramHandle blocked = await node.DeployAsync(
+        ProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
+        ProgramHandle blocked = await node.DeployAsync(
             "blocked",
             "import time\ndef block(): time.sleep(86400)\ndef ping(): return 1"
         );
@@ -313,7 +313,7 @@ public sealed class TenantTests : IDisposable
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         await node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 1 });
-        IProgramHandle first = await node.SpawnAsync("input()");
+        ProgramHandle first = await node.SpawnAsync("input()");
         await TestNode.Until(() => node.Services.Memory.Programs == 1);
 
         Assert.Contains(
@@ -334,9 +334,9 @@ public sealed class TenantTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
             options.Node.MaxActivePrograms = 1
         );
-        IProgramHandle script = await node.SpawnAsync("input()");
+        ProgramHandle script = await node.SpawnAsync("input()");
         await TestNode.Until(() => node.Services.Memory.Programs == 1);
-        IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
+        ProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
         Assert.IsType<Busy>(await StartUnlessBusyAsync());
 
         await node.Tenants.SetLimitsAsync(ProgramId.DefaultTenant, new TenantLimits { MaxPrograms = 100 });
@@ -363,9 +363,9 @@ public sealed class TenantTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
             options.Node.MaxActivePrograms = 1
         );
-        IProgramHandle script = await node.SpawnAsync("input()");
+        ProgramHandle script = await node.SpawnAsync("input()");
         await TestNode.Until(() => node.Services.Memory.Programs == 1);
-        IProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
+        ProgramHandle counter = await node.DeployAsync("counter", Sources.Counter);
         var start = new Invoke("", [], CallMode.Call);
         Assert.IsType<Busy>(
             await node.Services.Outbox.SendAsync(
@@ -403,7 +403,7 @@ public sealed class TenantTests : IDisposable
             def begin(): schedule(wait, every=0.001)
             """;
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle ticker = await node.DeployAsync("ticker", Source, tenant: "acme");
+        ProgramHandle ticker = await node.DeployAsync("ticker", Source, tenant: "acme");
         await ticker.Call("begin");
 
         await TestNode.Until(async () => (await node.Tenants.GetAsync("acme"))!.Usage.Fuel > 200_000);
@@ -427,7 +427,7 @@ public sealed class TenantTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
             options.Node.PassivateAfter = TimeSpan.FromHours(1)
         );
-        IProgramHandle hog = await node.DeployAsync("hog", "def go():\n    while True: pass", tenant: "acme");
+        ProgramHandle hog = await node.DeployAsync("hog", "def go():\n    while True: pass", tenant: "acme");
         await hog.StartAsync();
         await node.Tenants.SetLimitsAsync("acme", new TenantLimits { MaxFuelPerSecond = 1 });
         await hog.SendAsync("go", []);
@@ -445,7 +445,7 @@ public sealed class TenantTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
             options.Node.MaxActivePrograms = 2
         );
-        IProgramHandle[] scripts = [await node.SpawnAsync("input()"), await node.SpawnAsync("input()")];
+        ProgramHandle[] scripts = [await node.SpawnAsync("input()"), await node.SpawnAsync("input()")];
         await TestNode.Until(() => node.Services.Memory.Programs == 2);
 
         await Assert.ThrowsAsync<ProgramRejectedException>(() => node.SpawnAsync("pass"));

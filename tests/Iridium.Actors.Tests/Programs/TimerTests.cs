@@ -39,7 +39,7 @@ public sealed class TimerTests : IDisposable
     {
         await using (TestNode first = await TestNode.StartAsync(_store.Location, time: _time))
         {
-            IProgramHandle planned = await first.DeployAsync("timers", Source);
+            ProgramHandle planned = await first.DeployAsync("timers", Source);
             await planned.Call("plan");
             Assert.True(await planned.Call<bool>("cancel", "never"));
             await first.CrashAsync();
@@ -47,7 +47,7 @@ public sealed class TimerTests : IDisposable
         _store.ExpireLeases();
         _time.Advance(TimeSpan.FromDays(5));
         await using TestNode node = await TestNode.StartAsync(_store.Location, time: _time);
-        IProgramHandle timers = node.Client.GetProgram("timers");
+        ProgramHandle timers = node.Client.GetProgram("timers");
 
         Assert.False(await timers.Call<bool>("cancel", "at"));
         Assert.Equal("after at daily", await timers.QueryAsync<string>("' '.join(fired)"));
@@ -66,7 +66,7 @@ public sealed class TimerTests : IDisposable
     public async Task Invalid_times_are_rejected()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle timers = await node.DeployAsync("timers", Source);
+        ProgramHandle timers = await node.DeployAsync("timers", Source);
         foreach (
             (Func<Task> call, string text) in new (Func<Task>, string)[]
             {

@@ -44,7 +44,7 @@ public sealed class UpgradeTests : IDisposable
         params (string, string)[] modules
     ) => node.Client.DeployAsync("counter", TestNode.Source(source, "counter.py", modules), options);
 
-    private static IProgramHandle Instance(TestNode node, object key) => node.Client.GetProgram("counter", $"{key}");
+    private static ProgramHandle Instance(TestNode node, object key) => node.Client.GetProgram("counter", $"{key}");
 
     private static async Task<string> UsageAsync(TestNode node) =>
         string.Join(
@@ -58,7 +58,7 @@ public sealed class UpgradeTests : IDisposable
     public async Task An_active_instance_keeps_its_state_through_a_deploy_and_a_rollback()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle counter = await node.DeployAsync("counter", Counter(1));
+        ProgramHandle counter = await node.DeployAsync("counter", Counter(1));
         await counter.Call("add", 5);
 
         Deployment second = await DeployAsync(node, Counter(2));
@@ -99,7 +99,7 @@ public sealed class UpgradeTests : IDisposable
             def version(): return "v1"
             """;
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle program = await node.DeployAsync("dunning", Dunning);
+        ProgramHandle program = await node.DeployAsync("dunning", Dunning);
         await program.SendAsync("run", []);
         await TestNode.Until(program, described => described.Tasks.Length == 1);
 
@@ -129,7 +129,7 @@ public sealed class UpgradeTests : IDisposable
             );
         }
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IDeploymentHandle deployment = node.Client.GetDeploymentHandle("counter");
+        DeploymentHandle deployment = node.Client.GetDeploymentHandle("counter");
 
         var rejected = await Assert.ThrowsAsync<DeploymentRejectedException>(() =>
             DeployAsync(node, Counter(1) + Migration)
@@ -215,7 +215,7 @@ public sealed class UpgradeTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
             (options.Vm.MaxHeapBytes, options.Vm.MaxCallFuel) = (1 << 20, 3_000_000)
         );
-        IProgramHandle program = await node.DeployAsync("counter", Source);
+        ProgramHandle program = await node.DeployAsync("counter", Source);
         // Any upgrade drops the top-level code's garbage, whose collection takes fuel from this call.
         await Assert.ThrowsAsync<Palladium.LimitException>(() => program.Call("churn"));
         await program.Call("count");
@@ -260,7 +260,7 @@ public sealed class UpgradeTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
             iridium.AddHostFunctions(host => host.Add("save", (int[] numbers) => 0))
         );
-        IProgramHandle program = await node.DeployAsync("report", Report(1), modules: tables);
+        ProgramHandle program = await node.DeployAsync("report", Report(1), modules: tables);
         foreach (string function in (string[])["page", "rows", "save"])
             await program.Call(function);
 
@@ -293,7 +293,7 @@ public sealed class UpgradeTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
             iridium.AddHostFunctions(host => host.Add("charge", (string item, int cents) => ++charges))
         );
-        IProgramHandle shop = await node.DeployAsync("shop", Shop("1190"));
+        ProgramHandle shop = await node.DeployAsync("shop", Shop("1190"));
         foreach (string item in (string[])["tea", "jam"])
             await Task.WhenAll(shop.Call("stamp"), shop.Call("buy", item));
         long fuel = (await node.Tenants.GetAsync(ProgramId.DefaultTenant))!.Usage.Fuel;
@@ -322,7 +322,7 @@ public sealed class UpgradeTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
             (options.Vm.MaxCallFuel, options.Vm.MaxHeapBytes) = (1_000_000, 1 << 20)
         );
-        IProgramHandle counter = await node.DeployAsync("counter", Counter(1));
+        ProgramHandle counter = await node.DeployAsync("counter", Counter(1));
         await counter.Call("add", 5);
 
         Assert.Contains(
@@ -370,7 +370,7 @@ public sealed class UpgradeTests : IDisposable
         );
         await DeployAsync(node, Counter(1));
         await Task.WhenAll(Enumerable.Range(0, 5).Select(key => Instance(node, key).Call("add", 1)));
-        IDeploymentHandle deployment = node.Client.GetDeploymentHandle("counter");
+        DeploymentHandle deployment = node.Client.GetDeploymentHandle("counter");
 
         DeploymentPlan endless = await deployment.PlanAsync(
             TestNode.Source($"{Counter(1)}{Migration}\n    while True: pass", "counter.py")
@@ -420,7 +420,7 @@ public sealed class UpgradeTests : IDisposable
             $"def show(total): print('{word}', total)\ntotal = 0\nif __name__ == '__main__':\n"
             + $"    while (line := input()):\n        total += int(line)\n        show(total)";
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle till = await node.SpawnAsync(Till("old"), new SpawnOptions { Name = "till" });
+        ProgramHandle till = await node.SpawnAsync(Till("old"), new SpawnOptions { Name = "till" });
         await till.WriteLineAsync("1");
         await till.ReadOutputAsync(0, follow: true).FirstAsync();
 
@@ -467,7 +467,7 @@ public sealed class UpgradeTests : IDisposable
     public async Task A_restore_returns_code_and_state_and_keeps_what_callers_have_seen()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle counter = await node.DeployAsync("counter", Counter(1));
+        ProgramHandle counter = await node.DeployAsync("counter", Counter(1));
         await counter.Call("add", 5);
         await DeployAsync(node, Counter(2) + Migration);
         var once = new CallOptions { IdempotencyKey = "once" };
@@ -501,7 +501,7 @@ public sealed class UpgradeTests : IDisposable
     public async Task A_terminated_program_is_restored_to_a_time()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, time: _time);
-        IProgramHandle counter = await node.DeployAsync("counter", Counter(1));
+        ProgramHandle counter = await node.DeployAsync("counter", Counter(1));
         await counter.Call("add", 5);
         DateTimeOffset then = node.Services.Clock.Now.AddMinutes(1);
         _time.Advance(TimeSpan.FromHours(1));

@@ -93,13 +93,13 @@ public sealed class WorkflowTests : IDisposable
             )
         )
         {
-            IProgramHandle waiting = await first.DeployAsync("order", Order);
+            ProgramHandle waiting = await first.DeployAsync("order", Order);
             placed = await waiting.SendAsync("place", []);
             await waiting.SendAsync("review", []);
             await TestNode.Until(waiting, described => described is { Node: null, Tasks.Length: 2 });
         }
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle order = node.Client.GetProgram("order");
+        ProgramHandle order = node.Client.GetProgram("order");
 
         ProgramDescription description = await order.DescribeAsync();
         Assert.Equal((ProgramStatus.Waiting, null), (description.Status, description.Node));
@@ -127,14 +127,14 @@ public sealed class WorkflowTests : IDisposable
     {
         await using (TestNode first = await TestNode.StartAsync(_store.Location))
         {
-            IProgramHandle waiting = await first.DeployAsync("order", Order);
+            ProgramHandle waiting = await first.DeployAsync("order", Order);
             await waiting.SendAsync("place", []);
             await waiting.Call("others");
             await first.CrashAsync();
         }
         _store.ExpireLeases();
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle order = node.Client.GetProgram("order");
+        ProgramHandle order = node.Client.GetProgram("order");
         await order.StartAsync();
 
         ProgramDescription description = await TestNode.Until(order, described =>
@@ -148,7 +148,7 @@ public sealed class WorkflowTests : IDisposable
     public async Task A_plain_call_that_deadlocks_leaves_no_task_behind()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle order = await node.DeployAsync("order", Order);
+        ProgramHandle order = await node.DeployAsync("order", Order);
 
         Assert.Contains(
             "deadlock",
@@ -165,7 +165,7 @@ public sealed class WorkflowTests : IDisposable
         await using TestNode node = await StartWithHangingHostAsync(options =>
             (options.Limits.MaxTasks, options.Limits.MaxTimers, options.Limits.MaxHostCallsInFlight) = (100, 100, 3)
         );
-        IProgramHandle greedy = await node.DeployAsync("greedy", Greedy);
+        ProgramHandle greedy = await node.DeployAsync("greedy", Greedy);
 
         Assert.Matches("^99: .*iridium.limits.max-tasks", await greedy.Call<string>("tasks"));
         Assert.Matches("^100: .*iridium.limits.max-timers", await greedy.Call<string>("timers"));
@@ -184,7 +184,7 @@ public sealed class WorkflowTests : IDisposable
             build: iridium => iridium.AddHostFunctions(host => host.Add("fetch", () => page.Task))
         );
         // The blocked call runs no task, so both results stay unclaimed until it is cancelled.
-        IProgramHandle reader = await node.DeployAsync(
+        ProgramHandle reader = await node.DeployAsync(
             "reader",
             """
             import asyncio, time
@@ -216,13 +216,13 @@ public sealed class WorkflowTests : IDisposable
         await using TestNode node = await StartWithHangingHostAsync(options =>
             options.Limits.HostCallTimeout = TimeSpan.FromMilliseconds(10)
         );
-        IProgramHandle greedy = await node.DeployAsync("greedy", Greedy);
+        ProgramHandle greedy = await node.DeployAsync("greedy", Greedy);
 
         Assert.Equal("HostTimeout True", await greedy.Call<string>("late", true));
         Assert.Equal("HostTimeout True", await greedy.Call<string>("late", false));
     }
 
-    private static async Task<int> CountResultsAsync(TestNode node, IProgramHandle program)
+    private static async Task<int> CountResultsAsync(TestNode node, ProgramHandle program)
     {
         IProgramStore store = node.Services.Session.Store!;
         StoredHistory history = await store.LoadHistoryAsync((await store.FindProgramAsync(program.Id))!.Instance);

@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Iridium.Actors.Client;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
 using Iridium.Actors.Tests.Runtime;
@@ -79,7 +78,7 @@ internal sealed partial class StoryRunner
                 $"{Name}.py",
                 module =>
                     _story.Read(version, $"{module}.__init__") is { } package
-                        ? new PythonModule(package, $"{module}/__init__.py", IsPackage: true)
+                        ? new PythonModule(package, $"{module}/__init__.py", isPackage: true)
                     : _story.Read(version, module) is { } source ? new PythonModule(source, $"{module}.py")
                     : null,
                 host

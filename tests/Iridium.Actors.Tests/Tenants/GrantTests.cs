@@ -31,7 +31,7 @@ public sealed class GrantTests : IDisposable
     public async Task A_missing_grant_is_an_error_that_names_it_and_applies_to_active_programs()
     {
         await using TestNode node = await StartAsync();
-        IProgramHandle app = await node.DeployAsync("app", Source, tenant: "acme", modules: Helper);
+        ProgramHandle app = await node.DeployAsync("app", Source, tenant: "acme", modules: Helper);
         Assert.Equal("sent", await app.Call<string>("begin"));
 
         var grants = new Grants
@@ -108,7 +108,7 @@ public sealed class GrantTests : IDisposable
     public async Task A_deployment_and_its_children_have_fewer_grants_and_the_compiler_says_so()
     {
         await using TestNode node = await StartAsync();
-        IIridiumClient client = node.Client.ForTenant("acme");
+        IridiumClient client = node.Client.ForTenant("acme");
         // The compiler cannot see that this calls another program.
         var source = new ProgramSource(
             "import helper\nfrom iridium import start\ndef run(): return start(helper) is not None",
@@ -149,7 +149,7 @@ public sealed class GrantTests : IDisposable
             iridium.AddTenantHostFunctions<Tools>()
         );
         const string User = "import tools\ndef run(): return tools.version()";
-        IProgramHandle app = await node.DeployAsync("app", User, tenant: "acme");
+        ProgramHandle app = await node.DeployAsync("app", User, tenant: "acme");
         await Assert.ThrowsAsync<InvalidScriptException>(() => node.DeployAsync("app", User, tenant: "globex"));
         Assert.Equal(1, await app.Call<int>("run"));
 
@@ -165,7 +165,7 @@ public sealed class GrantTests : IDisposable
         Assert.Contains(node.Log, line => line.Contains("Supplying the host functions of tenant acme"));
     }
 
-    private static async Task DeniedAsync(IProgramHandle program, string function, string reason)
+    private static async Task DeniedAsync(ProgramHandle program, string function, string reason)
     {
         var denied = await Assert.ThrowsAsync<UncaughtException>(() => program.Call(function));
         Assert.Equal("PermissionError", denied.Type);

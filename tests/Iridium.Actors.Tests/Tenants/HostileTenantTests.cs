@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
-using Iridium.Actors.Client;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Palladium;
@@ -20,7 +19,7 @@ public sealed class HostileTenantTests : IDisposable
     public async Task The_watches_of_a_migration_are_bounded_in_bytes()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle program = await node.DeployAsync("grower", "def ping(): return 1", tenant: Hostile);
+        ProgramHandle program = await node.DeployAsync("grower", "def ping(): return 1", tenant: Hostile);
         await program.Call("ping");
         const string Source = """
             from iridium import me, migration, watch
@@ -64,7 +63,7 @@ public sealed class HostileTenantTests : IDisposable
                 end(target)
             def sizes(): return sorted(seen)
             """;
-        IProgramHandle watcher = await node.DeployAsync("watcher", Source, tenant: "victim");
+        ProgramHandle watcher = await node.DeployAsync("watcher", Source, tenant: "victim");
         await (await node.DeployAsync("watcher", Source, tenant: Hostile)).SendAsync("arm_and_fire", []);
         await TestNode.Until(() => _store.Scalar("SELECT COUNT(*) FROM iridium_watch WHERE is_due = 1") == 2);
 
@@ -85,13 +84,13 @@ public sealed class HostileTenantTests : IDisposable
         {
             for (int count = 0; count < 5; count++)
             {
-                IProgramHandle script = await node.Client.ForTenant(Hostile).SpawnAsync(holder);
+                ProgramHandle script = await node.Client.ForTenant(Hostile).SpawnAsync(holder);
                 await TestNode.Until(script, described => described.Status != ProgramStatus.Running);
             }
         });
 
         Assert.Contains("no room", full.Message);
-        IProgramHandle victim = await node.Client.ForTenant("victim").SpawnAsync(TestNode.Source("print(1)", "a.py"));
+        ProgramHandle victim = await node.Client.ForTenant("victim").SpawnAsync(TestNode.Source("print(1)", "a.py"));
         Assert.Equal("1\n", await victim.OutputAsync());
     }
 
@@ -111,9 +110,9 @@ public sealed class HostileTenantTests : IDisposable
             def call(): instance("iridium.kv").put("a", "forged")
             def stop(): end(instance("iridium.kv"))
             """;
-        IProgramHandle program = await node.DeployAsync("app", Source, tenant: Hostile);
+        ProgramHandle program = await node.DeployAsync("app", Source, tenant: Hostile);
         await program.Call("write");
-        IProgramHandle kv = node.Client.ForTenant(Hostile).GetProgram("iridium.kv");
+        ProgramHandle kv = node.Client.ForTenant(Hostile).GetProgram("iridium.kv");
 
         await Assert.ThrowsAsync<ProgramRejectedException>(() => kv.Call("put", "a", "forged"));
         await Assert.ThrowsAsync<ProgramRejectedException>(() => kv.SendAsync("put", ["a", "forged"]));
@@ -151,10 +150,8 @@ public sealed class HostileTenantTests : IDisposable
         );
         var image = TestNode.Source(Source, "script.py");
 
-        IProgramHandle script = await node
-            .Client.ForTenant(Hostile)
-            .SpawnAsync(image, new SpawnOptions { Name = name });
-        IProgramHandle operators = await node.Client.SpawnAsync(image, new SpawnOptions { Name = name });
+        ProgramHandle script = await node.Client.ForTenant(Hostile).SpawnAsync(image, new SpawnOptions { Name = name });
+        ProgramHandle operators = await node.Client.SpawnAsync(image, new SpawnOptions { Name = name });
 
         Assert.Equal("waited\n", await script.OutputAsync());
         ProgramDescription failed = await TestNode.Until(script, described => described.LastFailure is not null);
@@ -177,7 +174,7 @@ public sealed class HostileTenantTests : IDisposable
                 data = b"x" * 500_000
                 for _ in range(10): watch(me(), gone, data)
             """;
-        IProgramHandle program = await node.DeployAsync("watcher", Source, tenant: Hostile);
+        ProgramHandle program = await node.DeployAsync("watcher", Source, tenant: Hostile);
 
         var exceeded = await Assert.ThrowsAsync<UncaughtException>(() => program.Call("arm"));
 
@@ -212,7 +209,7 @@ public sealed class HostileTenantTests : IDisposable
     public async Task A_large_result_is_billed_before_the_programs_next_checkpoint()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramHandle program = await node.DeployAsync("echo", "def make(size): return 'x' * size", tenant: Hostile);
+        ProgramHandle program = await node.DeployAsync("echo", "def make(size): return 'x' * size", tenant: Hostile);
         await program.Call("make", 1);
 
         await program.CallAsync<string>("make", [500_000], new CallOptions { IdempotencyKey = "large" });
@@ -288,7 +285,7 @@ public sealed class HostileTenantTests : IDisposable
             }
         });
 
-        IProgramHandle victim = await node.Client.ForTenant("victim").SpawnAsync(TestNode.Source("print(1)", "a.py"));
+        ProgramHandle victim = await node.Client.ForTenant("victim").SpawnAsync(TestNode.Source("print(1)", "a.py"));
         Assert.Equal("1\n", await victim.OutputAsync());
     }
 
@@ -298,7 +295,7 @@ public sealed class HostileTenantTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location, configure: options =>
             options.Node.MaxEndedScripts = 2
         );
-        IIridiumClient hostile = node.Client.ForTenant(Hostile);
+        IridiumClient hostile = node.Client.ForTenant(Hostile);
         await (await node.SpawnAsync("pass")).WaitForExitAsync();
 
         for (int count = 0; count < 4; count++)

@@ -44,9 +44,9 @@ public sealed class PackageTests : IDisposable
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         await node.Tenants.SetIsolationAsync(WorkerNode.Tenant, TenantIsolation.Dedicated);
-        IIridiumClient client = node.Client.ForTenant(WorkerNode.Tenant);
+        IridiumClient client = node.Client.ForTenant(WorkerNode.Tenant);
         await client.DeployAsync("app", SourceOf(Service, "Hello"));
-        IProgramHandle app = client.GetProgram("app");
+        ProgramHandle app = client.GetProgram("app");
         Assert.Equal("Hello, Ada (1)", await app.Call<string>("greet", "Ada"));
 
         await WorkerNode.KillAsync(node.WorkerOf()!.ProcessId);
@@ -62,7 +62,7 @@ public sealed class PackageTests : IDisposable
     public async Task A_package_is_stored_and_billed_once_for_all_versions()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IIridiumClient client = node.Client.ForTenant("acme");
+        IridiumClient client = node.Client.ForTenant("acme");
         List<(long Stored, long Billed)> totals = [];
 
         for (int version = 1; version <= 5; version++)
@@ -88,7 +88,7 @@ public sealed class PackageTests : IDisposable
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         await node.Tenants.SetLimitsAsync("mallory", new TenantLimits { MaxMemoryBytes = 3 * TableBytes });
-        IIridiumClient client = node.Client.ForTenant("mallory");
+        IridiumClient client = node.Client.ForTenant("mallory");
         int[] numbers = [.. Enumerable.Range(0, 8)];
         foreach (int number in numbers)
             await client.DeployAsync($"app{number}", SourceOf($"def ping(): return {number}", ""));
@@ -105,7 +105,7 @@ public sealed class PackageTests : IDisposable
     public async Task A_small_image_counts_once_with_its_decoded_code()
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IIridiumClient client = node.Client.ForTenant("acme");
+        IridiumClient client = node.Client.ForTenant("acme");
         await client.DeployAsync("app", new ProgramSource("def ping(): return 1", "app.py"));
         MemoryBudget.Account account = node.Services.Tenants["acme"].Memory;
 

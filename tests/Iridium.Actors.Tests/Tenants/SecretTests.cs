@@ -53,7 +53,7 @@ public sealed class SecretTests : IAsyncLifetime
     public async Task A_secret_replaces_what_a_program_puts_in_its_place_and_no_quote_of_it_comes_back()
     {
         await using TestNode node = await StartAsync(_key);
-        IProgramHandle app = await DeployWithSecretAsync(node);
+        ProgramHandle app = await DeployWithSecretAsync(node);
         string Basic(string text) => $"Basic {Convert.ToBase64String(Encoding.ASCII.GetBytes(text))}";
         (SecretUse Use, string Sent)[] places =
         [
@@ -95,7 +95,7 @@ public sealed class SecretTests : IAsyncLifetime
     public async Task A_secret_stays_within_its_paths_and_its_host_through_redirects()
     {
         await using TestNode node = await StartAsync(_key);
-        IProgramHandle app = await DeployWithSecretAsync(node);
+        ProgramHandle app = await DeployWithSecretAsync(node);
         await SetAsync(
             node,
             "acme",
@@ -149,8 +149,8 @@ public sealed class SecretTests : IAsyncLifetime
     public async Task A_request_that_could_disclose_a_secret_is_not_sent()
     {
         await using TestNode node = await StartAsync(_key);
-        IProgramHandle app = await DeployWithSecretAsync(node);
-        IProgramHandle neighbor = await node.DeployAsync("app", Source, tenant: "globex");
+        ProgramHandle app = await DeployWithSecretAsync(node);
+        ProgramHandle neighbor = await node.DeployAsync("app", Source, tenant: "globex");
         string other = $"other.test:{_server.Port}";
         var rewrite = new Dictionary<string, string> { ["x-original_url"] = "/keys" };
 
@@ -183,7 +183,7 @@ public sealed class SecretTests : IAsyncLifetime
         await _server.DisposeAsync();
         _server = await WebServer.StartAsync(hasOAuth: true);
         await using TestNode node = await StartAsync(_key);
-        IProgramHandle app = await DeployWithSecretAsync(node);
+        ProgramHandle app = await DeployWithSecretAsync(node);
         string url = $"{Url}/protected";
         await SetClientAsync(WebServer.ClientSecret, $"auth.test:{_server.Port}");
 
@@ -243,7 +243,7 @@ public sealed class SecretTests : IAsyncLifetime
     public async Task A_secret_of_an_earlier_build_is_the_whole_of_its_header()
     {
         await using TestNode node = await StartAsync(_key);
-        IProgramHandle app = await DeployWithSecretAsync(node);
+        ProgramHandle app = await DeployWithSecretAsync(node);
         // A nonce, a tag and the value, authenticated with "tenant name host header".
         byte[] row = new byte[12 + 16 + Value.Length];
         using var cipher = new AesGcm(Convert.FromBase64String(_key), 16);
@@ -326,11 +326,11 @@ public sealed class SecretTests : IAsyncLifetime
                 (await Assert.ThrowsAsync<SecretRejectedException>(() => SetAsync(keyless, "acme"))).Message
             );
         await using (TestNode early = await StartAsync(newKey))
-            Assert.Equal(new SecretRotation(0, 1), await early.Tenants.RotateSecretsAsync());
+            Assert.Equal(new SecretRotation { Rotated = 0, Unreadable = 1 }, await early.Tenants.RotateSecretsAsync());
         await using (TestNode both = await StartAsync($"{newKey} {_key}"))
         {
-            Assert.Equal(new SecretRotation(1, 0), await both.Tenants.RotateSecretsAsync());
-            Assert.Equal(new SecretRotation(0, 0), await both.Tenants.RotateSecretsAsync());
+            Assert.Equal(new SecretRotation { Rotated = 1, Unreadable = 0 }, await both.Tenants.RotateSecretsAsync());
+            Assert.Equal(new SecretRotation { Rotated = 0, Unreadable = 0 }, await both.Tenants.RotateSecretsAsync());
         }
 
         await using TestNode node = await StartAsync(newKey);
@@ -343,7 +343,7 @@ public sealed class SecretTests : IAsyncLifetime
     public async Task A_program_that_has_stayed_in_a_shared_worker_cannot_use_a_secret()
     {
         await using TestNode node = await StartAsync(_key);
-        IProgramHandle script = await node.SpawnIsolatedAsync(
+        ProgramHandle script = await node.SpawnIsolatedAsync(
             $"{Source}\ntry: fetch(input())\nexcept PermissionError as error: print(error)",
             "acme",
             TenantIsolation.Shared("pool")
@@ -369,7 +369,7 @@ public sealed class SecretTests : IAsyncLifetime
     private static string NewKey() => Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
 
     private static async Task<string> FailureAsync(
-        IProgramHandle program,
+        ProgramHandle program,
         string type,
         string function,
         params object?[] arguments
@@ -395,7 +395,7 @@ public sealed class SecretTests : IAsyncLifetime
     private Task SetAsync(TestNode node, string tenant, SecretUse? use = null) =>
         node.Client.ForTenant(tenant).Secrets.SetAsync("stripe", Value, use ?? Bearer);
 
-    private async Task<IProgramHandle> DeployWithSecretAsync(TestNode node)
+    private async Task<ProgramHandle> DeployWithSecretAsync(TestNode node)
     {
         await SetAsync(node, "acme");
         return await node.DeployAsync("app", Source, tenant: "acme");

@@ -60,8 +60,8 @@ public sealed class StoredBytesTests : IDisposable
                 options.Secrets.Keys = Convert.ToBase64String(new byte[32]);
             }
         );
-        IIridiumClient client = node.Client.ForTenant(Tenant);
-        IProgramHandle app = client.GetProgram("app");
+        IridiumClient client = node.Client.ForTenant(Tenant);
+        ProgramHandle app = client.GetProgram("app");
         string longName = new('n', 250);
         Func<int, Task>[] attacks =
         [
@@ -148,7 +148,7 @@ public sealed class StoredBytesTests : IDisposable
     {
         await using TestNode node = await TestNode.StartAsync(_store.Location, build: AddFunctions);
         await node.DeployAsync("app", Source, tenant: "one");
-        IProgramHandle other = await node.DeployAsync("app", Source, tenant: "two");
+        ProgramHandle other = await node.DeployAsync("app", Source, tenant: "two");
         long paid = await UsageAsync("two");
         Assert.Equal(paid, await UsageAsync("one"));
 

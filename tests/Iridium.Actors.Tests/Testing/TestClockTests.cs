@@ -63,7 +63,7 @@ public sealed class TestClockTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task What_a_timer_causes_in_other_programs_happens_before_the_next(bool isPassivated)
     {
         await StartAsync();
-        IProgramHandle program = await DeployAsync(
+        IProgramAdmin program = await DeployAsync(
             "app",
             """
             async def run():
@@ -110,7 +110,7 @@ public sealed class TestClockTests(ITestOutputHelper output) : IAsyncLifetime
                     await asyncio.sleep(2)
                     note("cleaned up")
             """;
-        IProgramHandle program = await DeployAsync(
+        IProgramAdmin program = await DeployAsync(
             "app",
             """
             import child
@@ -142,7 +142,7 @@ public sealed class TestClockTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task A_call_that_the_test_has_only_begun_waits_for_a_year()
     {
         await StartAsync();
-        IProgramHandle program = await DeployAsync(
+        IProgramAdmin program = await DeployAsync(
             "app",
             """
             async def run(waits):
@@ -189,7 +189,7 @@ public sealed class TestClockTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task A_host_function_that_never_returns_is_named(string source, string expected)
     {
         await StartAsync();
-        IProgramHandle program = await DeployAsync("app", source);
+        IProgramAdmin program = await DeployAsync("app", source);
         await program.SendAsync("run", []);
         await TestNode.Until(() => !_notes.IsEmpty);
         _host.Clock.RestTimeout = TimeSpan.FromMilliseconds(200);
@@ -209,7 +209,7 @@ public sealed class TestClockTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task A_schedule_that_a_limit_holds_back_continues_although_the_clock_stands_still()
     {
         await StartAsync();
-        IProgramHandle program = await DeployAsync(
+        IProgramAdmin program = await DeployAsync(
             "app",
             "def run(): schedule(tick, every=DAY)\ndef tick():\n  note('x')\n  for n in range(20_000): pass"
         );
@@ -228,7 +228,7 @@ public sealed class TestClockTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task Retention_follows_the_clock_but_spares_the_blobs_of_a_deploy_in_progress()
     {
         await StartAsync();
-        IProgramHandle program = await DeployAsync("app", "def run(): send(stop, after=DAY)\ndef stop(): end(me())");
+        IProgramAdmin program = await DeployAsync("app", "def run(): send(stop, after=DAY)\ndef stop(): end(me())");
         await program.Call("run");
         await AdvanceAsync(days: 2);
         await PassivateAsync("app");
@@ -316,7 +316,7 @@ public sealed class TestClockTests(ITestOutputHelper output) : IAsyncLifetime
 
     private Task AdvanceAsync(double days) => _host.Clock.AdvanceAsync(TimeSpan.FromDays(days));
 
-    private async Task<IProgramHandle> DeployAsync(string name, string source, params (string, string)[] modules)
+    private async Task<IProgramAdmin> DeployAsync(string name, string source, params (string, string)[] modules)
     {
         await _host.Client.DeployAsync(name, TestNode.Source(Prelude + source, $"{name}.py", modules));
         return _host.Client.GetProgram(name);

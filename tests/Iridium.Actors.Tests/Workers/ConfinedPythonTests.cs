@@ -21,7 +21,7 @@ public sealed class ConfinedPythonTests
         foreach (string file in files)
         {
             var source = new ProgramSource(await File.ReadAllTextAsync(Path.ChangeExtension(file, ".py")), "script.py");
-            IProgramHandle script = await node.Client.SpawnAsync(source, new SpawnOptions { IsInputClosed = true });
+            ProgramHandle script = await node.Client.SpawnAsync(source, new SpawnOptions { IsInputClosed = true });
             using var patience = new CancellationTokenSource(TestNode.Patience);
             List<OutputChunk> output = await script.ReadOutputAsync(0, follow: true).ToListAsync(patience.Token);
             string printed = string.Concat(output.Where(chunk => !chunk.IsError).Select(chunk => chunk.Text));

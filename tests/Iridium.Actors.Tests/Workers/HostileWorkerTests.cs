@@ -36,7 +36,7 @@ public sealed class HostileWorkerTests
         await using TestNode node = await WorkerNode.StartAsync(options =>
             options.Isolation.Deadline = TimeSpan.FromSeconds(2)
         );
-        IProgramHandle victim = await node.DeployAsync("counter", Sources.Counter);
+        ProgramHandle victim = await node.DeployAsync("counter", Sources.Counter);
         await node.DeployIsolatedAsync("counter", Sources.Counter);
         Func<Answer, byte[]>? next = null;
         node.Tamper(
@@ -50,7 +50,7 @@ public sealed class HostileWorkerTests
         {
             // A worker that has died before starts later, which is not what this test is about.
             string tenant = $"guest{index}";
-            IProgramHandle counter = await node.DeployIsolatedAsync("counter", Sources.Counter, tenant);
+            ProgramHandle counter = await node.DeployIsolatedAsync("counter", Sources.Counter, tenant);
             node.Log.Clear();
             next = bytes;
 
@@ -74,11 +74,11 @@ public sealed class HostileWorkerTests
                     .Add("vault.wait", (IdempotencyKey key) => entered.TrySetResult(key) ? release.Task : release.Task)
             )
         );
-        IProgramHandle victim = await node.DeployAsync(
+        ProgramHandle victim = await node.DeployAsync(
             "counter",
             $"{Sources.Counter}\nimport vault\ndef wait(): return vault.wait()"
         );
-        IProgramHandle guest = await node.DeployIsolatedAsync("counter", Sources.Counter);
+        ProgramHandle guest = await node.DeployIsolatedAsync("counter", Sources.Counter);
         await node.Tenants.SetGrantsAsync(WorkerNode.Tenant, new Grants { HostModules = ["open"] });
         Task<int> waiting = victim.Call<int>("wait");
         IdempotencyKey stolen = await entered.Task;
@@ -116,7 +116,7 @@ public sealed class HostileWorkerTests
         );
 
         await guest.Call("add", 1);
-        IProgramHandle other = node.Client.ForTenant(WorkerNode.Tenant).GetProgram("counter", "other");
+        ProgramHandle other = node.Client.ForTenant(WorkerNode.Tenant).GetProgram("counter", "other");
         await TestNode.Until(async () => await other.Call<int>("add", 0) == 1 && !calls.IsEmpty);
         release.SetResult(5);
 
@@ -138,7 +138,7 @@ public sealed class HostileWorkerTests
                 host.Add("pay", (int source, int target) => sources.Enqueue(source), new() { RequiresApproval = true })
             )
         );
-        IProgramHandle guest = await node.DeployIsolatedAsync("shop", "import host\ndef run(): host.pay(1, 2)");
+        ProgramHandle guest = await node.DeployIsolatedAsync("shop", "import host\ndef run(): host.pay(1, 2)");
         IIridiumPendingCalls pending = node.Client.ForTenant(WorkerNode.Tenant).PendingCalls;
         Func<Answer, byte[]> swap = Change(result => result with { Effects = [.. result.Effects.Select(Swap)] });
         node.Tamper((_, answer) => answer.Response is StepResult ? swap(answer) : WorkerNode.Encode(answer));
@@ -162,7 +162,7 @@ public sealed class HostileWorkerTests
     }
 
     private static StepEffect.Print Print(long offset) =>
-        new(new OutputChunk(offset, DateTimeOffset.UnixEpoch, "x", IsError: false));
+        new(new OutputChunk(offset, DateTimeOffset.UnixEpoch, "x", false));
 
     private static Func<Answer, byte[]> Change(Func<StepResult, StepResult> change) =>
         answer => WorkerNode.Encode(answer with { Response = change((StepResult)answer.Response) });

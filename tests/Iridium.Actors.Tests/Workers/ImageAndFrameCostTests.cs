@@ -76,7 +76,7 @@ public sealed class ImageAndFrameCostTests
     public async Task The_pool_reports_the_time_for_the_frames_of_a_shared_worker_by_tenant()
     {
         await using TestNode node = await WorkerNode.StartAsync();
-        IProgramHandle program = await node.DeployIsolatedAsync(
+        ProgramHandle program = await node.DeployIsolatedAsync(
             "echo",
             "def text(): return 'x' * 100_000",
             isolation: TenantIsolation.Shared("all")

@@ -67,7 +67,7 @@ public sealed class SharedResourceTests
     {
         const int Keys = 12;
         await using TestNode node = await WorkerNode.StartAsync();
-        IProgramHandle program = await node.DeployIsolatedAsync("large", "def make(n): return str(n % 10) * 1_500_000");
+        ProgramHandle program = await node.DeployIsolatedAsync("large", "def make(n): return str(n % 10) * 1_500_000");
         int mostInOneStep = 0;
         node.Tamper(
             (_, answer) =>
@@ -99,9 +99,9 @@ public sealed class SharedResourceTests
     {
         const string Source = "large = 'x' * 2_000_000\ndef get(): return large\ndef small(): return 1";
         await using TestNode node = await WorkerNode.StartAsync();
-        IProgramHandle other = await node.DeployAsync("maker", Source);
+        ProgramHandle other = await node.DeployAsync("maker", Source);
         await node.DeployIsolatedAsync("maker", Source);
-        IIridiumClient client = node.Client.ForTenant(WorkerNode.Tenant);
+        IridiumClient client = node.Client.ForTenant(WorkerNode.Tenant);
         Tenant tenant = node.Services.Tenants[WorkerNode.Tenant];
         long delivered = 0;
         int largestFrame = 0;
@@ -138,7 +138,7 @@ public sealed class SharedResourceTests
     public async Task A_program_drops_a_large_result_that_its_caller_has_received()
     {
         await using TestNode node = await WorkerNode.StartAsync();
-        IProgramHandle program = await node.DeployIsolatedAsync("maker", "def get(): return 'x' * 3_000_000");
+        ProgramHandle program = await node.DeployIsolatedAsync("maker", "def get(): return 'x' * 3_000_000");
         long liveBytes = 0;
         node.Tamper(
             (_, answer) =>
@@ -161,7 +161,7 @@ public sealed class SharedResourceTests
     {
         const string Source = "large = 'x' * 1_500_000\ndef get(): return large";
         await using TestNode node = await WorkerNode.StartAsync();
-        IProgramHandle program = await node.DeployIsolatedAsync("maker", Source);
+        ProgramHandle program = await node.DeployIsolatedAsync("maker", Source);
         int most = 0;
         node.Tamper(
             (_, answer) =>
@@ -187,7 +187,7 @@ public sealed class SharedResourceTests
                 for _ in range(300): send(fail)
             """;
         await using TestNode node = await WorkerNode.StartAsync();
-        IProgramHandle program = await node.DeployAsync("failing", Source);
+        ProgramHandle program = await node.DeployAsync("failing", Source);
 
         await program.Call("begin");
         await TestNode.Until(program, described => described.Failures == 300);
@@ -212,7 +212,7 @@ public sealed class SharedResourceTests
     {
         const string Source = "large = bytes(20_000_000)\ndef fail(): return len('x' * 10 ** 9)";
         await using TestNode node = await WorkerNode.StartAsync();
-        IProgramHandle program = await node.DeployAsync("large", Source);
+        ProgramHandle program = await node.DeployAsync("large", Source);
         for (int call = 0; call < 12; call++)
             await Assert.ThrowsAsync<Palladium.LimitException>(() => program.Call("fail"));
 
@@ -227,7 +227,7 @@ public sealed class SharedResourceTests
     public async Task Workers_that_someone_else_kills_count_against_no_program()
     {
         await using TestNode node = await WorkerNode.StartAsync();
-        IProgramHandle counter = await node.DeployIsolatedAsync("counter", Sources.Counter);
+        ProgramHandle counter = await node.DeployIsolatedAsync("counter", Sources.Counter);
         await counter.Call("add", 1);
         await WorkerNode.KillAsync(node.WorkerOf()!.ProcessId);
         int kills = 0;
@@ -250,7 +250,7 @@ public sealed class SharedResourceTests
     public async Task A_worker_that_ignores_the_limit_of_stored_bytes_gets_no_further_steps()
     {
         await using TestNode node = await WorkerNode.StartAsync();
-        IProgramHandle counter = await node.DeployIsolatedAsync("counter", Sources.Counter);
+        ProgramHandle counter = await node.DeployIsolatedAsync("counter", Sources.Counter);
         await node.Tenants.SetLimitsAsync(WorkerNode.Tenant, Small);
         int entries = 0;
         StepResult? honest = null;
@@ -284,7 +284,7 @@ public sealed class SharedResourceTests
     public async Task A_worker_cannot_make_the_node_hold_more_messages_than_its_tenant_has_memory_for(string large)
     {
         await using TestNode node = await WorkerNode.StartAsync();
-        IProgramHandle counter = await node.DeployIsolatedAsync("counter", Sources.Counter);
+        ProgramHandle counter = await node.DeployIsolatedAsync("counter", Sources.Counter);
         await node.Tenants.SetLimitsAsync(WorkerNode.Tenant, Small);
         var invoke = new Invoke("add", new byte[large == "arguments" ? Megabyte : 0], CallMode.OneWay)
         {
@@ -327,8 +327,8 @@ public sealed class SharedResourceTests
                     : WorkerNode.Encode(answer)
         );
         // Only workers that start from now on are tampered with.
-        IProgramHandle counter = await node.DeployIsolatedAsync("counter", Sources.Counter);
-        IProgramHandle busy = await node.SpawnIsolatedAsync("while input(): sum(range(500_000))");
+        ProgramHandle counter = await node.DeployIsolatedAsync("counter", Sources.Counter);
+        ProgramHandle busy = await node.SpawnIsolatedAsync("while input(): sum(range(500_000))");
         await counter.Call("add", 0);
         keeps = 1;
         Task<int> call = counter.Call<int>("add", 1);

@@ -32,7 +32,7 @@ public sealed class SpareWorkerTests
 
         async Task CallAsync(string tenant, TenantIsolation isolation)
         {
-            IProgramHandle counter = await node.DeployIsolatedAsync("counter", Sources.Counter, tenant, isolation);
+            ProgramHandle counter = await node.DeployIsolatedAsync("counter", Sources.Counter, tenant, isolation);
             Assert.Equal(1, await counter.Call<int>("add", 1));
         }
     }

@@ -28,7 +28,7 @@ internal static class WorkerNode
             build: build
         );
 
-    public static async Task<IProgramHandle> DeployIsolatedAsync(
+    public static async Task<ProgramHandle> DeployIsolatedAsync(
         this TestNode node,
         string name,
         string source,
@@ -37,24 +37,24 @@ internal static class WorkerNode
     )
     {
         await node.Tenants.SetIsolationAsync(tenant, TenantIsolation.InProcess);
-        IProgramHandle program = await node.DeployAsync(name, source, tenant);
+        ProgramHandle program = await node.DeployAsync(name, source, tenant);
         await node.Tenants.SetIsolationAsync(tenant, isolation ?? TenantIsolation.Dedicated);
         return program;
     }
 
     /// <summary>Spawns an unnamed script, which cannot leave its worker, and waits until it asks for input.</summary>
-    public static async Task<IProgramHandle> SpawnIsolatedAsync(
+    public static async Task<ProgramHandle> SpawnIsolatedAsync(
         this TestNode node,
         string source,
         string tenant = Tenant,
         TenantIsolation? isolation = null
     )
     {
-        IIridiumClient client = node.Client.ForTenant(tenant);
+        IridiumClient client = node.Client.ForTenant(tenant);
         await node.Tenants.SetIsolationAsync(tenant, TenantIsolation.InProcess);
         ProgramImage image = (await client.CompileAsync(TestNode.Source(source, "script.py"))).GetImage();
         await node.Tenants.SetIsolationAsync(tenant, isolation ?? TenantIsolation.Dedicated);
-        IProgramHandle script = await client.SpawnAsync(image);
+        ProgramHandle script = await client.SpawnAsync(image);
         await TestNode.Until(script, described => described.Status == ProgramStatus.Waiting);
         return script;
     }

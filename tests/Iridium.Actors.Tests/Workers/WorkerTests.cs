@@ -21,9 +21,9 @@ public sealed class WorkerTests
     public async Task A_killed_worker_costs_its_callers_only_time_and_its_unnamed_scripts_their_state()
     {
         await using TestNode node = await WorkerNode.StartAsync();
-        IProgramHandle counter = await node.DeployIsolatedAsync("counter", Sources.Counter);
-        IProgramHandle script = await node.SpawnIsolatedAsync("input()");
-        IProgramHandle idle = node.Client.ForTenant(WorkerNode.Tenant).GetProgram("counter", "idle");
+        ProgramHandle counter = await node.DeployIsolatedAsync("counter", Sources.Counter);
+        ProgramHandle script = await node.SpawnIsolatedAsync("input()");
+        ProgramHandle idle = node.Client.ForTenant(WorkerNode.Tenant).GetProgram("counter", "idle");
         await idle.Call("add", 7);
         WorkerDescription first = node.WorkerOf()!;
         Assert.Equal((OperatingSystem.IsLinux(), 2), (first.IsConfined, first.Programs));
@@ -78,9 +78,9 @@ public sealed class WorkerTests
             options => options.Isolation.Default = "dedicated",
             iridium => iridium.AddHostFunctions(host => host.Add("echo", (int number, int extra = 0) => number + extra))
         );
-        IIridiumClient client = node.Client;
+        IridiumClient client = node.Client;
         Assert.Equal(1, Assert.Single((await client.CompileAsync(new ProgramSource("if", "bad.py"))).Errors).Line);
-        IProgramHandle program = await node.DeployAsync("shop", Source);
+        ProgramHandle program = await node.DeployAsync("shop", Source);
         Assert.Equal(5, await program.Call<int>("add", 5));
 
         Deployment next = await client.DeployAsync("shop", new ProgramSource($"{Source}\nextra = 2", "shop.py"));
@@ -101,7 +101,7 @@ public sealed class WorkerTests
         await program.RestoreAsync(RestorePoint.BeforeUpgrade);
         Assert.Equal(1, (await program.InspectAsync()).Description.Version);
 
-        await using IInteractiveSession session = await client.OpenSessionAsync();
+        await using InteractiveSession session = await client.OpenSessionAsync();
         Assert.IsType<PromptOutcome.Started>(
             await session.EvaluateAsync(new PromptSource.Typed("x = 6 * 7", IsComplete: true))
         );
@@ -116,15 +116,15 @@ public sealed class WorkerTests
     public async Task Tenants_share_a_worker_only_by_name_and_the_least_recently_used_makes_room()
     {
         await using TestNode node = await WorkerNode.StartAsync(options => options.Isolation.MaxWorkers = 2);
-        IProgramHandle pinned = await node.SpawnIsolatedAsync("print(input())", "pinned");
-        IProgramHandle alone = await node.DeployIsolatedAsync("counter", Sources.Counter, "alone");
-        IProgramHandle one = await node.DeployIsolatedAsync(
+        ProgramHandle pinned = await node.SpawnIsolatedAsync("print(input())", "pinned");
+        ProgramHandle alone = await node.DeployIsolatedAsync("counter", Sources.Counter, "alone");
+        ProgramHandle one = await node.DeployIsolatedAsync(
             "counter",
             Sources.Counter,
             "one",
             TenantIsolation.Shared("free")
         );
-        IProgramHandle two = await node.DeployIsolatedAsync(
+        ProgramHandle two = await node.DeployIsolatedAsync(
             "counter",
             Sources.Counter,
             "two",
@@ -158,8 +158,8 @@ public sealed class WorkerTests
             options.Isolation.Deadline = TimeSpan.FromSeconds(1);
             options.Limits.CallTimeout = 3 * TestNode.Patience;
         });
-        IProgramHandle hog = await node.DeployIsolatedAsync("hog", Hog);
-        IProgramHandle neighbor = await node.DeployIsolatedAsync("counter", Sources.Counter);
+        ProgramHandle hog = await node.DeployIsolatedAsync("hog", Hog);
+        ProgramHandle neighbor = await node.DeployIsolatedAsync("counter", Sources.Counter);
         using var done = new CancellationTokenSource();
         Task load = Task.Run(async () =>
         {
@@ -182,7 +182,7 @@ public sealed class WorkerTests
     public async Task An_endless_plan_delays_no_other_tenant_and_ends_with_its_request()
     {
         await using TestNode node = await WorkerNode.StartAsync(options => options.Vm.MaxCallFuel = long.MaxValue / 4);
-        IProgramHandle counter = await node.DeployIsolatedAsync("counter", Sources.Counter);
+        ProgramHandle counter = await node.DeployIsolatedAsync("counter", Sources.Counter);
         await counter.Call("add", 1);
         using var gone = new CancellationTokenSource();
         var endless = new ProgramSource($"{Sources.Counter}\nwhile True:\n    pass", "counter.py");
@@ -214,7 +214,7 @@ public sealed class WorkerTests
         await using TestNode node = await WorkerNode.StartAsync(options =>
             options.Isolation.WorkerPath = "/nowhere/worker"
         );
-        IProgramHandle counter = await node.DeployIsolatedAsync("counter", Sources.Counter);
+        ProgramHandle counter = await node.DeployIsolatedAsync("counter", Sources.Counter);
 
         var unavailable = await Assert.ThrowsAsync<NodeUnavailableException>(() =>
             node.Client.ForTenant(WorkerNode.Tenant).CompileAsync(new ProgramSource("", "empty.py"))
@@ -274,7 +274,7 @@ public sealed class WorkerTests
             )
         );
         await node.DeployIsolatedAsync("shop", Source);
-        IIridiumClient client = node.Client.ForTenant(WorkerNode.Tenant);
+        IridiumClient client = node.Client.ForTenant(WorkerNode.Tenant);
         int answersLeft = 0;
         node.Tamper(
             (_, answer) =>

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Iridium.Actors;
+using Iridium.Actors.Client;
 using Iridium.Benchmarks.Durable;
 using Iridium.Benchmarks.Workers;
 
@@ -27,9 +28,9 @@ internal sealed class TenantsBenchmark : IBenchmark
             iridium.Isolation.Default = TenantNode.Shared;
         });
         node.Client.DeployAsync("counter", new ProgramSource(CallsBenchmark.Counter, "script.py")).Wait();
-        IProgramHandle counter = node.Start("counter", "");
+        ProgramHandle counter = node.Start("counter", "");
         TimeSpan round = TimeSpan.FromSeconds(2) * options.Scale;
-        IIridiumClient other = node.Client.ForTenant("busy");
+        IridiumClient other = node.Client.ForTenant("busy");
         (string Name, string Source, int Count)[] attacks =
         [
             ("a chain of iterators", HostilePrograms.Chain, 1),
@@ -51,10 +52,10 @@ internal sealed class TenantsBenchmark : IBenchmark
     }
 
     /// <param name="count">The number of busy programs.</param>
-    private static double Beside(IIridiumClient tenant, string source, int count, Func<double> measure)
+    private static double Beside(IridiumClient tenant, string source, int count, Func<double> measure)
     {
         tenant.DeployAsync("busy", new ProgramSource(source, "busy.py")).Wait();
-        IProgramHandle[] programs =
+        ProgramHandle[] programs =
         [
             .. Enumerable.Range(0, count).Select(number => tenant.GetProgram("busy", $"{number}")),
         ];
@@ -68,7 +69,7 @@ internal sealed class TenantsBenchmark : IBenchmark
         return result;
     }
 
-    private static double Median(IProgramHandle counter, TimeSpan duration)
+    private static double Median(ProgramHandle counter, TimeSpan duration)
     {
         List<double> times = [];
         long start = Stopwatch.GetTimestamp();

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Iridium.Actors;
+using Iridium.Actors.Client;
 using Iridium.Palladium;
 
 namespace Iridium.Benchmarks.Durable;
@@ -70,7 +71,7 @@ internal sealed class CancellationBenchmark : IBenchmark
             output: cleanups
         );
         await node.Client.DeployAsync("family", new ProgramSource(Source, "family.py"));
-        IProgramHandle parent = node.Client.GetProgram("family", "parent");
+        ProgramHandle parent = node.Client.GetProgram("family", "parent");
         CallId call = await parent.SendAsync("parent", [count]);
         await parent.CallAsync<object?>("wait_for", [count], Patient);
         if (isPassivated)

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 using Iridium.Actors;
+using Iridium.Actors.Client;
 using Iridium.Benchmarks.Calls;
 using Iridium.Palladium;
 
@@ -34,7 +35,7 @@ internal sealed class DurableBenchmark : IBenchmark
         BesidePersist("a call", options, "1.2", null, (client, name) =>
         {
             client.DeployAsync("counter", new ProgramSource(CallsBenchmark.Counter, "script.py")).Wait();
-            IProgramHandle counter = client.GetProgram("counter", name);
+            ProgramHandle counter = client.GetProgram("counter", name);
             return () => counter.CallAsync<long>("add", [5]);
         });
 
@@ -42,7 +43,7 @@ internal sealed class DurableBenchmark : IBenchmark
         BesidePersist("a line", options, "1.3; PostgreSQL 1.6", "1.18", (client, name) =>
         {
             var image = new ProgramSource("while True: print(input())", "script.py");
-            IProgramHandle echo = client.SpawnAsync(image, new SpawnOptions { Name = name }).Result;
+            ProgramHandle echo = client.SpawnAsync(image, new SpawnOptions { Name = name }).Result;
             IAsyncEnumerator<OutputChunk> output = echo.ReadOutputAsync(follow: true).GetAsyncEnumerator();
             return () => Task.WhenAll(echo.WriteLineAsync("a line of text"), output.MoveNextAsync().AsTask());
         });
@@ -53,7 +54,7 @@ internal sealed class DurableBenchmark : IBenchmark
         BenchmarkOptions options,
         string targetOfOne,
         string? targetOfAll,
-        Func<IIridiumClient, string, Func<Task>> start
+        Func<IridiumClient, string, Func<Task>> start
     )
     {
         using var store = new BenchmarkStore();

@@ -5,6 +5,7 @@ using Akka.Cluster.Hosting;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
 using Iridium.Actors;
+using Iridium.Actors.Client;
 using Iridium.AspNetCore;
 using Iridium.Benchmarks.Calls;
 using Microsoft.AspNetCore.Builder;
@@ -55,12 +56,12 @@ internal static class CounterServer
         using var active = new ActivePrograms();
         ServerSettings settings = JsonSerializer.Deserialize<ServerSettings>(json)!;
         await using WebApplication app = Build(settings);
-        IIridiumClient client = app.Services.GetRequiredService<IIridiumClient>().ForTenant(settings.Tenant);
-        var cluster = app.Services.GetRequiredService<IIridiumCluster>();
+        IridiumClient client = app.Services.GetRequiredService<IridiumClient>().ForTenant(settings.Tenant);
+        var cluster = app.Services.GetRequiredService<IridiumCluster>();
         app.MapIridiumApi();
         app.MapPost("/counter/{key}/start", async (string key, string node) =>
         {
-            IProgramHandle program = client.GetProgram("counter", key);
+            ProgramHandle program = client.GetProgram("counter", key);
             await program.StartAsync(node);
             return (await program.DescribeAsync()).Node;
         });
@@ -127,7 +128,7 @@ internal static class CounterServer
 
     /// <summary>Waits until this many members are up and have introduced themselves.</summary>
     private static async Task WaitForMembersAsync(
-        IIridiumCluster cluster,
+        IridiumCluster cluster,
         int count,
         CancellationToken cancellationToken
     )
@@ -147,7 +148,7 @@ internal static class CounterServer
         }
     }
 
-    private static async Task<double> TimePageAsync(IIridiumClient client, ProgramQuery query)
+    private static async Task<double> TimePageAsync(IridiumClient client, ProgramQuery query)
     {
         long start = Stopwatch.GetTimestamp();
         int count = 0;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Iridium.Actors;
+using Iridium.Actors.Client;
 using Iridium.Benchmarks.Durable;
 
 namespace Iridium.Benchmarks.Instances;
@@ -82,7 +83,7 @@ internal sealed class NotebooksBenchmark : IBenchmark
     private IEnumerable<Figure> Cells(BenchmarkNode node, BenchmarkOptions options)
     {
         node.Client.DeployAsync("counter", new ProgramSource("def get(): return 1", "counter.py")).Wait();
-        IProgramHandle counter = node.Start("counter", "one");
+        ProgramHandle counter = node.Start("counter", "one");
         INotebook active = Create(node);
         int count = options.Scaled(200);
         (string, Func<double>) call = ("a durable call", () => Median(count, TimeCall));

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Iridium.Actors;
+using Iridium.Actors.Client;
 using Iridium.Benchmarks.Durable;
 using Iridium.Palladium;
 
@@ -41,7 +42,7 @@ internal sealed class RolloutBenchmark : IBenchmark
         return Stopwatch.GetElapsedTime(began).TotalSeconds;
     }
 
-    private static void CallAll(IIridiumClient client, string name, int instances, int calls) =>
+    private static void CallAll(IridiumClient client, string name, int instances, int calls) =>
         Parallel
             .ForAsync(
                 0,
@@ -55,7 +56,7 @@ internal sealed class RolloutBenchmark : IBenchmark
             )
             .Wait();
 
-    private ProgramSource NextVersion(IIridiumClient client) =>
+    private ProgramSource NextVersion(IridiumClient client) =>
         new ProgramSource(
             $$"""
             total = 0
@@ -69,13 +70,13 @@ internal sealed class RolloutBenchmark : IBenchmark
             "counter.py"
         );
 
-    private double Deploy(IIridiumClient client, string name)
+    private double Deploy(IridiumClient client, string name)
     {
         ProgramSource script = NextVersion(client);
         return Seconds(() => client.DeployAsync(name, script, new DeployOptions { SkipPlan = true }).Wait());
     }
 
-    private IEnumerable<Figure> Plan(IIridiumClient client, BenchmarkOptions options)
+    private IEnumerable<Figure> Plan(IridiumClient client, BenchmarkOptions options)
     {
         Deploy(client, "planned");
         CallAll(client, "planned", 100, 20);
@@ -102,13 +103,13 @@ internal sealed class RolloutBenchmark : IBenchmark
     /// The slowest of the calls that follow each other while a version is deployed. It includes the commits of the
     /// upgrade and of that call.
     /// </summary>
-    private IEnumerable<Figure> Pause(IIridiumClient client, BenchmarkOptions options)
+    private IEnumerable<Figure> Pause(IridiumClient client, BenchmarkOptions options)
     {
         foreach ((string size, int items, string target) in new[] { ("10 KB", 100, "20"), ("10 MB", 100_000, "1000") })
         {
             string name = $"paused{items}";
             Deploy(client, name);
-            IProgramHandle program = client.GetProgram(name);
+            ProgramHandle program = client.GetProgram(name);
             program.CallAsync<object?>("fill", [items]).Wait();
             yield return Duel.Run(
                     $"pause of an instance with {size} of state",
@@ -138,7 +139,7 @@ internal sealed class RolloutBenchmark : IBenchmark
         }
     }
 
-    private IEnumerable<Figure> Active(IIridiumClient client, int instances)
+    private IEnumerable<Figure> Active(IridiumClient client, int instances)
     {
         Deploy(client, "busy");
         CallAll(client, "busy", instances, 1);
@@ -183,7 +184,7 @@ internal sealed class RolloutBenchmark : IBenchmark
     }
 
     /// <summary>A deploy reads nothing of a passivated instance but its catalog row.</summary>
-    private IEnumerable<Figure> Passivated(IIridiumClient client, BenchmarkStore store, BenchmarkOptions options)
+    private IEnumerable<Figure> Passivated(IridiumClient client, BenchmarkStore store, BenchmarkOptions options)
     {
         int count = options.Scaled(1_000_000);
         Deploy(client, "idle");

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Iridium.Actors;
+using Iridium.Actors.Client;
 using Iridium.Benchmarks.Durable;
 using Iridium.Palladium;
 using Microsoft.AspNetCore.Builder;
@@ -48,9 +49,9 @@ internal sealed class WorkflowsBenchmark : IBenchmark
     /// <summary>
     /// Adds the routes to a <see cref="CounterServer"/>. Short times are measured there, without HTTP.
     /// </summary>
-    public static void Map(WebApplication app, IIridiumClient client)
+    public static void Map(WebApplication app, IridiumClient client)
     {
-        IProgramHandle one = client.GetProgram("workflow", "one");
+        ProgramHandle one = client.GetProgram("workflow", "one");
         int waiting = 0;
         app.MapPost("/workflow/deploy", () => client.DeployAsync("workflow", new ProgramSource(Source, "workflow.py")));
         app.MapPost("/workflow/gather", () => MedianAsync(1, () => one.CallAsync<object?>("fan_out", [])));

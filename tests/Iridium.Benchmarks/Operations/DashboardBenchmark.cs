@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Hosting;
 using Iridium.Actors;
+using Iridium.Actors.Client;
 using Iridium.Benchmarks.Durable;
 using Iridium.Dashboard;
 using Microsoft.AspNetCore.Builder;
@@ -232,7 +233,7 @@ internal sealed class DashboardBenchmark : IBenchmark
             };
         }
 
-        public IIridiumClient Client => _application.Services.GetRequiredService<IIridiumClient>();
+        public IridiumClient Client => _application.Services.GetRequiredService<IridiumClient>();
 
         public void Call(string key, string function, params object[] arguments) =>
             Client.GetProgram("shop", key).CallAsync<object?>(function, arguments).Wait();

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Iridium.Actors;
+using Iridium.Actors.Client;
 using Iridium.Benchmarks.Durable;
 
 namespace Iridium.Benchmarks.Operations;
@@ -81,7 +82,7 @@ internal sealed class FleetBenchmark : IBenchmark
         Parallel
             .ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = Callers }, async (key, cancellation) =>
             {
-                IProgramHandle order = node.Client.GetProgram("order", $"{key}");
+                ProgramHandle order = node.Client.GetProgram("order", $"{key}");
                 await order.SendAsync("place", [key], null, cancellation);
             })
             .Wait();
@@ -176,7 +177,7 @@ internal sealed class FleetBenchmark : IBenchmark
         using var store = new BenchmarkStore();
         using BenchmarkNode node = Open(store);
         node.Client.DeployAsync("order", new ProgramSource(Order, "order.py")).Wait();
-        IProgramHandle order = node.Client.GetProgram("order");
+        ProgramHandle order = node.Client.GetProgram("order");
         yield return Duel.Run(
                 "call that changes a label",
                 "ms",

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Iridium.Actors;
+using Iridium.Actors.Client;
 using Iridium.Benchmarks.Durable;
 
 namespace Iridium.Benchmarks.Operations;
@@ -37,7 +38,7 @@ internal sealed class MoveBenchmark : IBenchmark
         int count = Math.Max(20, options.Scaled(10_000));
         using var store = new BenchmarkStore();
         using var node = new BenchmarkNode(settings => settings.Store.Location = store.Location);
-        IIridiumClient client = node.Client;
+        IridiumClient client = node.Client;
         client.DeployAsync("order", new ProgramSource(Order, "order.py")).Wait();
         var calls = new CallId[count];
         ForAll(count, async key => calls[key] = await client.GetProgram("order", $"{key}").SendAsync("place", [key]));

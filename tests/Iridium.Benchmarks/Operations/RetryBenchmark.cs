@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Iridium.Actors;
+using Iridium.Actors.Client;
 using Iridium.Benchmarks.Durable;
 
 namespace Iridium.Benchmarks.Operations;
@@ -38,9 +39,9 @@ internal sealed class RetryBenchmark : IBenchmark
         int count = Math.Max(20, options.Scaled(10_000));
         using var store = new BenchmarkStore();
         using var node = new BenchmarkNode(settings => settings.Store.Location = store.Location);
-        IIridiumClient client = node.Client;
+        IridiumClient client = node.Client;
         client.DeployAsync("order", new ProgramSource(Order, "order.py")).Wait();
-        var failed = new ProgramQuery { Status = ProgramStatus.Failed };
+        var failed = new ProgramQuery { Status = ProgramStatus.Failing };
         double failing = Seconds(count, key => client.GetProgram("order", $"{key}").SendAsync("place", [key]));
         SpinWait.SpinUntil(() => client.CountProgramsAsync(failed).Result == count);
         var fix = new ProgramSource(Order.Replace(Bug, "pass"), "order.py");

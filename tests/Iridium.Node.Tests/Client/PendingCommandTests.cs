@@ -23,7 +23,7 @@ public sealed class PendingCommandTests
     public async Task Pending_calls_of_an_application_are_listed_shown_and_decided()
     {
         await using WebApplication application = await StartAsync();
-        var client = application.Services.GetRequiredService<IIridiumClient>();
+        var client = application.Services.GetRequiredService<IridiumClient>();
         var tool = new Daemon { Variables = { ["IRIDIUM_SERVER"] = application.Urls.Single() } };
         await client.DeployAsync("till", new ProgramSource(Source, "till.py"));
         CallId call = await client.GetProgram("till").SendAsync("run", []);

@@ -174,7 +174,7 @@ public sealed class DashboardAccessTests(DashboardHost host)
         const string Edit = "name=gated&file=gated.py&version=1";
         using HttpClient client = await LogInAsync("admin");
         await client.PostAsync("ops/ui/deploy?name=gated&version=0", Form("source", "def old(): pass"));
-        IProgramHandle program = host.Acme.GetProgram("gated");
+        ProgramHandle program = host.Acme.GetProgram("gated");
         await program.CallAsync<object>("old", []);
 
         Assert.Matches(
@@ -217,7 +217,7 @@ public sealed class DashboardAccessTests(DashboardHost host)
     public async Task A_program_is_restored_to_an_entry_of_its_timeline_which_keeps_what_followed()
     {
         using HttpClient client = await LogInAsync("admin");
-        IProgramHandle notes = host.Acme.GetProgram("notes", "restored");
+        ProgramHandle notes = host.Acme.GetProgram("notes", "restored");
         foreach (string text in new[] { "first", "second" })
             await notes.CallAsync<string>("write", [text]);
         long? first = (await notes.OpenHistoryAsync()).GetTimeline().Last(entry => entry.Name == "write").SequenceNr;

@@ -36,7 +36,7 @@ public sealed class DashboardBrowserTests(DashboardHost host) : IClassFixture<Da
     public async Task A_user_of_one_tenant_sees_hostile_and_large_values_as_text_and_in_pages()
     {
         const string Hostile = DashboardHost.Hostile;
-        IProgramHandle program = host.Acme.GetProgram("notes", Hostile);
+        ProgramHandle program = host.Acme.GetProgram("notes", Hostile);
         await program.CallAsync<object>("shout", []);
         await Assert.ThrowsAsync<UncaughtException>(() => program.CallAsync<object>("fail", [Hostile]));
         await using DashboardTab tab = await DashboardTab.OpenAsync();

@@ -37,7 +37,7 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
             def divide():
                 return 1 // rate  # VERSION
             """;
-        IProgramHandle program = await DeployAsync("rate", Source, "old");
+        ProgramHandle program = await DeployAsync("rate", Source, "old");
         await program.CallAsync<object>("set_rate", [0]);
         await DeployAsync("rate", $"\n\n{Source}", "new");
         await Assert.ThrowsAsync<UncaughtException>(() => program.CallAsync<object>("divide", []));
@@ -53,7 +53,7 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
     public async Task A_value_that_an_upgrade_or_a_restore_has_set_is_not_blamed_on_a_line()
     {
         const string Source = "LABEL = 'VERSION'\ntotal = 0\ndef add():\n    global total\n    total += 1";
-        IProgramHandle program = await DeployAsync("blame", Source, "old");
+        ProgramHandle program = await DeployAsync("blame", Source, "old");
         await program.CallAsync<object>("add", []);
         await DeployAsync("blame", Source, "new");
         await program.CallAsync<object>("add", []);
@@ -84,7 +84,7 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
             def approve():
                 approved.set()  # VERSION
             """;
-        IProgramHandle program = await DeployAsync("task", Source, "old");
+        ProgramHandle program = await DeployAsync("task", Source, "old");
         CallId placed = await program.SendAsync("place", []);
         await program.QueryAsync<bool>("approved.is_set()");
         await DeployAsync("task", $"\n\n{Source}", "new");
@@ -119,7 +119,7 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
             """;
         const string Name = "stored";
         await host.Acme.DeployAsync(Name, new ProgramSource(Source, "locals.py"));
-        IProgramHandle program = host.Acme.GetProgram(Name);
+        ProgramHandle program = host.Acme.GetProgram(Name);
         foreach (string item in (string[])["tea", "jam"])
             await program.SendAsync("place", [item]);
         await program.QueryAsync<int>("1");
@@ -144,7 +144,7 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
     [Fact]
     public async Task The_page_of_a_program_lists_data_before_modules_and_names_the_migrations_of_an_upgrade()
     {
-        IProgramHandle program = await DeployWithLibraryAsync("migrated", "total = 0\ndef ping(): pass");
+        ProgramHandle program = await DeployWithLibraryAsync("migrated", "total = 0\ndef ping(): pass");
         await program.CallAsync<object>("ping", []);
         await DeployWithLibraryAsync(
             "migrated",
@@ -186,7 +186,7 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
                 while "VERSION":
                     add(input())  # VERSION
             """;
-        IProgramHandle script = await SpawnAsync(Source, "old");
+        ProgramHandle script = await SpawnAsync(Source, "old");
         await script.WriteLineAsync("5");
         await script.ReadOutputAsync(follow: true).FirstAsync();
         await SpawnAsync($"\n\n{Source}", "new");
@@ -205,13 +205,13 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
         );
     }
 
-    private async Task<IProgramHandle> DeployAsync(string name, string source, string version)
+    private async Task<ProgramHandle> DeployAsync(string name, string source, string version)
     {
         await host.Acme.DeployAsync(name, new ProgramSource(source.Replace("VERSION", version), $"{name}.py"));
         return host.Acme.GetProgram(name);
     }
 
-    private async Task<IProgramHandle> DeployWithLibraryAsync(string name, string source)
+    private async Task<ProgramHandle> DeployWithLibraryAsync(string name, string source)
     {
         await host.Acme.DeployAsync(
             name,
@@ -237,7 +237,7 @@ public sealed class DashboardDebuggerTests(DashboardHost host) : IAsyncLifetime
         }
     }
 
-    private Task<IProgramHandle> SpawnAsync(string source, string version) =>
+    private Task<ProgramHandle> SpawnAsync(string source, string version) =>
         host.Acme.SpawnAsync(
             new ProgramSource(source.Replace("VERSION", version), "script.py"),
             new SpawnOptions { Name = "script" }

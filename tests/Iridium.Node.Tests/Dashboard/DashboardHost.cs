@@ -66,7 +66,7 @@ public sealed class DashboardHost : IAsyncLifetime
             endpoint.RoutePattern.RawText![1..]
         );
 
-    public IIridiumClient Acme => Services.GetRequiredService<IIridiumClient>().ForTenant("acme");
+    internal IridiumClient Acme => Services.GetRequiredService<IridiumClient>().ForTenant("acme");
 
     public async Task InitializeAsync()
     {
@@ -120,7 +120,7 @@ public sealed class DashboardHost : IAsyncLifetime
         await _application.StartAsync();
         Address = new Uri($"{_application.Urls.Single()}/base/");
 
-        foreach (IIridiumClient client in new[] { Acme, Acme.ForTenant("rival") })
+        foreach (IridiumClient client in new[] { Acme, Acme.ForTenant("rival") })
         {
             await client.DeployAsync("notes", new ProgramSource(Notes, "notes.py"));
             await client

@@ -13,13 +13,13 @@ public sealed class DemoShopTests(DashboardHost host) : IClassFixture<DashboardH
     [Fact]
     public async Task The_orders_that_failed_after_their_charge_ship_after_a_fix_and_nobody_pays_twice()
     {
-        IIridiumClient shop = host.Acme.ForTenant("shop");
+        IIridiumAdmin shop = host.Acme.ForTenant("shop");
         using var patience = new CancellationTokenSource(3 * Daemon.Patience);
-        IIridiumClient busy = LateReplies.Of(shop);
+        IIridiumAdmin busy = LateReplies.Of(shop);
         await new DemoShop(busy, host.Services.GetRequiredService<IIridiumCluster>()).OpenAsync(patience.Token);
-        IDeploymentHandle orders = shop.GetDeploymentHandle("order");
-        IProgramHandle bank = shop.GetProgram("bank");
-        var failed = new ProgramQuery { Deployment = "order", Status = ProgramStatus.Failed };
+        var orders = host.Acme.ForTenant("shop").GetDeploymentHandle("order");
+        IProgramAdmin bank = shop.GetProgram("bank");
+        var failed = new ProgramQuery { Deployment = "order", Status = ProgramStatus.Failing };
         await UntilAsync(async () => await shop.CountProgramsAsync(failed) == 40);
         string charges = (await bank.QueryAsync<JsonElement>("charges")).GetRawText();
         Assert.Equal(216, await bank.QueryAsync<int>("len(charges)"));
@@ -66,9 +66,9 @@ public sealed class DemoShopTests(DashboardHost host) : IClassFixture<DashboardH
         protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
         {
             object? result = targetMethod!.Invoke(_target, args);
-            if (result is IProgramHandle program)
+            if (result is IProgramAdmin program)
                 return Of(program);
-            bool isChange = targetMethod.Name is nameof(IIridiumClient.DeployAsync) or nameof(IProgramHandle.SendAsync);
+            bool isChange = targetMethod.Name is nameof(IIridiumAdmin.DeployAsync) or nameof(IProgramAdmin.SendAsync);
             if (_hasTimedOut || !isChange)
                 return result;
             _hasTimedOut = true;

@@ -49,7 +49,7 @@ internal static class Fleet
             return len(entries)
         """;
 
-    public static async Task CreateAsync(IIridiumClient client)
+    public static async Task CreateAsync(IridiumClient client)
     {
         await client.DeployAsync("ledger", new ProgramSource(Ledger, "ledger.py"));
         await client.DeployAsync("order", new ProgramSource(Order, "order.py"));
@@ -74,7 +74,7 @@ internal static class Fleet
             );
     }
 
-    public static async Task UntilAsync(IIridiumClient client, Func<ProgramSummary, bool> condition)
+    public static async Task UntilAsync(IridiumClient client, Func<ProgramSummary, bool> condition)
     {
         using var deadline = new CancellationTokenSource(Daemon.Patience);
         using var polls = new PeriodicTimer(TimeSpan.FromMilliseconds(50));

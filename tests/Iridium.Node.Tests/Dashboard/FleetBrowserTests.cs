@@ -11,7 +11,7 @@ public sealed class FleetBrowserTests(DashboardHost host) : IClassFixture<Dashbo
     [Fact]
     public async Task An_operator_finds_what_fails_what_waits_and_what_it_costs()
     {
-        IIridiumClient shop = host.Acme.ForTenant("shop");
+        IridiumClient shop = host.Acme.ForTenant("shop");
         await Fleet.CreateAsync(shop);
         await using DashboardTab tab = await SignInAsync();
 
@@ -46,7 +46,7 @@ public sealed class FleetBrowserTests(DashboardHost host) : IClassFixture<Dashbo
                 await call(instance("till").book, key)
                 return {"DE": "DHL"}["AT"]
             """;
-        IIridiumClient client = host.Acme.ForTenant("single");
+        IridiumClient client = host.Acme.ForTenant("single");
         await client.DeployAsync("till", new ProgramSource("keys = []\ndef book(key): keys.append(key)", "till.py"));
         await DeployAsync(Source);
         await client.GetProgram("sale").SendAsync("pay", ["tea"]);
@@ -178,7 +178,7 @@ public sealed class FleetBrowserTests(DashboardHost host) : IClassFixture<Dashbo
     }
 
     /// <summary>Approves two selected orders, and then cancels all that still wait.</summary>
-    private static async Task ApproveAsync(DashboardTab tab, IIridiumClient shop)
+    private static async Task ApproveAsync(DashboardTab tab, IridiumClient shop)
     {
         await tab.FollowAsync("nav a", "Overview");
         await tab.FollowAsync(".lines a", "await approved.wait()");

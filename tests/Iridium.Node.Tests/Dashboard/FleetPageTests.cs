@@ -46,7 +46,7 @@ public sealed class FleetPageTests(DashboardHost host) : IAsyncLifetime
     [Fact]
     public async Task Only_an_operator_sees_the_failures_of_all_tenants()
     {
-        IIridiumClient other = host.Acme.ForTenant("neighbor");
+        IridiumClient other = host.Acme.ForTenant("neighbor");
         await other.DeployAsync("app", new ProgramSource("def fail(): 1 / 0", "app.py"));
         await other.GetProgram("app").SendAsync("fail", []);
         await other.Failures.SubscribeAsync(after: 0).FirstAsync().AsTask().WaitAsync(Tests.Client.Daemon.Patience);
@@ -65,7 +65,7 @@ public sealed class FleetPageTests(DashboardHost host) : IAsyncLifetime
     [Fact]
     public async Task A_customer_reads_why_a_call_failed_and_only_an_operator_reads_the_command_that_helps()
     {
-        IIridiumClient client = host.Acme.ForTenant("customer");
+        IridiumClient client = host.Acme.ForTenant("customer");
         var limits = new TenantLimits { MaxFuelPerCall = 100_000 };
         await host.Services.GetRequiredService<IIridiumTenants>().SetLimitsAsync("customer", limits);
         await client.DeployAsync("app", new ProgramSource("def spin():\n    while True: pass", "app.py"));
@@ -107,7 +107,7 @@ public sealed class FleetPageTests(DashboardHost host) : IAsyncLifetime
     public async Task A_search_continues_in_slices_that_keep_its_counts_and_miss_no_program()
     {
         const int Count = 130;
-        IIridiumClient client = host.Acme.ForTenant("sliced");
+        IridiumClient client = host.Acme.ForTenant("sliced");
         await client.DeployAsync(
             "item",
             new ProgramSource("from iridium import info\nnumber = int(info().key)", "item.py")

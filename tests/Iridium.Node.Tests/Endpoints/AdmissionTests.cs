@@ -50,7 +50,7 @@ public sealed class AdmissionTests : IAsyncLifetime
         _application.MapIridiumMcp();
         await _application.StartAsync();
         await _application
-            .Services.GetRequiredService<IIridiumCluster>()
+            .Services.GetRequiredService<IridiumCluster>()
             .WaitUntilReadyAsync()
             .WaitAsync(Client.Daemon.Patience);
         var access = new IridiumAccess(_application.Services);

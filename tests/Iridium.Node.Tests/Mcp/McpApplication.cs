@@ -53,7 +53,7 @@ public sealed class McpApplication : IAsyncLifetime, INotebookToolProvider
 
     public IServiceProvider Services => _application.Services;
 
-    public IIridiumClient Acme => _application.Services.GetRequiredService<IIridiumClient>().ForTenant("acme");
+    internal IridiumClient Acme => _application.Services.GetRequiredService<IridiumClient>().ForTenant("acme");
 
     public string Address => _application.Urls.Single();
 

@@ -127,7 +127,9 @@ public sealed class McpCancellationTests(McpApplication app) : IClassFixture<Mcp
         services.AddIridium().AddMcpServers(new McpServerDefinition("slow") { Url = new Uri(other.Urls.Single()) });
         await using ServiceProvider provider = services.BuildServiceProvider();
         var tools = provider.GetRequiredService<INotebookToolProvider>();
-        NotebookTool tool = (await tools.GetToolsAsync(new("default", "n"), CancellationToken.None)).Single();
+        NotebookTool tool = (
+            await tools.GetToolsAsync(new() { Tenant = "default", Notebook = "n" }, CancellationToken.None)
+        ).Single();
         using var stop = new CancellationTokenSource();
         Task call = tool.Handler(JsonElement.Parse("{}"), default!, stop.Token);
         JsonElement request = await NextAsync();

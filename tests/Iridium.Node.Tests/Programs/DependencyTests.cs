@@ -73,7 +73,7 @@ public sealed class DependencyTests : IDisposable
             ],
             files.Paths.ToArray()
         );
-        Assert.True(files.TryRead("money/_fast.cpython-313-x86_64-linux-gnu.so", out ReadOnlyMemory<byte> native));
+        Assert.True(files.TryGetValue("money/_fast.cpython-313-x86_64-linux-gnu.so", out ReadOnlyMemory<byte> native));
         Assert.True(native.IsEmpty);
     }
 

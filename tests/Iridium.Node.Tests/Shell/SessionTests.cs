@@ -212,8 +212,14 @@ public sealed class SessionTests
                         isNew
                     ),
                     ShellRequest.Start start => new ShellReply.Started(
-                        new Deployment("default", start.Name, 1, "till.py", ProgramKind.Service, Noon)
+                        new Deployment
                         {
+                            Tenant = "default",
+                            Name = start.Name,
+                            Version = 1,
+                            File = "till.py",
+                            Kind = ProgramKind.Service,
+                            DeployedAt = Noon,
                             IsNew = isNew,
                         },
                         Named(start.Name),
@@ -224,7 +230,7 @@ public sealed class SessionTests
             Updates = subscribe =>
                 [
                     new ProgramAttached("node2", 4711),
-                    .. subscribe.Offset == 0 ? [Chunk(0, "open\n")] : Array.Empty<ProgramUpdate>(),
+                    .. subscribe.Offset == 0 ? [Chunk(0, "open\n")] : Array.Empty<IProgramUpdate>(),
                     subscribe.Program.Name == "till" ? Completed(5) : new ProgramAttached("node3", 4712),
                 ],
         };
@@ -414,9 +420,36 @@ public sealed class SessionTests
         const string Other = "akka.tcp://iridium@127.0.0.1:2255";
         ImmutableArray<ClusterMember> members =
         [
-            new("node1", Address, "Up", ["alias-node1"], true, true, true),
-            new("a-longer-alias", Address + "1", "WeaklyUp", ["alias-a-longer-alias", "x"], false, false, false),
-            new(null, "akka.tcp://iridium@10.0.0.1:1", "Up", [], true, false, false),
+            new()
+            {
+                Alias = "node1",
+                Address = Address,
+                Status = "Up",
+                Roles = ["alias-node1"],
+                IsReachable = true,
+                IsSelf = true,
+                IsLeader = true,
+            },
+            new()
+            {
+                Alias = "a-longer-alias",
+                Address = Address + "1",
+                Status = "WeaklyUp",
+                Roles = ["alias-a-longer-alias", "x"],
+                IsReachable = false,
+                IsSelf = false,
+                IsLeader = false,
+            },
+            new()
+            {
+                Alias = null,
+                Address = "akka.tcp://iridium@10.0.0.1:1",
+                Status = "Up",
+                Roles = [],
+                IsReachable = true,
+                IsSelf = false,
+                IsLeader = false,
+            },
         ];
         int started = 0;
         var transcript = new Transcript
@@ -528,7 +561,7 @@ public sealed class SessionTests
 
     private static ProgramId Named(string name) => ProgramId.Parse(ProgramId.DefaultTenant, name);
 
-    private static OutputChunk Chunk(long offset, string text) => new(offset, Noon, text, IsError: false);
+    private static OutputChunk Chunk(long offset, string text) => new(offset, Noon, text, false);
 
     private static ProgramExited Completed(long fuel) => new(new ProgramExit(ProgramStatus.Completed, 0, fuel, 1));
 

@@ -56,9 +56,9 @@ internal sealed class ShellNode : IAsyncDisposable
 
     public ActorSystem System => _host.Services.GetRequiredService<ActorSystem>();
 
-    public IIridiumClient Client => _host.Services.GetRequiredService<IIridiumClient>();
+    public IridiumClient Client => _host.Services.GetRequiredService<IridiumClient>();
 
-    public IIridiumCluster Cluster => _host.Services.GetRequiredService<IIridiumCluster>();
+    public IridiumCluster Cluster => _host.Services.GetRequiredService<IridiumCluster>();
 
     public string Alias => Cluster.Alias;
 

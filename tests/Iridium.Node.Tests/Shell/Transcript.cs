@@ -34,7 +34,7 @@ internal sealed class Transcript
     public Func<ShellRequest, ShellReply?> Node { get; init; } = _ => null;
 
     /// <summary>The updates that a new subscription delivers at once.</summary>
-    public Func<SessionEffect.Subscribe, IEnumerable<ProgramUpdate>> Updates { get; init; } = _ => [];
+    public Func<SessionEffect.Subscribe, IEnumerable<IProgramUpdate>> Updates { get; init; } = _ => [];
 
     public Dictionary<string, string> Files { get; } = [];
 
@@ -71,7 +71,7 @@ internal sealed class Transcript
 
     public Transcript Publish(NodeEvent nodeEvent) => Apply(session => session.OnNodeEvent(nodeEvent, Now));
 
-    public Transcript Publish(ProgramId program, ProgramUpdate update) =>
+    public Transcript Publish(ProgramId program, IProgramUpdate update) =>
         Apply(session => session.OnProgramUpdate(program, update, Now));
 
     public Transcript Apply(Action<Session> input)
@@ -110,7 +110,7 @@ internal sealed class Transcript
                 Session.OnReply(send.Request, reply);
                 break;
             case SessionEffect.Subscribe subscribe:
-                foreach (ProgramUpdate update in Updates(subscribe))
+                foreach (IProgramUpdate update in Updates(subscribe))
                     Session.OnProgramUpdate(subscribe.Program, update, Now);
                 break;
             case SessionEffect.Evaluate evaluate:

@@ -184,7 +184,7 @@ public sealed class OutsideCallTests
             host: Host
         );
         Assert.Empty(script.Errors);
-        var machine = new PythonMachine(Verifier.Verify(script.Image!, library: StandardLibrary.Instance).Image!);
+        var machine = new PythonMachine(Verifier.Verify(script.Image!, null, StandardLibrary.Instance).Image!);
         var calls = new PythonCalls(machine, new Limits(), Naming.Default, Host);
         Run(machine);
         Assert.Null(machine.Values.Exceptions.Uncaught);

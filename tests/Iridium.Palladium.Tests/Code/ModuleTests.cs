@@ -8,7 +8,7 @@ public sealed class ModuleTests
 {
     private static readonly Dictionary<string, PythonModule> Files = new()
     {
-        ["shop"] = new("print('shop begins')\nfrom .prices import vat", "shop/__init__.py", IsPackage: true),
+        ["shop"] = new("print('shop begins')\nfrom .prices import vat", "shop/__init__.py", isPackage: true),
         ["shop.prices"] = new(
             "from . import data\nfrom .data import RATE as rate\ndef vat(cents): return cents * rate // 100",
             "shop/prices.py"

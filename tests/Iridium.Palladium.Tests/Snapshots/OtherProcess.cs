@@ -66,7 +66,7 @@ public sealed class OtherProcess : IDisposable
 
     /// <summary>Runs one instruction, and replies if it makes a host request.</summary>
     /// <returns>Its output, and the snapshot after it.</returns>
-    public static (string Printed, byte[] Snapshot) Step(PythonMachine machine)
+    internal static (string Printed, byte[] Snapshot) Step(PythonMachine machine)
     {
         List<VmEffect> effects = [];
         if (machine.PendingRequest is { } request)

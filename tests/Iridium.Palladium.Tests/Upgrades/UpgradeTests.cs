@@ -176,7 +176,16 @@ public class UpgradeTests(ITestOutputHelper output)
         UpgradeReport report = program.Upgrade(
             "\n\n\ndef price(n, tax): return n\ndef steps(): yield\nrun = steps()\ndef use(): return next(run)"
         );
-        Assert.Equal(new WaitingCode("steps", "app.py", 3, 1), Assert.Single(report.OldCode));
+        Assert.Equal(
+            new WaitingCode
+            {
+                Function = "steps",
+                File = "app.py",
+                Line = 3,
+                Version = 1,
+            },
+            Assert.Single(report.OldCode)
+        );
         Assert.Contains(
             "old code in steps() at line 4 of version 1 calls price() with arguments that no longer fit: `tax` "
                 + "is missing",

@@ -1,4 +1,5 @@
 using System.Text;
+using Iridium.Actors.Client;
 using Iridium.Palladium;
 
 namespace Iridium.Simulator.Scenarios;
@@ -12,7 +13,7 @@ internal sealed class ScenarioProgram(ScenarioRun run, string name)
 
     private readonly StringBuilder _followed = new();
 
-    public IProgramHandle Handle => run.Client.GetProgram(name);
+    public ProgramHandle Handle => run.Client.GetProgram(name);
 
     /// <summary>Returns a result as Python prints a simple value, or the kind of a failure.</summary>
     public static async Task<string> OutcomeOf(Task<object?> call)

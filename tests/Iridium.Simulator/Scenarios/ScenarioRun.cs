@@ -1,3 +1,4 @@
+using Iridium.Actors.Client;
 using Iridium.Simulator.Workloads;
 using Iridium.Simulator.World;
 using Iridium.Vm.Assembly;
@@ -35,7 +36,7 @@ internal sealed class ScenarioRun : IDisposable
     /// <summary>Serves the scenarios that crash nodes themselves, and so cannot rely on <see cref="Client"/>.</summary>
     public Clients Clients { get; }
 
-    public IIridiumClient Client => World.Nodes[0].Client;
+    public IridiumClient Client => World.Nodes[0].Client;
 
     public Payments Payments => World.Host.Payments;
 

@@ -86,7 +86,7 @@ internal static class UpkeepScenarios
         );
 
         run.World.Nodes.ForEach(node => node.DoomedRequests = 6);
-        var failed = new ProgramQuery { Deployment = "order", Status = ProgramStatus.Failed };
+        var failed = new ProgramQuery { Deployment = "order", Status = ProgramStatus.Failing };
         JobDescription job = await run.Client.Jobs.StartAsync(new Batch(JobAction.Retry, failed));
         await run.World.UntilAsync("the batch ends", () =>
             run.World.Store.Read(Workloads.StoreChecks.RunningJobs) == 0

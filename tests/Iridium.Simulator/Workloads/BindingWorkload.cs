@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Iridium.Actors.Client;
 using Iridium.Simulator.World;
 
 namespace Iridium.Simulator.Workloads;
@@ -42,7 +43,7 @@ internal sealed class BindingWorkload(Simulation world, Clients clients) : Workl
         }
     }
 
-    private async Task CheckMissingAsync(ProgramId id, Func<IProgramHandle, Task> read)
+    private async Task CheckMissingAsync(ProgramId id, Func<ProgramHandle, Task> read)
     {
         bool isMissing = await Clients.RetryAsync(id.Name, "the absence", node =>
             ThrowsAsync<ProgramNotFoundException>(read(Clients.HandleOf(node, id)))

@@ -1,3 +1,4 @@
+using Iridium.Actors.Client;
 using Iridium.Simulator.World;
 
 namespace Iridium.Simulator.Workloads;
@@ -109,7 +110,7 @@ internal sealed class Clients(Simulation world)
             node.Client.ForTenant(tenant).DeployAsync(name, new ProgramSource(source, $"{name}.py"), options)
         );
 
-    public static IProgramHandle HandleOf(SimulatedNode node, ProgramId program) =>
+    public static ProgramHandle HandleOf(SimulatedNode node, ProgramId program) =>
         node.Client.ForTenant(program.Tenant).GetProgram(program);
 
     /// <summary>Acts as the operator who resumes programs that crashes have had quarantined. It never ends.</summary>

@@ -217,7 +217,7 @@ internal sealed class FixWorkload(Simulation world, Clients clients) : Workload(
         var query = new ProgramQuery
         {
             Deployment = order.Name,
-            Status = options.Waiting ? null : ProgramStatus.Failed,
+            Status = options.Waiting ? null : ProgramStatus.Failing,
         };
         var batch = new Batch(JobAction.Retry, query)
         {

@@ -1,3 +1,4 @@
+using Iridium.Actors.Client;
 using Iridium.Palladium;
 using Iridium.Simulator.World;
 
@@ -190,7 +191,7 @@ internal sealed class LedgerWorkload(Simulation world, Clients clients) : Worklo
     /// <summary>Makes one call or send. If its result does not come with the reply, its id must lead to it.</summary>
     private async Task CallWithoutKeyAsync(Entry entry, SimulatedNode node)
     {
-        IProgramHandle ledger = Clients.HandleOf(node, entry.Program);
+        ProgramHandle ledger = Clients.HandleOf(node, entry.Program);
         var options = new CallOptions { Timeout = Random.Between(0.05, 30) };
         bool isSend = Random.Chance(0.3);
         entry.Node = node;
@@ -288,7 +289,7 @@ internal sealed class LedgerWorkload(Simulation world, Clients clients) : Worklo
         World.Log.Write("client", $"{summary}");
     }
 
-    private static IDeploymentHandle HandleOf(SimulatedNode node) =>
+    private static DeploymentHandle HandleOf(SimulatedNode node) =>
         node.Client.ForTenant(Tenant).GetDeploymentHandle("ledger");
 
     private async Task<string[]> ReadSinkAsync(string key)

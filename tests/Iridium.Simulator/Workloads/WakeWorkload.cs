@@ -1,3 +1,4 @@
+using Iridium.Actors.Client;
 using Iridium.Simulator.World;
 
 namespace Iridium.Simulator.Workloads;
@@ -108,7 +109,7 @@ internal sealed class WakeWorkload(Simulation world, Clients clients) : Workload
     {
         await Clients.RepeatAsync(family.Child.Name, $"the end of its call ({family.Way})", async node =>
         {
-            IProgramHandle child = Clients.HandleOf(node, family.Child);
+            ProgramHandle child = Clients.HandleOf(node, family.Child);
             try
             {
                 await (
@@ -132,7 +133,7 @@ internal sealed class WakeWorkload(Simulation world, Clients clients) : Workload
         family.HasEnded = true;
     }
 
-    private static async Task CancelAsync(SimulatedNode node, IProgramHandle child)
+    private static async Task CancelAsync(SimulatedNode node, ProgramHandle child)
     {
         ProgramDescription description = (await child.InspectAsync()).Description;
         // Only a task that waits is listed. After a crash, the child can still be in its call of the host.

@@ -114,11 +114,11 @@ internal sealed class SimulatedNode : ILogger
     /// <summary>Whether it can have programs activated on every node, and so no node is about to be removed.</summary>
     public bool IsSettled => TakesRequests && Gossip.IsMember && Membership.View.Hosts.Count() == _world.Settings.Nodes;
 
-    public IIridiumClient Client => _provider.GetRequiredService<IIridiumClient>();
+    public IridiumClient Client => _provider.GetRequiredService<IridiumClient>();
 
     public IIridiumTenants Tenants => _provider.GetRequiredService<IIridiumTenants>();
 
-    public IIridiumCluster Cluster => _provider.GetRequiredService<IIridiumCluster>();
+    public IridiumCluster Cluster => _provider.GetRequiredService<IridiumCluster>();
 
     /// <param name="reason">Completes a sentence that begins with the node's name.</param>
     public void Crash(string reason)

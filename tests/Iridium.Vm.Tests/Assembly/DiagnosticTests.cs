@@ -63,7 +63,7 @@ public sealed class DiagnosticTests
     [InlineData("load $1 # 5", DiagnosticKind.Syntax, 9, "a number: #12")]
     [InlineData("load $1 #12ab", DiagnosticKind.Syntax, 10, null)]
     [InlineData(".byte #1", DiagnosticKind.Operand, 1, null)]
-    public void Each_error_has_its_position_and_its_hint(string code, DiagnosticKind kind, int column, string? hint)
+    internal void Each_error_has_its_position_and_its_hint(string code, DiagnosticKind kind, int column, string? hint)
     {
         Diagnostic diagnostic = InCode(code);
         Assert.Equal((kind, column, hint), (diagnostic.Kind, diagnostic.Column, diagnostic.Hint));
@@ -89,7 +89,7 @@ public sealed class DiagnosticTests
     [InlineData(".data\na: .integer #1\n.code\ndjmpe @a", DiagnosticKind.Operand, 4)]
     [InlineData(".version #0\n.data\n.code\nrem $0", DiagnosticKind.Version, 4)]
     [InlineData(".version #9\n.data\n.code", DiagnosticKind.Version, 1)]
-    public void Sections_and_constants_have_their_rules(string source, DiagnosticKind kind, int line)
+    internal void Sections_and_constants_have_their_rules(string source, DiagnosticKind kind, int line)
     {
         Diagnostic diagnostic = Single(source);
         Assert.Equal((kind, line), (diagnostic.Kind, diagnostic.Line));

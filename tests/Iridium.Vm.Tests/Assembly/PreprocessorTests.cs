@@ -53,7 +53,7 @@ public sealed class PreprocessorTests
     [InlineData(".data .code .macro a\n a\n.endmacro a", DiagnosticKind.Macro)]
     [InlineData(".data .code .macro a\n.endmacro .macro a\n.endmacro", DiagnosticKind.SymbolAlreadyDeclared)]
     [InlineData(".data .code .macro count\n.endmacro\ncoutn", DiagnosticKind.UnknownInstruction)]
-    public void Each_failure_has_a_named_error(string source, DiagnosticKind kind) =>
+    internal void Each_failure_has_a_named_error(string source, DiagnosticKind kind) =>
         Assert.Equal(kind, Single(source).Kind);
 
     [Theory]
@@ -64,7 +64,7 @@ public sealed class PreprocessorTests
         DiagnosticKind.Macro,
         "macro 'a' is nested too deeply; is it recursive?"
     )]
-    public void Macros_that_multiply_are_stopped(string use, DiagnosticKind kind, string message)
+    internal void Macros_that_multiply_are_stopped(string use, DiagnosticKind kind, string message)
     {
         Diagnostic diagnostic = Single($"{Doubling}.data .code {use} hlt");
         Assert.Equal((kind, message), (diagnostic.Kind, diagnostic.Message));
@@ -98,7 +98,7 @@ public sealed class PreprocessorTests
     [InlineData("cloop #'ab'", DiagnosticKind.Syntax)]
     [InlineData(".equ #1", DiagnosticKind.Syntax)]
     [InlineData(".equ A", DiagnosticKind.Syntax)]
-    public void Expressions_have_their_errors(string code, DiagnosticKind kind) =>
+    internal void Expressions_have_their_errors(string code, DiagnosticKind kind) =>
         Assert.Equal(kind, Single(".data .code " + code).Kind);
 
     public static TheoryData<string> Deep =>

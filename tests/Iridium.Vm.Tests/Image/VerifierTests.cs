@@ -59,7 +59,7 @@ public sealed class VerifierTests
     [InlineData(ImageErrorKind.Target, 61, 0, 0, 64)]
     [InlineData(ImageErrorKind.String, 21, 0, 0, 0)]
     [InlineData(ImageErrorKind.TruncatedInstruction, 51, 0, 0, 0)]
-    public void Version_1_must_be_free_of_defects_and_version_0_keeps_its_meaning(
+    internal void Version_1_must_be_free_of_defects_and_version_0_keeps_its_meaning(
         ImageErrorKind reason,
         params int[] word
     )

@@ -133,7 +133,7 @@ public sealed class ValueInterpreterTests
 
     private static PythonMachine Run(ImageBuilder image, out string output)
     {
-        VerificationResult verified = Verifier.Verify(image.ToBytes(), library: TinyLibrary.Instance);
+        VerificationResult verified = Verifier.Verify(image.ToBytes(), null, TinyLibrary.Instance);
         Assert.True(verified.Accepted, verified.Error?.Message);
         var machine = new PythonMachine(verified.Image);
         var effects = new List<VmEffect>();

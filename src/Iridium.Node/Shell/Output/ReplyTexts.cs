@@ -186,7 +186,7 @@ internal static partial class ReplyTexts
     private static IEnumerable<ScreenLine> Inspected(ProgramDescription program, ProgramInspection? inspection)
     {
         string status = Texts.Status(program.Status);
-        string verb = program.Status switch
+        string verb = program.Status.Shown switch
         {
             ProgramStatus.Completed or ProgramStatus.Failed => "has",
             ProgramStatus.Terminated or ProgramStatus.Lost => "was",

@@ -64,7 +64,7 @@ internal static class Tables
                 new(TextStyle.Heading, program.Id.Name),
                 new(TextStyle.Plain, program.Node ?? program.Id.Node ?? "-"),
                 new(TextStyle.Plain, Shortened(program.File)),
-                new(StyleOf(program.Status), Status(program)),
+                new(StyleOf(program.Status.Shown), Status(program)),
                 new(TextStyle.Plain, program.Fuel.ToString("N0", CultureInfo.InvariantCulture)),
                 new(TextStyle.Plain, program.Restarts.ToString(CultureInfo.InvariantCulture)),
                 new(TextStyle.Plain, Age(now - program.CreatedAt))

@@ -74,7 +74,7 @@ internal static class Texts
     public static string Label(ProgramId id, string file) => id.Node is null ? id.Name : $"{id} {file}";
 
     public static string Status(ProgramStatus status) =>
-        Enum.IsDefined(status) ? status.ToString().ToLowerInvariant() : "unknown";
+        Enum.IsDefined(status) ? status.Shown.ToString().ToLowerInvariant() : "unknown";
 
     public static string SpawnedOn(string program, ProgramAttached at) => $"Spawned {program} on {Location(at)}";
 

@@ -5,11 +5,11 @@ using Iridium.Actors;
 namespace Iridium.Node.Shell;
 
 /// <summary>
-/// Evaluates what is typed at a prompt in an <see cref="IInteractiveSession"/>, one evaluation at a time.
+/// Evaluates what is typed at a prompt in an <see cref="InteractiveSession"/>, one evaluation at a time.
 /// </summary>
 internal sealed class PromptEvaluator : IAsyncDisposable
 {
-    private readonly IIridiumClient _client;
+    private readonly IridiumClient _client;
 
     private readonly TimeSpan _lookupTimeout;
     private readonly Func<PromptEvent, Task> _publish;
@@ -19,7 +19,7 @@ internal sealed class PromptEvaluator : IAsyncDisposable
 
     /// <param name="lookupTimeout">How long to look for programs that an undefined name may refer to.</param>
     /// <param name="publish">Receives the events. The VM's output is not read further until its task completes.</param>
-    public PromptEvaluator(IIridiumClient client, TimeSpan lookupTimeout, Func<PromptEvent, Task> publish)
+    public PromptEvaluator(IridiumClient client, TimeSpan lookupTimeout, Func<PromptEvent, Task> publish)
     {
         _client = client;
         _lookupTimeout = lookupTimeout;
@@ -27,7 +27,7 @@ internal sealed class PromptEvaluator : IAsyncDisposable
         _vm = Task.Run(OpenAsync);
     }
 
-    private sealed record PromptVm(IInteractiveSession Session, IAsyncEnumerator<ProgramUpdate> Updates);
+    private sealed record PromptVm(InteractiveSession Session, IAsyncEnumerator<IProgramUpdate> Updates);
 
     private sealed class Evaluation
     {
@@ -85,7 +85,7 @@ internal sealed class PromptEvaluator : IAsyncDisposable
 
     private async Task<PromptVm> OpenAsync()
     {
-        IInteractiveSession session = await _client.OpenSessionAsync(_disposed.Token);
+        InteractiveSession session = await _client.OpenSessionAsync(_disposed.Token);
         return new PromptVm(
             session,
             session.Program.SubscribeAsync(0, _disposed.Token).GetAsyncEnumerator(_disposed.Token)
@@ -104,7 +104,7 @@ internal sealed class PromptEvaluator : IAsyncDisposable
         }
     }
 
-    private async Task<IInteractiveSession> SessionAsync(CancellationToken cancellationToken) =>
+    private async Task<InteractiveSession> SessionAsync(CancellationToken cancellationToken) =>
         (await _vm.WaitAsync(cancellationToken)).Session;
 
     private async Task<PromptEvent> EvaluateOrResetAsync(PromptSource source, Evaluation evaluation)
@@ -170,7 +170,7 @@ internal sealed class PromptEvaluator : IAsyncDisposable
         throw new ProgramEndedException("the VM has stopped");
     }
 
-    private async Task ForwardInputAsync(IProgramHandle program, Evaluation evaluation)
+    private async Task ForwardInputAsync(ProgramHandle program, Evaluation evaluation)
     {
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(
             evaluation.Interrupted.Token,

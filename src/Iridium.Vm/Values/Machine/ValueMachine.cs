@@ -10,7 +10,7 @@ namespace Iridium.Vm.Values;
 /// instructions, no state is held anywhere else. <see cref="ValueInterpreter"/> executes common instructions inline,
 /// and calls <see cref="Dispatcher"/> for the rest.
 /// </summary>
-public sealed unsafe class ValueMachine
+internal sealed unsafe class ValueMachine
 {
     /// <summary>Sizes of objects that do not report their own, calibrated against the garbage collector.</summary>
     internal const long IteratorBytes = 72,

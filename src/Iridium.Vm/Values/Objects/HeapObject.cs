@@ -1,7 +1,7 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>The base class of all values other than inline numbers, booleans, None and plain strings.</summary>
-public abstract class HeapObject
+internal abstract class HeapObject
 {
     /// <summary>
     /// The key for inline caches, which identifies the type and the instance attributes. A class or module has its own

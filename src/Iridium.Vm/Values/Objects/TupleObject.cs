@@ -5,7 +5,7 @@ namespace Iridium.Vm.Values;
 
 /// <summary>A <c>tuple</c> or an instance of a subclass, such as a named tuple.</summary>
 /// <remarks>Most tuples have at most three items, which are stored inline to avoid allocating an array.</remarks>
-public sealed class TupleObject : HeapObject
+internal sealed class TupleObject : HeapObject
 {
     private const int Within = 3;
 

@@ -64,7 +64,7 @@ internal static class Agents
         builder.Services.AddIridium().UseSqlite("programs.db").AddNotebookTools(tools);
         builder.Services.AddAkka("shop", akka => akka.WithIridium());
         builder.Services.AddSingleton(services =>
-            model.AsAIAgent().WithCodeMode(services.GetRequiredService<IIridiumClient>())
+            model.AsAIAgent().WithCodeMode(services.GetRequiredService<IIridiumAdmin>())
         );
 
         var app = builder.Build();
@@ -88,7 +88,7 @@ internal static class Agents
     }
 
     public static async Task ChatAsync(
-        IIridiumClient iridium,
+        IIridiumAdmin iridium,
         IChatClient model,
         Func<PendingCall, CancellationToken, Task<bool>> askAsync
     )
@@ -100,7 +100,7 @@ internal static class Agents
         // end-snippet
     }
 
-    public static async Task RunCellsAsync(IIridiumClient iridium)
+    public static async Task RunCellsAsync(IIridiumAdmin iridium)
     {
         // begin-snippet: agents-notebook
         INotebook notebook = iridium.Notebooks.Get("chat-7");

@@ -116,11 +116,11 @@ internal static class Hosting
         // end-snippet
     }
 
-    public static async Task SpawnAsync(IIridiumClient iridium)
+    public static async Task SpawnAsync(IIridiumAdmin iridium)
     {
         // begin-snippet: spawn
         var script = new ProgramSource(File.ReadAllText("till.py"), "till.py");
-        IProgramHandle till = await iridium.SpawnAsync(script, new SpawnOptions { Name = "till" });
+        IProgramAdmin till = await iridium.SpawnAsync(script, new SpawnOptions { Name = "till" });
         await till.WriteLineAsync("tea 3.50");
         await till.WriteLineAsync("");
         await foreach (OutputChunk chunk in till.ReadOutputAsync(follow: true))
@@ -178,7 +178,7 @@ internal static class Hosting
         // end-snippet
     }
 
-    public static async Task GrantAsync(IIridiumTenants tenants, IIridiumClient iridium, string stripeKey)
+    public static async Task GrantAsync(IIridiumTenants tenants, IIridiumAdmin iridium, string stripeKey)
     {
         // begin-snippet: tenant-grants
         await tenants.SetGrantsAsync(

@@ -42,7 +42,7 @@ internal static class PendingCalls
         // end-snippet
     }
 
-    public static async Task DecideAsync(IIridiumClient iridium, string user)
+    public static async Task DecideAsync(IIridiumAdmin iridium, string user)
     {
         // begin-snippet: approval-decide
         await foreach (PendingCall call in iridium.PendingCalls.ListAsync(new() { Program = "order/7" }))
@@ -62,7 +62,7 @@ internal static class PendingCalls
         // end-snippet
     }
 
-    public static async Task CallBackAsync(IIridiumClient iridium, string reference, string signer)
+    public static async Task CallBackAsync(IIridiumAdmin iridium, string reference, string signer)
     {
         // begin-snippet: callback-complete
         try

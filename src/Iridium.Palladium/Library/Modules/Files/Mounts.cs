@@ -26,5 +26,5 @@ internal static class Mounts
         );
 
     private static MountedFile FileOf(ProgramFiles files, string path) =>
-        MountedFile.NewFile(() => files.TryRead(path, out ReadOnlyMemory<byte> content) ? content : default);
+        MountedFile.NewFile(() => files.TryGetValue(path, out ReadOnlyMemory<byte> content) ? content : default);
 }

@@ -1,0 +1,168 @@
+using Iridium.Palladium;
+
+namespace Iridium.Actors;
+
+/// <summary>
+/// Lists, repairs, moves and deletes the programs and deployments of one tenant. Only a node implements it. The
+/// registered service is for <see cref="ProgramId.DefaultTenant"/>.
+/// </summary>
+/// <inheritdoc cref="IIridiumClient" path="/remarks"/>
+public interface IIridiumAdmin : IIridiumClient
+{
+    /// <summary>The tenant's jobs, such as upgrades and deletions of deployments.</summary>
+    IIridiumJobs Jobs { get; }
+
+    /// <summary>The tenant's secrets.</summary>
+    IIridiumSecrets Secrets { get; }
+
+    /// <summary>The tenant's host calls that wait for an approval or a callback.</summary>
+    IIridiumPendingCalls PendingCalls { get; }
+
+    /// <summary>The tenant's notebooks, which run the code of language models.</summary>
+    IIridiumNotebooks Notebooks { get; }
+
+    /// <summary>The tenant's failures, in groups.</summary>
+    IIridiumFailures Failures { get; }
+
+    /// <inheritdoc cref="IIridiumClient.ForTenant"/>
+    new IIridiumAdmin ForTenant(string tenant);
+
+    /// <summary>
+    /// Returns a <c>.pyi</c> file for each module that the tenant's programs can import from their host: those that it
+    /// is granted, including those that <see cref="ITenantHostFunctions"/> supplies.
+    /// </summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task<IReadOnlyList<PythonModule>> GetStubsAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Returns the current version of a deployment, or <see langword="null"/> if there is none of that name.
+    /// </summary>
+    /// <param name="name">The deployment's name.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task<Deployment?> GetDeploymentAsync(string name, CancellationToken cancellationToken = default);
+
+    /// <summary>Returns a handle for a deployment's versions, plans and rollout. This does no I/O.</summary>
+    /// <param name="name">The deployment's name.</param>
+    IDeploymentHandle GetDeploymentHandle(string name);
+
+    /// <summary>Lists the current version of each deployment, ordered by name.</summary>
+    /// <param name="cancellationToken">Cancels the enumeration.</param>
+    IAsyncEnumerable<Deployment> ListDeploymentsAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Deletes a deployment and all its instances, and waits until their data and sources have left the store.
+    /// </summary>
+    /// <param name="name">The deployment's name.</param>
+    /// <param name="cancellationToken">Cancels the wait. A deletion that has started continues as a job.</param>
+    /// <returns>Whether the deployment existed, or was still being removed.</returns>
+    Task<bool> DeleteDeploymentAsync(string name, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Deletes a deployment and all its instances, and starts the job that removes their data. They are unreachable
+    /// when the task completes, and the name is free for a new deployment.
+    /// </summary>
+    /// <param name="name">The deployment's name.</param>
+    /// <param name="programsPerSecond">
+    /// The most programs to remove in a second; <see langword="null"/> for no limit.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>
+    /// The job, for <see cref="Jobs"/>. If the deployment is already being removed, that job is returned as it is. It
+    /// is <see langword="null"/> if there is no such deployment.
+    /// </returns>
+    Task<JobDescription?> StartDeleteDeploymentAsync(
+        string name,
+        int? programsPerSecond = null,
+        CancellationToken cancellationToken = default
+    );
+
+    /// <inheritdoc cref="IIridiumClient.GetProgram"/>
+    new IProgramAdmin GetProgram(string deployment, string key = "");
+
+    /// <summary>Returns a handle for a named program or an unnamed script of this tenant.</summary>
+    /// <param name="id">The program's id.</param>
+    IProgramAdmin GetProgram(ProgramId id);
+
+    /// <summary>
+    /// Starts a script: a program that runs to its end. Spawning a durable script again returns the existing one, and
+    /// deploys changed source as its next version.
+    /// </summary>
+    /// <param name="source">The program.</param>
+    /// <param name="options">Name, node, arguments and restart policy.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="InvalidScriptException">The source has errors.</exception>
+    /// <exception cref="ProgramRejectedException">
+    /// The name is taken, or the node accepts no programs.
+    /// </exception>
+    /// <exception cref="DeploymentRejectedException">
+    /// The existing script cannot be upgraded to the changed source.
+    /// </exception>
+    /// <exception cref="NodeUnavailableException">The requested node is not a reachable member.</exception>
+    /// <exception cref="QuotaExceededException">The tenant has reached its limit of programs.</exception>
+    Task<IProgramAdmin> SpawnAsync(
+        ProgramSource source,
+        SpawnOptions? options = null,
+        CancellationToken cancellationToken = default
+    );
+
+    /// <summary>
+    /// Lists named programs, by default ordered by name. The list is read in pages and activates nothing.
+    /// </summary>
+    /// <param name="query">Filters, and where to continue.</param>
+    /// <param name="cancellationToken">Cancels the enumeration.</param>
+    IAsyncEnumerable<ProgramDescription> ListProgramsAsync(
+        ProgramQuery? query = null,
+        CancellationToken cancellationToken = default
+    );
+
+    /// <summary>Counts the programs that <see cref="ListProgramsAsync"/> would list. It activates nothing.</summary>
+    /// <param name="query">Filters.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task<long> CountProgramsAsync(ProgramQuery? query = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Writes the tenant, a deployment or a program to an archive, with its state and its history.</summary>
+    /// <remarks>
+    /// Programs keep running unless <see cref="ExportOptions.Move"/> is set. Each is exported as of one of its commits,
+    /// but not all as of the same moment. The archive has no limits, usage or tokens, and no unnamed scripts.
+    /// </remarks>
+    /// <param name="destination">Receives the archive as it is written. It is flushed, and not closed.</param>
+    /// <param name="options">What to export; <see langword="null"/> for the whole tenant.</param>
+    /// <param name="cancellationToken">Cancels the export, which leaves an archive that no import accepts.</param>
+    /// <exception cref="ProgramNotFoundException">There is no such tenant, deployment or program.</exception>
+    /// <exception cref="ProgramRejectedException">A program was resumed during a move.</exception>
+    /// <exception cref="StoreDamagedException">A program is damaged in the store.</exception>
+    Task<ArchiveSummary> ExportAsync(
+        Stream destination,
+        ExportOptions? options = null,
+        CancellationToken cancellationToken = default
+    );
+
+    /// <summary>
+    /// Reads an archive into this client's tenant, entirely or not at all. Its programs and deployments stay suspended
+    /// until they are resumed.
+    /// </summary>
+    /// <param name="archive">
+    /// The archive, from any store and any tenant. It is read once, and need not be seekable.
+    /// </param>
+    /// <param name="progress">Receives the number of programs that have been read.</param>
+    /// <param name="cancellationToken">Cancels the import, which then imports nothing.</param>
+    /// <exception cref="InvalidArchiveException">The archive is truncated, corrupt or inconsistent.</exception>
+    /// <exception cref="ProgramRejectedException">
+    /// A program or deployment exists already. The archive of one program can join its existing deployment.
+    /// </exception>
+    /// <exception cref="QuotaExceededException">The archive does not fit the tenant's limits.</exception>
+    Task<ImportSummary> ImportAsync(
+        Stream archive,
+        IProgress<OperationProgress>? progress = null,
+        CancellationToken cancellationToken = default
+    );
+
+    /// <summary>
+    /// Lets the programs and deployments run that an import or a move has suspended. Their missed timers fire.
+    /// </summary>
+    /// <param name="options">Which to resume; <see langword="null"/> for all of the tenant's.</param>
+    /// <param name="cancellationToken">Stops resuming. Calling the method again resumes the rest.</param>
+    /// <returns>The number of programs that were resumed.</returns>
+    /// <exception cref="ProgramNotFoundException">There is no such tenant, or nothing matches a filter.</exception>
+    Task<long> ResumeImportedAsync(ResumeOptions? options = null, CancellationToken cancellationToken = default);
+}

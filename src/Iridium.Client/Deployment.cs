@@ -1,0 +1,177 @@
+using System.Collections.Immutable;
+using System.Text.Json.Serialization;
+using Iridium.Palladium.Errors;
+
+namespace Iridium.Actors;
+
+/// <summary>One version of a named module, whose instances are programs.</summary>
+public sealed record Deployment
+{
+    /// <summary>The tenant that owns the deployment.</summary>
+    public required string Tenant { get; init; }
+
+    /// <summary>The deployment's name.</summary>
+    public required string Name { get; init; }
+
+    /// <summary>The version number, from 1.</summary>
+    public required int Version { get; init; }
+
+    /// <summary>The file name of the main module.</summary>
+    public required string File { get; init; }
+
+    /// <summary>Whether the instances are services, or the deployment is a durable script.</summary>
+    public required ProgramKind Kind { get; init; }
+
+    /// <summary>When the version was deployed.</summary>
+    public required DateTimeOffset DeployedAt { get; init; }
+
+    /// <summary>Whether the operation that returned this object created the version.</summary>
+    public bool IsNew { get; init; }
+
+    /// <summary>
+    /// The plan that the operation ran before it created the version; otherwise <see langword="null"/>.
+    /// </summary>
+    public DeploymentPlan? Plan { get; init; }
+
+    /// <summary>The compiler's warnings, in the result of a deploy.</summary>
+    [JsonIgnore]
+    public ImmutableArray<SourceError> Warnings { get; init; } = [];
+
+    /// <summary>
+    /// The share of keys that the version is limited to; <see langword="null"/> if it was given to all.
+    /// </summary>
+    public Canary? Canary { get; init; }
+
+    /// <summary>
+    /// For a rollback, the version whose source was deployed again; otherwise <see langword="null"/>.
+    /// </summary>
+    public int? RolledBackTo { get; init; }
+
+    /// <summary>Who deployed the version; <see langword="null"/> if that is not known.</summary>
+    public string? Author { get; init; }
+
+    /// <summary>What its author said about the version; otherwise <see langword="null"/>.</summary>
+    public string? Note { get; init; }
+
+    /// <summary>The version's own grants. Its programs may use only what the tenant's grants allow too.</summary>
+    public Grants Grants { get; init; } = new();
+}
+
+/// <summary>
+/// A version that only some keys get. A key that is in one canary is in every canary of that size or larger.
+/// </summary>
+public sealed record Canary
+{
+    /// <summary>Creates a canary for a share of keys.</summary>
+    public Canary(int percent, int stableVersion) => (Percent, StableVersion) = (percent, stableVersion);
+
+    /// <summary>The share of keys, from 1 to 99.</summary>
+    public int Percent { get; init; }
+
+    /// <summary>The version that the other keys get.</summary>
+    public int StableVersion { get; init; }
+}
+
+/// <summary>Options for deploying a version, and for its plan.</summary>
+public sealed record DeployOptions
+{
+    /// <summary>The most characters of a <see cref="Note"/>.</summary>
+    public const int MaxNoteLength = 500;
+
+    /// <summary>
+    /// Who deploys the version. The HTTP API and the dashboard set it to the caller's name. Only its first 200
+    /// characters are kept.
+    /// </summary>
+    public string? Author { get; init; }
+
+    /// <summary>One line that says why the version is deployed. Lists of versions show it.</summary>
+    public string? Note { get; init; }
+
+    /// <summary>
+    /// What every instance finds in <c>sys.argv</c>, after the file name. By default an existing deployment keeps its
+    /// arguments.
+    /// </summary>
+    public IReadOnlyList<string>? Arguments { get; init; }
+
+    /// <summary>
+    /// Limits the instances, and the programs that they start, to a part of the tenant's grants. By default an existing
+    /// deployment keeps its grants, and a new one has all of the tenant's.
+    /// </summary>
+    public Grants? Grants { get; init; }
+
+    /// <summary>
+    /// Gives the version to this share of keys only, from 1 to 99 percent, until it is promoted. By default all keys
+    /// get it.
+    /// </summary>
+    public int? CanaryPercent { get; init; }
+
+    /// <summary>
+    /// Whether the upgrade deletes the variables that the new source no longer binds, instead of setting them aside.
+    /// </summary>
+    public bool Prune { get; init; }
+
+    /// <summary>
+    /// Whether to deploy although copies of instances reject the upgrade. Instances that reject it stay on their
+    /// version.
+    /// </summary>
+    public bool Force { get; init; }
+
+    /// <summary>
+    /// Whether to deploy although replayed calls are newly failing, or the source reads an undefined name.
+    /// <see cref="Force"/> does not imply it.
+    /// </summary>
+    public bool AllowFailures { get; init; }
+
+    /// <summary>
+    /// Whether to deploy without trying the upgrade on copies first. An undefined name still rejects the deploy.
+    /// </summary>
+    public bool SkipPlan { get; init; }
+
+    /// <summary>
+    /// How many instances the plan tries, as far as it gets in 20 seconds. The default is 100.
+    /// <see cref="int.MaxValue"/> tries all, without a time limit.
+    /// </summary>
+    public int PlanInstances { get; init; } = 100;
+
+    /// <summary>How many recent calls of each instance the plan replays, from 0 to 10,000. The default is 20.</summary>
+    public int ReplayCalls { get; init; } = 20;
+
+    /// <summary>
+    /// Rejects the deploy unless this is the current version, or 0 and there is none. Use it to deploy what a plan has
+    /// shown.
+    /// </summary>
+    public int? ExpectedVersion { get; init; }
+
+    /// <summary>Is told after each instance that the plan has tried. The HTTP client does not tell it.</summary>
+    public IProgress<OperationProgress>? Progress { get; init; }
+}
+
+/// <summary>How far an operation on many programs has come, such as a plan or an export.</summary>
+public readonly record struct OperationProgress
+{
+    /// <summary>Creates a report of progress.</summary>
+    public OperationProgress(long completed, long total) => (Completed, Total) = (completed, total);
+
+    /// <summary>The programs that are done.</summary>
+    public long Completed { get; init; }
+
+    /// <summary>The programs that are expected.</summary>
+    public long Total { get; init; }
+}
+
+/// <summary>An instance, or its copy in a plan, could not be upgraded. It continues unchanged.</summary>
+public sealed record UpgradeRejection
+{
+    /// <summary>Creates an instance's rejection of a version.</summary>
+    public UpgradeRejection(string program, int version, string reason) =>
+        (Program, Version, Reason) = (program, version, reason);
+
+    /// <summary>The instance's name.</summary>
+    public string Program { get; init; }
+
+    /// <summary>The version that it rejected.</summary>
+    public int Version { get; init; }
+
+    /// <summary>What is in the way, and what to change.</summary>
+    public string Reason { get; init; }
+}

@@ -1,0 +1,244 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using System.Text;
+using System.Text.Json.Serialization;
+
+namespace Iridium.Actors;
+
+/// <summary>What deploying a version would do, as tried on copies of real instances.</summary>
+public sealed record DeploymentPlan
+{
+    private const int MaxShown = 10;
+
+    /// <summary>The deployment's name.</summary>
+    public required string Deployment { get; init; }
+
+    /// <summary>The current version; 0 if the deployment is new.</summary>
+    public required int FromVersion { get; init; }
+
+    /// <summary>
+    /// The version that would be created. It equals <see cref="FromVersion"/> if nothing has changed.
+    /// </summary>
+    public required int ToVersion { get; init; }
+
+    /// <summary>The instances of the deployment that have not ended.</summary>
+    public long Instances { get; init; }
+
+    /// <summary>The instances whose copies were upgraded or rejected the upgrade.</summary>
+    public long Tried { get; init; }
+
+    /// <summary>The copies that rejected the upgrade.</summary>
+    public long Rejected { get; init; }
+
+    /// <summary>The tried instances in which a call or a task would go on waiting on old code.</summary>
+    public long WaitingOnOldCode { get; init; }
+
+    /// <summary>Those of them that a retry could move; see <c>RetryOptions.Waiting</c>.</summary>
+    public long Movable { get; init; }
+
+    /// <summary>The first 100 rejections.</summary>
+    public ImmutableArray<UpgradeRejection> Rejections { get; init; } = [];
+
+    /// <summary>
+    /// Why the top-level code fails in a new instance, whatever its key; otherwise null. It is run until its first
+    /// request to the host.
+    /// </summary>
+    public string? StartFailure { get; init; }
+
+    /// <summary>What the upgrade changes, keeps and warns about.</summary>
+    [JsonInclude]
+    internal ImmutableArray<PlanItem> Items { get; init; } = [];
+
+    /// <summary>The migrations that the current version does not have. A rollback does not undo them.</summary>
+    public ImmutableArray<string> NewMigrations { get; init; } = [];
+
+    /// <summary>The recent calls that were replayed on the new code.</summary>
+    public long ReplayedCalls { get; init; }
+
+    /// <summary>The replayed calls that failed on the current version, and succeed on the new one.</summary>
+    public long FixedCalls { get; init; }
+
+    /// <summary>
+    /// The replayed calls that fail only on the new version, or that crash where the current version raises an
+    /// exception of its own.
+    /// </summary>
+    public long NewlyFailingCalls { get; init; }
+
+    /// <summary>The other replayed calls that had another result, or made other calls.</summary>
+    public long ChangedCalls { get; init; }
+
+    /// <summary>
+    /// The newly failing calls, in up to 100 groups with one exception type and line, the largest first.
+    /// </summary>
+    public ImmutableArray<NewFailure> NewFailures { get; init; } = [];
+
+    /// <summary>
+    /// The first 100 places where the deployment's own modules read a name that is certainly undefined, each as an
+    /// error message with its file and line.
+    /// </summary>
+    public ImmutableArray<string> UndefinedNames { get; init; } = [];
+
+    /// <summary>
+    /// Whether a call is newly failing or a name is undefined, so that the deploy needs
+    /// <see cref="DeployOptions.AllowFailures"/>.
+    /// </summary>
+    public bool HasFailures => NewlyFailingCalls > 0 || !UndefinedNames.IsEmpty;
+
+    /// <summary>
+    /// Whether a copy rejected the upgrade or a new instance cannot start, so that the deploy needs
+    /// <see cref="DeployOptions.Force"/>.
+    /// </summary>
+    public bool HasRejections => Rejected > 0 || StartFailure is not null;
+
+    /// <summary>Up to 100 of the fixed and changed calls, covering as many functions as possible.</summary>
+    [JsonInclude]
+    internal ImmutableArray<ReplayDifference> Differences { get; init; } = [];
+
+    /// <summary>The fuel that the plan used, which was charged to the tenant.</summary>
+    public long Fuel { get; init; }
+
+    /// <summary>
+    /// Returns the plan as <c>iridium deploy</c> prints it. It contains values from programs, which are untrusted text.
+    /// </summary>
+    public string ToText()
+    {
+        if (FromVersion == ToVersion)
+            return $"{Deployment}: version {FromVersion} has this source already";
+        CultureInfo culture = CultureInfo.InvariantCulture;
+        var text = new StringBuilder(Headline());
+        AppendFailures(text);
+        foreach (PlanItem item in Items)
+            text.Append(culture, $"\n  {LabelOf(item.Kind), -9} {Indent(item.Text)}");
+        IGrouping<string, UpgradeRejection>[] reasons =
+        [
+            .. Rejections.GroupBy(rejection => rejection.Reason).Take(MaxShown),
+        ];
+        foreach (IGrouping<string, UpgradeRejection> same in reasons)
+        {
+            string others = same.Count() > 1 ? $" and {same.Count() - 1} more" : "";
+            text.Append(culture, $"\n  {"rejected", -9} {same.First().Program}{others}: {Indent(same.Key)}");
+        }
+        if (Rejected - reasons.Sum(same => same.Count()) is > 0 and var unlisted)
+            text.Append(culture, $"\n  {"rejected", -9} {unlisted:N0} more");
+        if (StartFailure is not null)
+            text.Append(culture, $"\n  {"rejected", -9} a new instance: {Indent(StartFailure)}");
+        if (ReplayedCalls == 0)
+            return text.ToString();
+        long different = FixedCalls + ChangedCalls;
+        (long Count, string What)[] groups =
+        [
+            (ReplayedCalls - NewlyFailingCalls - different, "the same"),
+            (NewlyFailingCalls, "newly failing"),
+            (different, "different"),
+        ];
+        string counts = string.Join(
+            ", ",
+            groups
+                .Where(group => group.Count > 0)
+                .Select(group => string.Create(culture, $"{group.Count:N0} {group.What}"))
+        );
+        text.Append(
+            culture,
+            $"\nReplayed {ReplayedCalls:N0} recent {(ReplayedCalls == 1 ? "call" : "calls")}: {counts}"
+        );
+        foreach (ReplayDifference difference in Differences.Take(MaxShown))
+            text.Append(culture, $"\n  {difference.Program}  {difference.Call}  {difference.Description}");
+        return text.ToString();
+    }
+
+    private string Headline()
+    {
+        if (FromVersion == 0)
+            return $"{Deployment}: new deployment";
+        CultureInfo culture = CultureInfo.InvariantCulture;
+        string calls =
+            ReplayedCalls == 0
+                ? "no calls replayed"
+                : string.Create(
+                    culture,
+                    $"calls: {FixedCalls:N0} fixed, {NewlyFailingCalls:N0} newly failing, {ChangedCalls:N0} changed"
+                );
+        return string.Create(
+            culture,
+            $"{Deployment}: version {FromVersion} -> {ToVersion}, tried on {Tried:N0} of {Instances:N0} "
+                + $"instances; {calls}"
+        );
+    }
+
+    private void AppendFailures(StringBuilder text)
+    {
+        CultureInfo culture = CultureInfo.InvariantCulture;
+        foreach (NewFailure failure in NewFailures.Take(MaxShown))
+        {
+            string error = $"{failure.Location}  {failure.Error}".TrimStart();
+            string calls =
+                failure.Calls == 1 ? "1 call:" : string.Create(culture, $"{failure.Calls:N0} calls, such as");
+            text.Append(
+                culture,
+                $"\n  {"failing", -9} {Indent($"{error}\n{calls} {failure.Program}  {failure.Call}")}"
+            );
+        }
+        long unlisted = NewlyFailingCalls - NewFailures.Take(MaxShown).Sum(failure => failure.Calls);
+        if (unlisted > 0)
+            text.Append(culture, $"\n  {"failing", -9} {unlisted:N0} more");
+        foreach (string name in UndefinedNames.Take(MaxShown))
+            text.Append(culture, $"\n  {"undefined", -9} {name}");
+        if (UndefinedNames.Length > MaxShown)
+            text.Append(culture, $"\n  {"undefined", -9} {UndefinedNames.Length - MaxShown:N0} more");
+    }
+
+    private static string Indent(string text) =>
+        text.TrimEnd().Replace("\n", "\n            ", StringComparison.Ordinal);
+
+    private static string LabelOf(PlanItemKind kind) =>
+        kind == PlanItemKind.OldCode ? "old code" : kind.ToString().ToLowerInvariant();
+}
+
+/// <summary>One line of a plan.</summary>
+/// <param name="Kind">What the line is about.</param>
+/// <param name="Text">The names concerned, or a sentence.</param>
+internal sealed record PlanItem(PlanItemKind Kind, string Text);
+
+/// <summary>What a line of a plan is about.</summary>
+internal enum PlanItemKind
+{
+    /// <summary>Functions, classes and constants that get a new definition or value.</summary>
+    Changed = 0,
+
+    /// <summary>Names that only the new version binds.</summary>
+    New = 1,
+
+    /// <summary>Names that the new version no longer binds.</summary>
+    Removed = 2,
+
+    /// <summary>Variables that keep their values.</summary>
+    Kept = 3,
+
+    /// <summary>Migrations that run.</summary>
+    Migration = 4,
+
+    /// <summary>Suspended code that continues on its old version.</summary>
+    OldCode = 5,
+
+    /// <summary>Something that is allowed, but may not be intended.</summary>
+    Warning = 6,
+}
+
+/// <summary>Recent calls that would newly fail on the new version, with one exception type at one line.</summary>
+public sealed record NewFailure
+{
+    /// <summary>The file and line, such as <c>shop.py:12</c>; empty if the failure has none.</summary>
+    public required string Location { get; init; }
+
+    /// <summary>The error of the first such call, such as <c>KeyError: 'tea'</c>.</summary>
+    public required string Error { get; init; }
+
+    /// <summary>How many of the replayed calls fail in this way.</summary>
+    public required long Calls { get; init; }
+
+    /// <summary>The instance of the first such call.</summary>
+    public required string Program { get; init; }
+
+    /// <summary>That call with its arguments, such as <c>price('tea')</c>.</summary>
+    public required string Call { get; init; }
+}

@@ -1,0 +1,149 @@
+using System.Net;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Microsoft.Extensions.Options;
+
+namespace Iridium.Client.Http;
+
+/// <summary>A request that may be sent several times, to several nodes.</summary>
+/// <param name="Path">Gets the time for which this attempt may ask the node to wait.</param>
+internal sealed record ApiOperation(string Tenant, HttpMethod Method, Func<TimeSpan, string> Path, string? Json = null)
+{
+    /// <summary>The program and the idempotency key of a call or a send.</summary>
+    public (ProgramId Program, string Key)? Call { get; init; }
+
+    public TimeSpan? Timeout { get; init; }
+
+    /// <summary>Whether the node replies within the time that the path asks for, unless it has failed.</summary>
+    public bool IsPrompt { get; init; } = true;
+
+    /// <summary>A deploy has no time limit. Repeating one that has arrived could undo a later one.</summary>
+    public bool IsDeploy => Method == HttpMethod.Put;
+}
+
+/// <summary>Sends requests to the nodes of a cluster until one has replied, or the time is up.</summary>
+internal sealed class ApiConnection(
+    IHttpClientFactory clients,
+    IOptions<IridiumClientOptions> options,
+    TimeProvider? time = null
+)
+{
+    public const string ClientName = "Iridium";
+
+    /// <summary>Unlike the server's format, this ignores unknown properties, which a newer node can send.</summary>
+    public static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
+    {
+        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) },
+    };
+
+    /// <summary>A longer wait is made in parts, so that a node that has vanished costs only one of them.</summary>
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
+
+    /// <summary>How much later than it was asked to a node may reply.</summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
+
+    private readonly TimeProvider _time = time ?? TimeProvider.System;
+
+    /// <summary>The index of the address in use. If requests race to change it, any of their values will do.</summary>
+    private int _node;
+
+    public async Task<(HttpStatusCode Status, JsonElement Body)> SendAsync(
+        ApiOperation operation,
+        CancellationToken cancellationToken
+    )
+    {
+        TimeSpan timeout = operation.Timeout ?? options.Value.Timeout;
+        long began = _time.GetTimestamp();
+        bool mayHaveRun = false;
+        for (int attempt = 0; ; attempt++)
+        {
+            int node = _node;
+            try
+            {
+                return await SendOnceAsync(operation, node, Left(), cancellationToken).ConfigureAwait(false);
+            }
+            catch (Exception failure) when (failure is ApiException || IsLost(failure))
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                var rejection = failure as ApiException;
+                if (rejection is { Status: not (429 or 503 or 504) })
+                    throw ExceptionOf(rejection);
+                mayHaveRun |= !HadNoEffect(failure);
+                if (rejection is null or { Status: 503 })
+                    _node = (node + 1) % options.Value.Addresses.Count;
+                // The pauses double up to 1.6 s, and are spread, so that clients do not return to a node all at once.
+                TimeSpan pause =
+                    (rejection?.RetryAfter ?? TimeSpan.Zero)
+                    + TimeSpan.FromMilliseconds(Random.Shared.Next(50 << Math.Min(attempt, 5)));
+                if (pause >= Left() || (mayHaveRun && operation.IsDeploy))
+                    throw GiveUp(operation, failure, mayHaveRun);
+                await Task.Delay(pause, _time, cancellationToken).ConfigureAwait(false);
+            }
+        }
+
+        TimeSpan Left() =>
+            timeout == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : timeout - _time.GetElapsedTime(began);
+    }
+
+    /// <summary>Whether no node has replied. A proxy reports that with a status of its own.</summary>
+    private static bool IsLost(Exception failure) =>
+        failure is IOException or OperationCanceledException
+        || (failure is HttpRequestException http && (int?)http.StatusCode is null or 429 or 502 or 503 or 504);
+
+    private static bool HadNoEffect(Exception failure) =>
+        failure
+            is ApiException { Status: 429 }
+                or HttpRequestException
+                {
+                    HttpRequestError: HttpRequestError.ConnectionError
+                        or HttpRequestError.NameResolutionError
+                        or HttpRequestError.SecureConnectionError
+                };
+
+    private static Exception ExceptionOf(ApiException rejection) =>
+        ProblemTable.ToException(rejection.Problem.Deserialize<Problem>(Json)!);
+
+    /// <remarks>After an attempt that may have run, a later one's 429 must not say that nothing did.</remarks>
+    private static Exception GiveUp(ApiOperation operation, Exception failure, bool mayHaveRun)
+    {
+        if (failure is ApiException rejection && (rejection.Status != 429 || !mayHaveRun))
+            return ExceptionOf(rejection);
+        string cause = $"No node has replied: {failure.Message.TrimEnd('.')}.";
+        if (!mayHaveRun)
+            return new NodeUnavailableException($"{cause} Nothing was changed. Check the addresses, and try again.");
+        if (operation.Call is not var (program, key))
+            return new IridiumTimeoutException($"{cause} The outcome is unknown.");
+        var id = CallId.Of(program, key);
+        return new CallTimeoutException($"{cause} The call may have run, or may still run. Its id is {id}.", id);
+    }
+
+    private async Task<(HttpStatusCode, JsonElement)> SendOnceAsync(
+        ApiOperation operation,
+        int node,
+        TimeSpan left,
+        CancellationToken cancellationToken
+    )
+    {
+        TimeSpan wait = TimeSpan.FromTicks(Math.Clamp(left.Ticks, TimeSpan.TicksPerMillisecond, MaxWait.Ticks));
+        string url = ApiTransport.AddressOf(options.Value.Addresses[node]) + operation.Path(wait);
+        using HttpRequestMessage request = ApiTransport.RequestOf(
+            operation.Method,
+            url,
+            operation.Json,
+            operation.Call?.Key
+        );
+        request.Headers.Add(ApiTransport.TenantHeader, operation.Tenant);
+        if (options.Value.Token is { Length: > 0 } token)
+            request.Headers.Authorization = new("Bearer", token.Trim());
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        if (!operation.IsDeploy)
+            patience.CancelAfter((operation.IsPrompt ? wait : options.Value.Timeout) + Grace);
+        using HttpClient http = clients.CreateClient(ClientName);
+        using HttpResponseMessage response = await ApiTransport
+            .OpenAsync(http, request, patience.Token)
+            .ConfigureAwait(false);
+        // A large result needs time of its own.
+        patience.CancelAfter(options.Value.Timeout + Grace);
+        return (response.StatusCode, await ApiTransport.ReadAsync(response, patience.Token).ConfigureAwait(false));
+    }
+}

@@ -1,0 +1,137 @@
+using Iridium.Palladium.Errors;
+
+namespace Iridium.Client.Http;
+
+/// <summary>A call that has been committed and has no result yet.</summary>
+internal sealed record AcceptedCall(string CallId);
+
+/// <param name="Cancelled">False if the call had already completed.</param>
+internal sealed record Cancellation(bool Cancelled);
+
+internal sealed record QueryBody
+{
+    public required string Expression { get; init; }
+}
+
+/// <summary>The properties of <see cref="DeployOptions"/> that deploys, rollbacks and their plans share.</summary>
+internal record RolloutRequest
+{
+    public int? CanaryPercent { get; init; }
+
+    public bool Prune { get; init; }
+
+    public bool Force { get; init; }
+
+    public bool AllowFailures { get; init; }
+
+    public bool SkipPlan { get; init; }
+
+    public int? PlanInstances { get; init; }
+
+    public int? ReplayCalls { get; init; }
+
+    public int? ExpectedVersion { get; init; }
+
+    public string? Note { get; init; }
+
+    /// <param name="author">The caller's name. A request cannot choose it.</param>
+    public virtual DeployOptions ToOptions(string author)
+    {
+        var options = new DeployOptions
+        {
+            Author = author,
+            Note = Note,
+            CanaryPercent = CanaryPercent,
+            Prune = Prune,
+            Force = Force,
+            AllowFailures = AllowFailures,
+            SkipPlan = SkipPlan,
+            ExpectedVersion = ExpectedVersion,
+        };
+        return options with
+        {
+            PlanInstances = PlanInstances ?? options.PlanInstances,
+            ReplayCalls = ReplayCalls ?? options.ReplayCalls,
+        };
+    }
+}
+
+/// <param name="Source">The main module.</param>
+/// <param name="File">The main module's name in tracebacks. The default is made from the deployment's name.</param>
+/// <param name="Modules">
+/// The source of the imported modules by their relative paths, such as <c>shop/orders.py</c>.
+/// </param>
+/// <param name="Files">
+/// The packages and data files by their relative paths, in Base64. Modules can be imported from these too.
+/// </param>
+internal sealed record DeployRequest(
+    string Source,
+    string? File = null,
+    Dictionary<string, string>? Modules = null,
+    Dictionary<string, byte[]>? Files = null,
+    string[]? Arguments = null,
+    Grants? Grants = null
+) : RolloutRequest
+{
+    public static DeployRequest Of(ProgramSource source, DeployOptions options) =>
+        new(source.Text, source.File, Arguments: options.Arguments?.ToArray(), Grants: options.Grants)
+        {
+            Modules = source.Modules.ToDictionary(
+                module => module.Key.Replace('.', '/') + (module.Value.IsPackage ? "/__init__.py" : ".py"),
+                module => module.Value.Text
+            ),
+            Files = source.Files.ToDictionary(file => file.Key, file => file.Value.ToArray()),
+            CanaryPercent = options.CanaryPercent,
+            Prune = options.Prune,
+            Force = options.Force,
+            AllowFailures = options.AllowFailures,
+            SkipPlan = options.SkipPlan,
+            PlanInstances = options.PlanInstances,
+            ReplayCalls = options.ReplayCalls,
+            ExpectedVersion = options.ExpectedVersion,
+            Note = options.Note,
+        };
+
+    public override DeployOptions ToOptions(string author) =>
+        base.ToOptions(author) with
+        {
+            Arguments = Arguments,
+            Grants = Grants,
+        };
+}
+
+internal sealed record DeployResult(Deployment Deployment, IReadOnlyList<SourceProblem> Warnings);
+
+/// <param name="Text">The error as a compiler prints it, with its source line.</param>
+internal sealed record SourceProblem(string File, int Line, int Column, string Kind, string Message, string Text)
+{
+    /// <summary>A source of one line with many errors must not come back once for each of them.</summary>
+    private const int MaxLineLength = 1000;
+
+    public int Length { get; init; }
+
+    public string LineText { get; init; } = "";
+
+    public string? Hint { get; init; }
+
+    public static SourceProblem From(SourceError error) =>
+        new(error.File, error.Line, error.Column, $"{error.Kind}", error.Message, error.ToText())
+        {
+            Length = error.Length,
+            LineText = error.LineText.Length <= MaxLineLength ? error.LineText : "",
+            Hint = error.Hint,
+        };
+
+    public SourceError ToError() =>
+        new()
+        {
+            Kind = Enum.TryParse(Kind, out SourceErrorKind kind) ? kind : SourceErrorKind.SyntaxError,
+            File = File,
+            Line = Line,
+            Column = Column,
+            Length = Length,
+            LineText = LineText,
+            Message = Message,
+            Hint = Hint,
+        };
+}

@@ -1,0 +1,189 @@
+using System.Globalization;
+using System.Net;
+using System.Text;
+using System.Text.Json;
+using Iridium.Palladium;
+
+namespace Iridium.Client.Http;
+
+/// <summary>Expresses the operations of <see cref="IIridiumClient"/> as requests to the HTTP API.</summary>
+internal sealed class HttpIridiumClient : IIridiumClient
+{
+    private readonly ApiConnection _api;
+
+    public HttpIridiumClient(ApiConnection api, string tenant)
+    {
+        Names.ValidateTenant(tenant, nameof(tenant));
+        (_api, Tenant) = (api, tenant);
+    }
+
+    public string Tenant { get; }
+
+    public IIridiumClient ForTenant(string tenant) => new HttpIridiumClient(_api, tenant);
+
+    public IProgramHandle GetProgram(string deployment, string key = "") =>
+        new Handle(ProgramId.Create(Tenant, deployment, key), _api);
+
+    public T GetProxy<T>(string deployment, string key = "")
+        where T : class => ProgramProxy.Create<T>(GetProgram(deployment, key));
+
+    public async Task<Deployment> DeployAsync(
+        string name,
+        ProgramSource source,
+        DeployOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        Names.ValidateDeployment(name, nameof(name));
+        ProgramSource.Validate(source);
+        string json = JsonSerializer.Serialize(DeployRequest.Of(source, options ?? new()), ApiConnection.Json);
+        var operation = new ApiOperation(Tenant, HttpMethod.Put, _ => $"/deployments/{Segment(name)}", json);
+        (_, JsonElement body) = await _api.SendAsync(operation, cancellationToken).ConfigureAwait(false);
+        DeployResult result = body.Deserialize<DeployResult>(ApiConnection.Json)!;
+        return result.Deployment with { Warnings = [.. result.Warnings.Select(warning => warning.ToError())] };
+    }
+
+    public async Task<T> GetResultAsync<T>(CallId id, CancellationToken cancellationToken = default)
+    {
+        // Half of the time is left for another node, if this one fails at the end of the wait.
+        ApiOperation poll = OperationOn(id, HttpMethod.Get) with
+        {
+            Path = wait => $"/calls/{id}?wait={Format(wait / 2)}",
+        };
+        while (true)
+        {
+            if (await _api.SendAsync(poll, cancellationToken).ConfigureAwait(false) is (HttpStatusCode.OK, var result))
+                return Read<T>(result);
+        }
+    }
+
+    public async Task<bool> IsCompletedAsync(CallId id, CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            return await _api.SendAsync(OperationOn(id, HttpMethod.Get), cancellationToken).ConfigureAwait(false)
+                is (HttpStatusCode.OK, _);
+        }
+        // The call's own failure is its result.
+        catch (Exception failure) when (failure is PythonException or ProgramEndedException)
+        {
+            return true;
+        }
+    }
+
+    public async Task<bool> CancelAsync(CallId id, CancellationToken cancellationToken = default) =>
+        (await _api.SendAsync(OperationOn(id, HttpMethod.Delete), cancellationToken).ConfigureAwait(false)).Body.Flag(
+            "cancelled"
+        );
+
+    private static string Segment(string name) => Uri.EscapeDataString(name);
+
+    private static string Format(TimeSpan time) =>
+        string.Create(CultureInfo.InvariantCulture, $"{Math.Ceiling(time.TotalMilliseconds)}ms");
+
+    private static T Read<T>(JsonElement result)
+    {
+        try
+        {
+            return result.Deserialize<T>(PythonJson.Default)!;
+        }
+        catch (Exception mismatch) when (mismatch is JsonException or NotSupportedException)
+        {
+            throw new InvalidResultException(mismatch.Message, mismatch);
+        }
+    }
+
+    /// <summary>Writes arguments as an object, in which the positional ones have the keys "0", "1" and so on.</summary>
+    private static string? Write(IReadOnlyList<object?> arguments, IReadOnlyDictionary<string, object?>? named)
+    {
+        if (JsonArguments.Find(arguments, named) is { } json)
+            return json.Utf8.Length == 0 ? null : Encoding.UTF8.GetString(json.Utf8);
+        OrderedDictionary<string, object?> all = new(
+            arguments
+                .Select((value, index) => KeyValuePair.Create($"{index}", value))
+                .Concat(named?.AsEnumerable() ?? [])
+        );
+        try
+        {
+            return JsonSerializer.Serialize(all, PythonJson.Default);
+        }
+        catch (Exception unsendable)
+            when (unsendable is JsonException or NotSupportedException or InvalidOperationException)
+        {
+            throw new ArgumentException(
+                $"An argument cannot be sent: {unsendable.Message}",
+                nameof(arguments),
+                unsendable
+            );
+        }
+    }
+
+    private ApiOperation OperationOn(CallId id, HttpMethod method)
+    {
+        ArgumentNullException.ThrowIfNull(id);
+        return new ApiOperation(Tenant, method, _ => $"/calls/{id}");
+    }
+
+    private sealed class Handle(ProgramId id, ApiConnection api) : IProgramHandle
+    {
+        public ProgramId Id => id;
+
+        private string Path => id.Key.Length == 0 ? Segment(id.Name) : $"{Segment(id.Deployment)}/{Segment(id.Key)}";
+
+        public async Task<T> CallAsync<T>(
+            string function,
+            IReadOnlyList<object?> arguments,
+            CallOptions? options = null,
+            CancellationToken cancellationToken = default
+        ) => Read<T>(await InvokeAsync("call", function, arguments, options, cancellationToken).ConfigureAwait(false));
+
+        public async Task<CallId> SendAsync(
+            string function,
+            IReadOnlyList<object?> arguments,
+            CallOptions? options = null,
+            CancellationToken cancellationToken = default
+        ) =>
+            CallId.Parse(
+                (await InvokeAsync("send", function, arguments, options, cancellationToken).ConfigureAwait(false)).Text(
+                    "callId"
+                )
+            );
+
+        public async Task<T> QueryAsync<T>(string expression, CancellationToken cancellationToken = default)
+        {
+            ArgumentException.ThrowIfNullOrWhiteSpace(expression);
+            string json = JsonSerializer.Serialize(new QueryBody { Expression = expression }, ApiConnection.Json);
+            var query = new ApiOperation(id.Tenant, HttpMethod.Post, _ => $"/query/{Path}", json) { IsPrompt = false };
+            return Read<T>((await api.SendAsync(query, cancellationToken).ConfigureAwait(false)).Body);
+        }
+
+        public override string ToString() => id.ToString();
+
+        private async Task<JsonElement> InvokeAsync(
+            string route,
+            string function,
+            IReadOnlyList<object?> arguments,
+            CallOptions? options,
+            CancellationToken cancellationToken
+        )
+        {
+            CallOptions.Validate(function, arguments, options);
+            // A URL would lose such a segment, and the program's key would be taken for the function.
+            Names.ValidateKey(function, nameof(function), "function's name");
+            string key = options?.IdempotencyKey ?? Guid.NewGuid().ToString("N");
+            if (key.Trim(' ') != key)
+                throw new ArgumentException(
+                    "Over HTTP, an idempotency key cannot start or end with a space.",
+                    nameof(options)
+                );
+            string path = $"/{route}/{Path}/{Segment(function)}?delay={Format(options?.Delay ?? TimeSpan.Zero)}";
+            var operation = new ApiOperation(id.Tenant, HttpMethod.Post, wait => $"{path}&timeout={Format(wait)}")
+            {
+                Json = Write(arguments, options?.NamedArguments),
+                Call = (id, key),
+                Timeout = options?.Timeout,
+            };
+            return (await api.SendAsync(operation, cancellationToken).ConfigureAwait(false)).Body;
+        }
+    }
+}
