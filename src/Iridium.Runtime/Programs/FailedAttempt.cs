@@ -219,8 +219,10 @@ internal sealed class FailedAttempt
         string text = message.Split('\n')[0];
         return $"{Failure.Result.Message}\n{Failure.Result.Traceback}"
             .Split('\n')
-            .Select(line => line.TrimStart(' ', '|'))
-            .Any(line => line.Split(':')[0].Split('.')[^1] == name && line.Contains(text, StringComparison.Ordinal));
+            .Any(line => ClassIn(line) == name && line.Contains(text, StringComparison.Ordinal));
+
+        // A part of a group reads "  | line 7  shop.OutOfStock: text", or has no line.
+        static string ClassIn(string line) => line.Split(':')[0].Split("  ")[^1].TrimStart('|', ' ').Split('.')[^1];
     }
 
     private HashSet<RecordedStep> FindFailedSteps()
@@ -241,13 +243,16 @@ internal sealed class FailedAttempt
 
     /// <summary>
     /// The step that has failed is the last whose exception the failure mentions. Steps with the same exception belong
-    /// to it, unless the program made another request after them, as a loop of attempts does.
+    /// to it, unless the program made another request after them, as a loop of attempts does. A cancellation does not
+    /// count, because a task group sends one between the failures of its steps.
     /// </summary>
     private HashSet<RecordedStep> FindCauses()
     {
         HashSet<RecordedStep> failed = [];
-        for (int index = _end; index > _start && !(_items[index] is Happening.Requested && failed.Count > 0); index--)
+        for (int index = _end; index > _start; index--)
         {
+            if (failed.Count > 0 && _items[index] is Happening.Requested { Step.Request.IsCancellation: false })
+                break;
             if (_items[index] is Happening.Taken { Step: { Request.IsMessage: false } step } && IsCause(step))
                 failed.Add(step);
         }
