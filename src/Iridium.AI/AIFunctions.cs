@@ -116,59 +116,34 @@ public static class AIFunctions
 
     private static IEnumerable<Declared> ParametersOf(AIFunction function)
     {
-        JsonElement schema = function.JsonSchema;
         ILookup<string, string> former = FormerParameterNamesOf(function).ToLookup(one => one.Value, one => one.Key);
-        if (
-            schema.ValueKind != JsonValueKind.Object
-            || !schema.TryGetProperty("properties", out JsonElement properties)
-        )
-            return [];
-        string[] required = schema.TryGetProperty("required", out JsonElement names)
-            ? [.. names.EnumerateArray().Select(name => name.GetString()!)]
-            : [];
         HashSet<string> taken = [];
         var writer = new ValueWriter(function.JsonSerializerOptions, followsSchema: true);
         // Python needs required parameters before optional ones.
-        return properties.EnumerateObject().OrderByDescending(one => required.Contains(one.Name)).Select(Declare);
+        return ToolSchema.Of(function.JsonSchema).Properties.OrderByDescending(one => one.IsRequired).Select(Declare);
 
         // A method gets objects that are already checked. From JSON, it would drop unknown fields and default others.
-        Declared Declare(JsonProperty property)
+        Declared Declare((string Name, ToolSchema Schema, bool IsRequired) property)
         {
             ParameterInfo? typed = function
                 .UnderlyingMethod?.GetParameters()
                 .FirstOrDefault(one => one.Name == property.Name && PythonTypes.Of(one.ParameterType) != "Any");
-            Type type = typed?.ParameterType ?? ClrTypeOf(property.Value);
+            Type type = typed?.ParameterType ?? ClrTypeOf(property.Schema);
             NullabilityInfo? nullability = typed is null ? null : new NullabilityInfoContext().Create(typed);
-            var parameter = new HostParameter(
-                ToIdentifier(property.Name, taken),
-                type,
-                required.Contains(property.Name),
-                NotGiven
-            )
+            var parameter = new HostParameter(ToIdentifier(property.Name, taken), type, property.IsRequired, NotGiven)
             {
                 FormerNames = [.. former[property.Name].Select(name => ToIdentifier(name, []))],
-                StubType = TypeOf(property.Value),
+                StubType = ToolStubs.PlainTypeOf(property.Schema),
                 Nullability = nullability,
                 MayBeNone = typed is null ? type == typeof(JsonElement) : new HostParameter(typed, null).MayBeNone,
                 Writer = typed is null ? SchemaWriter : writer,
             };
-            return new Declared(
-                property.Name,
-                parameter,
-                typed is null ? new ToolSchema(property.Value, schema) : null
-            );
+            return new Declared(property.Name, parameter, typed is null ? property.Schema : null);
         }
     }
 
-    private static string? KindOf(JsonElement schema) =>
-        schema.ValueKind == JsonValueKind.Object
-        && schema.TryGetProperty("type", out JsonElement type)
-        && type.ValueKind == JsonValueKind.String
-            ? type.GetString()
-            : null;
-
-    private static Type ClrTypeOf(JsonElement schema) =>
-        KindOf(schema) switch
+    private static Type ClrTypeOf(ToolSchema schema) =>
+        schema.Text("type") switch
         {
             "string" => typeof(string),
             "integer" => typeof(long),
@@ -176,20 +151,4 @@ public static class AIFunctions
             "boolean" => typeof(bool),
             _ => typeof(JsonElement),
         };
-
-    private static string TypeOf(JsonElement schema)
-    {
-        if (schema.ValueKind == JsonValueKind.Object && schema.TryGetProperty("enum", out JsonElement values))
-            return string.Join(" | ", values.EnumerateArray().Select(value => value.GetRawText()));
-        return KindOf(schema) switch
-        {
-            "string" => "str",
-            "integer" => "int",
-            "number" => "float",
-            "boolean" => "bool",
-            "array" => schema.TryGetProperty("items", out JsonElement items) ? $"list[{TypeOf(items)}]" : "list",
-            "object" => "dict",
-            _ => "Any",
-        };
-    }
 }

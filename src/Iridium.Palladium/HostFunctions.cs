@@ -237,7 +237,7 @@ public sealed class HostFunctions
                 _functions.Values.Where(function => function.Module == name),
                 _classes.Values,
                 within,
-                Json
+                Writer
             ),
             within.Length > 0 ? $"{path}/__init__.pyi" : $"{path}.pyi",
             within.Length > 0
@@ -257,6 +257,8 @@ public sealed class HostFunctions
     internal ValueWriter Writer => _writer ??= new ValueWriter(Json);
 
     internal HostFunction? Function(string name) => _served.GetValueOrDefault(name);
+
+    internal FunctionContract? ContractOf(string name) => Function(name)?.ContractFor(Writer);
 
     /// <summary>Calls a function as soon as a call slot is free.</summary>
     /// <remarks>Unless blocking is allowed, the function runs on another thread and times out like a task.</remarks>

@@ -13,9 +13,13 @@ internal sealed record Candidate(StoredVersion Code, Rollout? Current, StoredVer
 {
     public Template Template => Code.Template;
 
+    /// <summary>Whether the node can serve its host calls, but not those of the latest version.</summary>
+    public bool IsRepair { get; init; }
+
     /// <remarks>After going back to an older release, the same source replaces a version that it cannot run.</remarks>
     public bool IsUnchanged =>
         Template.RolledBackTo == 0
+        && !IsRepair
         && Previous?.Template is { OldestLevel: <= Compatibility.Level } previous
         && previous.IsEquivalentTo(Template);
 
@@ -316,6 +320,9 @@ internal sealed class Deployer(
         // A rollback keeps the current grants, so that it never brings back one that was taken away.
         template.Grants = options.Grants?.ToStored() ?? previous?.Template.Grants ?? "";
         var candidate = new Candidate(new StoredVersion(template, blob), current, previous);
+        // The same source can fit a changed host, for example if it never passed a parameter that is gone.
+        if (candidate.IsUnchanged && await HasObstacleAsync(previous!.Template).ConfigureAwait(false))
+            candidate = candidate with { IsRepair = !await HasObstacleAsync(template).ConfigureAwait(false) };
         if (candidate.IsUnchanged)
             return candidate;
         string? obstacle = await FindObstacleAsync(candidate, summary, options, cancellationToken)
@@ -324,6 +331,9 @@ internal sealed class Deployer(
             throw new DeploymentRejectedException(obstacle);
         return candidate;
     }
+
+    private async Task<bool> HasObstacleAsync(Template version) =>
+        await node.Hosts.FindObstacleAsync(tenant, version).ConfigureAwait(false) is not null;
 
     /// <summary>Returns the code of the latest version, after replacing what is damaged with the new source.</summary>
     /// <remarks>Blobs are stored by their hashes, so only the very bytes that were lost can replace them.</remarks>

@@ -218,12 +218,8 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         Template template = await self
             .Catalog.GetTemplateAsync(id.Tenant, record.Origin.Template.Hex)
             .ConfigureAwait(false);
-        if (
-            !self.Session.IsStandalone && !PlacementPolicy.CanHost(target, template.HostFunctions, self.Membership.View)
-        )
-            throw new NodeUnavailableException(
-                $"Node {node} cannot host '{id}': it is drained, has another store, or lacks a host function."
-            );
+        if (!self.Session.IsStandalone && !self.Membership.View.IsHost(target))
+            throw new NodeUnavailableException($"Node {node} cannot host '{id}': it is drained, or has another store.");
         if (target.Profile.Level < template.OldestLevel)
             throw new NodeUnavailableException(
                 $"Node {node} needs {Compatibility.Describe(template.OldestLevel)}, for '{id}'."

@@ -72,7 +72,7 @@ internal sealed record ClusterView(Peer Self)
 
     public GossipMember? Find(MemberId id) => Members.FirstOrDefault(member => member.Id == id);
 
-    private bool AcceptsPrograms(Peer peer) => peer.Profile.AcceptsNamedPrograms && HasLease(peer);
+    public bool AcceptsPrograms(Peer peer) => peer.Profile.AcceptsNamedPrograms && HasLease(peer);
 }
 
 /// <summary>A member of Akka.Cluster, which need not be an Iridium node.</summary>

@@ -20,6 +20,7 @@ internal sealed class ToolStubs
     private readonly Dictionary<string, string> _open = [];
 
     private int _nodes;
+    private bool _isPlain;
 
     public static string Write(IEnumerable<NamedTool> tools)
     {
@@ -29,6 +30,9 @@ internal sealed class ToolStubs
     }
 
     public static string SignatureOf(NamedTool tool) => new ToolStubs().Signature(tool);
+
+    /// <summary>Returns a type that needs no class.</summary>
+    public static string PlainTypeOf(ToolSchema schema) => new ToolStubs { _isPlain = true }.TypeOf(schema, "", 0);
 
     public static string OneLine(string text) =>
         string.Join(' ', text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
@@ -125,6 +129,7 @@ internal sealed class ToolStubs
                 "boolean" => "bool",
                 "null" => "None",
                 "array" => $"list[{TypeOf(schema.Child(schema["items"]), $"{name} item", depth + 1)}]",
+                "object" when _isPlain => "dict",
                 "object" when schema.Properties.Length > 0 => ClassOf(schema, name, depth),
                 "object" => $"dict[str, {TypeOf(schema.Child(schema["additionalProperties"]), name, depth + 1)}]",
                 _ => "Any",

@@ -100,9 +100,16 @@ internal sealed class NodeFactory(
         var catalog = new ProgramCatalog(session, environment.Time);
         var tenants = new TenantRegistry(system, session, options, environment);
         catalog.Tenants = tenants;
+        var workers = new WorkerPool(options.Isolation, options.Vm, options.Node.MaxWorkerBytes, logger, environment)
+        {
+            StartProblemSet = pool =>
+                membership.UpdateProfile(own => own with { CannotStartWorkers = pool.StartProblem is not null }),
+        };
         var hosts = new TenantHosts(
             host,
             [.. services.GetServices<ITenantHostFunctions>()],
+            catalog,
+            workers,
             options.Limits.EffectiveHostCallTimeout,
             logger
         );
@@ -127,13 +134,9 @@ internal sealed class NodeFactory(
             Outbox = outbox,
             Watches = new WatchDelivery(session, outbox, options.Limits.CallTimeout, environment.Time),
             CellRequests = new CellRequests(environment.Time),
-            Upgrades = new UpgradeSource(session, catalog, tenants, hosts, host),
+            Upgrades = new UpgradeSource(session, catalog, hosts),
             Memory = new MemoryBudget(budget, options.Node.MaxActivePrograms, () => environment.Milliseconds),
-            Workers = new WorkerPool(options.Isolation, options.Vm, options.Node.MaxWorkerBytes, logger, environment)
-            {
-                StartProblemSet = pool =>
-                    membership.UpdateProfile(own => own with { CannotStartWorkers = pool.StartProblem is not null }),
-            },
+            Workers = workers,
             ProgramLogger = services.GetService<ILoggerFactory>()?.CreateLogger(ProgramLog.Category) ?? logger,
             OutputSinks = [.. services.GetServices<IProgramOutputSink>()],
             Ledger = new LedgerServices(session, clock, options.Store, notifier, id),

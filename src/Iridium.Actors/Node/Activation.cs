@@ -1,4 +1,5 @@
 using Iridium.Actors.Persistence;
+using Iridium.Palladium;
 
 namespace Iridium.Actors.Node;
 
@@ -57,6 +58,12 @@ internal sealed record Activation(ProgramRecord Record, bool IsNew, Template Tem
 
     /// <summary>The latest version that the program has been offered.</summary>
     public OfferedVersion? Upgrade { get; private set; }
+
+    /// <summary>The latest version that the program has rejected, or was restored from.</summary>
+    public int HeldVersion => Math.Max(Record.State.HeldVersion, Published.Rejection?.Version ?? 0);
+
+    /// <summary>The host functions and the version that were last found to fit each other.</summary>
+    public (HostFunctions? Host, Template? Version) Served { get; set; }
 
     /// <summary>
     /// What to commit before the program runs, because its previous activation did not close gracefully.

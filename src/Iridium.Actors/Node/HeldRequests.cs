@@ -1,3 +1,5 @@
+using Iridium.Actors.Protocol;
+
 namespace Iridium.Actors.Node;
 
 /// <summary>
@@ -93,6 +95,9 @@ internal sealed class HeldRequests
         }
         if (refusal is Failed { Kind: FailureKind.InvalidArguments or FailureKind.TooLarge })
             return (request.Sender, request.Number) == (_tried?.Sender, _tried?.Number) ? refusal : null;
+        // A call waits for a node that can serve its program, whereas an upgrade or a move fails without one.
+        if (refusal is Failed && _tried?.Body is Upgrade or MoveTo && !request.Body.Equals(_tried.Body))
+            return null;
         if (refusal is Failed && RankOf(request.Creation) > RankOf(_tried?.Creation))
             return null;
         // The calls of a deployment must not fail because a start() has asked for its name.

@@ -297,7 +297,7 @@ internal sealed class HostCallLedger(
             case PendingCallStatus.Completed when !isApproval:
                 PendingCallTable table = await GetTableAsync().ConfigureAwait(false);
                 if (await table.ReadResultAsync(pending.Row).ConfigureAwait(false) is { } json)
-                    return HostCalls.ResultOfJson(host, request.Name, json, heapBytes);
+                    return HostCalls.ResultOfJson(host, request.Name, json, heapBytes, request.Signature);
                 break;
         }
         return HostResultData.Error("HostError", $"the pending call of {call.Function}() was cancelled");

@@ -48,6 +48,7 @@ internal sealed class HostFunctionCaller(
         {
             permit = await activation.Tenant.HostCalls.AcquireAsync(1, cancelled).ConfigureAwait(false);
             HostFunctions host = await hosts.GetAsync(activation.Tenant).ConfigureAwait(false);
+            await RequireServedAsync(activation, host).ConfigureAwait(false);
             result = await ledger
                 .RunAsync(host, heapBytes, () => HostCalls.CallAsync(host, function, context, heapBytes, cancelled))
                 .ConfigureAwait(false);
@@ -63,6 +64,25 @@ internal sealed class HostFunctionCaller(
         }
         Telemetry.EndHostCall(span, program.Tenant, function.Name, began, result.Type);
         return result;
+    }
+
+    /// <summary>
+    /// Ends an activation whose version this node cannot serve, because a tenant's functions have changed or the
+    /// program has rejected its upgrade. The call then waits for another node, instead of failing. Code that only has
+    /// to finish before an upgrade continues, and gets <c>HostError</c> from a function that has changed.
+    /// </summary>
+    private async ValueTask RequireServedAsync(Activation activation, HostFunctions host)
+    {
+        Template version = activation.Template;
+        bool isChecked = activation.Served.Host == host && ReferenceEquals(activation.Served.Version, version);
+        bool awaitsUpgrade =
+            activation.Upgrade is { Obstacle: null } offer
+            && offer.Version > Math.Max(version.Version, activation.HeldVersion);
+        if (isChecked || awaitsUpgrade || activation.Id.Node is not null)
+            return;
+        if (await hosts.FindObstacleAsync(activation.Id.Tenant, version).ConfigureAwait(false) is { } obstacle)
+            throw new NodeUnavailableException($"its node cannot serve its host calls, because of {obstacle}");
+        activation.Served = (host, version);
     }
 
     /// <summary>

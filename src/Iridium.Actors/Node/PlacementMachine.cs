@@ -286,6 +286,7 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
         {
             Hops = requester.Request.Hops + 1,
             ReleasedBy = redirect.ReleasedBy,
+            Declined = redirect.Declined,
         };
         host.Redirect(redirect.Node, request, requester.Address!);
     }

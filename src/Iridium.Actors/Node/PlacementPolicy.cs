@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Iridium.Actors.Cluster;
 using Iridium.Actors.Delivery;
 using Iridium.Actors.Diagnostics;
@@ -14,7 +15,8 @@ internal abstract record Placement
 
     /// <summary>Another node decides.</summary>
     /// <param name="ReleasedBy">The <see cref="Request.ReleasedBy"/> of the requests that it gets.</param>
-    public sealed record Redirect(Peer Node, long ReleasedBy) : Placement;
+    /// <param name="Declined">Their <see cref="Request.Declined"/>.</param>
+    public sealed record Redirect(Peer Node, long ReleasedBy, Declined? Declined = null) : Placement;
 
     /// <summary>The program is not activated now.</summary>
     public sealed record Refuse(IResponse Response) : Placement;
@@ -43,17 +45,15 @@ internal static class PlacementPolicy
     /// </summary>
     private const int SpreadPrograms = 200;
 
-    /// <summary>What a program needs of its node, and which node it prefers.</summary>
-    /// <param name="Functions">The host functions that the node must have.</param>
-    public sealed record Needs(IReadOnlyList<string> Functions, string? PreferredNode)
+    /// <summary>Whether this node can serve a program's host calls, and which node the program prefers.</summary>
+    /// <param name="Obstacle">Why this node cannot serve the version that it is on; null if it can.</param>
+    /// <param name="DedicatedPrograms">
+    /// If its tenant costs a process on each node: the tenant's active programs on this node. Otherwise null.
+    /// </param>
+    public sealed record Needs(string? Obstacle, string? PreferredNode, int? DedicatedPrograms)
     {
-        /// <summary>The host functions of the version that it will be upgraded to.</summary>
-        public IReadOnlyList<string> NextFunctions { get; init; } = [];
-
-        /// <summary>
-        /// If its tenant costs a process on each node: the tenant's active programs on this node. Otherwise null.
-        /// </summary>
-        public int? DedicatedPrograms { get; init; }
+        /// <summary>Whether this node can serve the version that it is about to get, or else its own.</summary>
+        public bool AreMet { get; init; } = Obstacle is null;
 
         /// <summary>The oldest compatibility level that can run its image and continue its history.</summary>
         public int Level { get; init; }
@@ -134,7 +134,7 @@ internal static class PlacementPolicy
         return record.PreferredNode is null && !isGathered && Rendezvous.HomeOf(program.Id, view.Hosts) == host;
     }
 
-    /// <inheritdoc cref="Needs.DedicatedPrograms"/>
+    /// <summary>Returns the <see cref="Needs.DedicatedPrograms"/> of a tenant's programs.</summary>
     public static int? CountDedicated(Tenant tenant) =>
         tenant.Name != ProgramId.DefaultTenant && tenant.ProgramsWorker.Kind == IsolationKind.Dedicated
             ? tenant.Memory.Programs
@@ -188,21 +188,45 @@ internal static class PlacementPolicy
         return Rendezvous.HomeOf(request.Program, others) is { } other ? new(other, request.ReleasedBy) : null;
     }
 
+    /// <summary>Returns whether a program takes a version as soon as it can.</summary>
+    public static bool WillUpgrade(Request request, CatalogState state, int offered) =>
+        offered > state.HeldVersion || (request.Body is Upgrade && state.Rejection is not null);
+
+    /// <summary>
+    /// Notes in a request whether this node can host its program. Each node judges only itself, because no other knows
+    /// the functions that it is supplied with for one tenant.
+    /// </summary>
+    public static Request Judge(Request request, Needs needs, ClusterView view)
+    {
+        if (needs.AreMet && request.Declined is null)
+            return request;
+        long self = view.Self.Profile.Id;
+        (ImmutableArray<long> nodes, long fallback) = request.Declined ?? new Declined([], Fallback: 0);
+        nodes = nodes.Remove(self);
+        fallback =
+            needs.Obstacle is null && view.Self.Profile.Level >= needs.Level ? self
+            : fallback == self ? 0
+            : fallback;
+        return request with { Declined = new Declined(needs.AreMet ? nodes : nodes.Add(self), fallback) };
+    }
+
     /// <summary>Chooses the node of a program that can run.</summary>
+    /// <param name="request">The result of <see cref="Judge"/>.</param>
     /// <returns>Null if it belongs on this node.</returns>
     public static Placement? FindOtherNode(Request request, Needs needs, ClusterView view)
     {
         if (DescribeOutdated(needs.Level, view) is { } outdated)
             return Wait(outdated);
-        if (needs.Level > 0)
-            view = view with { Nodes = view.Nodes.RemoveAll(peer => peer.Profile.Level < needs.Level) };
-        IReadOnlyList<string> both = [.. needs.Functions, .. needs.NextFunctions];
-        IReadOnlyList<string> functions = view.Nodes.Any(peer => CanHost(peer, both, view)) ? both : needs.Functions;
-        Peer[] hosts = [.. view.Nodes.Where(peer => CanHost(peer, functions, view))];
+        string alias = view.Self.Profile.Alias;
+        if (!needs.AreMet && request.Body is MoveTo move && move.Node == alias)
+            return Fail(FailureKind.Rejected, $"Node {alias} cannot serve the host calls of '{request.Program}'.");
+        Peer[] hosts = [.. view.Hosts.Where(peer => IsCandidate(peer, request, needs))];
+        if (hosts.Length == 0)
+            hosts = [.. view.Hosts.Where(peer => peer.Profile.Id == request.Declined?.Fallback)];
         // If no node can start workers, the program is tried anyway, and shows the reason.
         if (Array.Exists(hosts, peer => !peer.Profile.CannotStartWorkers))
             hosts = Array.FindAll(hosts, peer => !peer.Profile.CannotStartWorkers);
-        Peer? preferred = needs.PreferredNode is { } alias ? view.Find(alias) : null;
+        Peer? preferred = needs.PreferredNode is { } name ? view.Find(name) : null;
         Peer? target =
             preferred is not null && hosts.Contains(preferred) ? preferred
             : Gather(request, needs.DedicatedPrograms, hosts, view.Self) is { } home ? home
@@ -210,21 +234,28 @@ internal static class PlacementPolicy
             : Rendezvous.HomeOf(request.Program, hosts);
         if (target is not null)
             return target.Profile.Id == view.Self.Profile.Id ? null : Redirect(target, request);
-        return Wait(DescribeMissing(functions, view) ?? "no node accepts named programs at the moment");
+        if (FindStall(request, needs, view) is not { } reason)
+            return Wait("no node accepts named programs at the moment");
+        // Waiting would only have a job time out, and count the program as skipped.
+        return request.Body is Upgrade ? Fail(FailureKind.Rejected, reason) : Wait(reason);
     }
 
     /// <summary>Returns the row of a program that no node can run; null if it need not change.</summary>
-    public static CatalogState? Stall(CatalogState state, Needs needs, ClusterView view, DateTimeOffset now)
+    public static CatalogState? Stall(
+        Request request,
+        CatalogState state,
+        Needs needs,
+        ClusterView view,
+        DateTimeOffset now
+    )
     {
-        string? reason = DescribeOutdated(needs.Level, view) ?? DescribeMissing(needs.Functions, view);
+        string? reason = DescribeOutdated(needs.Level, view) ?? FindStall(request, needs, view);
         if (reason is null || reason == state.Detail || !state.Status.CanRun)
             return null;
-        DateTimeOffset? wakeAt = state.Owner is null ? state.WakeAt : now;
+        // The scheduler keeps trying a program that is due, so it continues after the next release or deploy.
+        DateTimeOffset? wakeAt = state.WakeAt < now ? state.WakeAt : now;
         return state with { Status = ProgramStatus.Stalled, Detail = reason, Owner = null, WakeAt = wakeAt };
     }
-
-    public static bool CanHost(Peer peer, IEnumerable<string> functions, ClusterView view) =>
-        view.IsHost(peer) && functions.All(peer.Profile.HostFunctions.Contains);
 
     public static Placement Wait(string reason) => new Placement.Refuse(new Busy(reason));
 
@@ -292,8 +323,8 @@ internal static class PlacementPolicy
 
     private static Placement Redirect(Peer peer, Request request)
     {
-        if (request.Hops < MaxHops)
-            return new Placement.Redirect(peer, request.ReleasedBy);
+        if (request.Hops < MaxHops + (request.Declined?.Nodes.Length ?? 0))
+            return new Placement.Redirect(peer, request.ReleasedBy, request.Declined);
         Coverage.Reach(RareBranch.PlacementDisagreed);
         return Wait("the nodes do not agree on its placement yet");
     }
@@ -321,15 +352,15 @@ internal static class PlacementPolicy
             ? $"it needs {Compatibility.Describe(level)}, which no node has"
             : null;
 
-    /// <summary>Says which host functions the best-equipped member lacks; null if it lacks none.</summary>
-    private static string? DescribeMissing(IReadOnlyList<string> functions, ClusterView view)
-    {
-        string[]? missing = view
-            .Nodes.Where(peer => peer.Profile.AcceptsNamedPrograms && view.HasLease(peer))
-            .Select(peer => functions.Except(peer.Profile.HostFunctions).ToArray())
-            .MinBy(names => names.Length);
-        return missing is null or []
-            ? null
-            : $"no node has the host functions that it needs: {string.Join(", ", missing)}";
-    }
+    private static bool IsCandidate(Peer peer, Request request, Needs needs) =>
+        peer.Profile.Level >= needs.Level && request.Declined?.Nodes.Contains(peer.Profile.Id) != true;
+
+    /// <summary>Says why no node can host a program; null if one might, even if that is unreachable now.</summary>
+    private static string? FindStall(Request request, Needs needs, ClusterView view) =>
+        request.Declined is { Fallback: 0 }
+        && needs is { AreMet: false, Obstacle: not null }
+        && !view.Nodes.Any(peer => view.AcceptsPrograms(peer) && IsCandidate(peer, request, needs))
+            ? $"no node can serve its host calls, because of {needs.Obstacle}. Deploy a corrected script, or go "
+                + "back to the previous release of the application"
+            : null;
 }

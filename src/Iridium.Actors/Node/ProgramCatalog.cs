@@ -130,7 +130,7 @@ internal sealed class ProgramCatalog(StoreSession session, TimeProvider time)
         int strings =
             template.Arguments.Count
             + template.Environment.Count
-            + template.HostFunctions.Count
+            + 2 * template.HostFunctions.Count
             + template.Migrations.Count;
         return EntryBytes + 2L * template.CalculateSize() + (long)StringBytes * strings;
     }

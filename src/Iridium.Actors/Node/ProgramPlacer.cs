@@ -175,6 +175,7 @@ internal sealed class ProgramPlacer(
         if (rollout is { Latest.IsSuspended: true })
             return Suspended($"the deployment '{template.Deployment}'", $"--deployment {template.Deployment}");
         Needs needs = await NeedsOfAsync(tenant, template, creation.Node).ConfigureAwait(false);
+        request = Judge(request, needs, membership.View);
         if (FindOtherNode(request, needs, membership.View) is { } elsewhere)
             return elsewhere;
         // A program that is behind starts its children on its own version.
@@ -215,10 +216,13 @@ internal sealed class ProgramPlacer(
             OfferedVersion? offer = await upgrades
                 .FindAsync(record.Id, template.Deployment, template.Version)
                 .ConfigureAwait(false);
-            Needs needs = await NeedsOfAsync(tenant, template, record.PreferredNode, offer).ConfigureAwait(false);
+            Needs needs = await NeedsOfAsync(tenant, template, record.PreferredNode).ConfigureAwait(false);
+            if (offer is not null && WillUpgrade(request, record.State, offer.Version))
+                needs = needs with { AreMet = offer.Obstacle is null };
             needs = needs with { Level = Math.Max(needs.Level, record.State.Crashes?.NeededLevel ?? 0) };
             ClusterView view = membership.View;
-            if (Stall(record.State, needs, view, clock.Now) is { } stalled)
+            request = Judge(request, needs, view);
+            if (Stall(request, record.State, needs, view, clock.Now) is { } stalled)
                 return new Placement.Overwrite(stalled);
             if (FindOtherNode(request, needs, view) is { } elsewhere)
                 return elsewhere;
@@ -264,22 +268,13 @@ internal sealed class ProgramPlacer(
         bool AreLoaded() => Array.TrueForAll(hashes, hash => catalog.FindImage(tenant.Name, hash) is not null);
     }
 
-    private async ValueTask<Needs> NeedsOfAsync(
-        Tenant tenant,
-        Template template,
-        string? preferredNode,
-        OfferedVersion? offer = null
-    )
-    {
-        IEnumerable<string> next = offer?.Target.Template.HostFunctions ?? [];
-        return new Needs(
-            [.. await hosts.ListRequiredAsync(tenant, template.HostFunctions).ConfigureAwait(false)],
-            preferredNode
+    private async ValueTask<Needs> NeedsOfAsync(Tenant tenant, Template template, string? preferredNode) =>
+        new(
+            await hosts.FindObstacleAsync(tenant.Name, template).ConfigureAwait(false),
+            preferredNode,
+            CountDedicated(tenant)
         )
         {
-            NextFunctions = [.. await hosts.ListRequiredAsync(tenant, next).ConfigureAwait(false)],
-            DedicatedPrograms = CountDedicated(tenant),
             Level = template.OldestLevel,
         };
-    }
 }

@@ -49,7 +49,7 @@ internal sealed class StoreReconciler(
     /// </returns>
     public async Task<IResponse> OfferUpgradesAsync(
         ActiveProgram[] programs,
-        Action<ActiveProgram, ActivationCommand.Offer> offer
+        Action<ActiveProgram, ActivationCommand> offer
     )
     {
         catalog.InvalidateDeployments();
@@ -98,6 +98,9 @@ internal sealed class StoreReconciler(
             OfferedVersion? next = await upgrades
                 .FindAsync(program.Id, current.Deployment, Math.Max(current.Version, offered))
                 .ConfigureAwait(false);
+            // During a release of the application, another node may serve what this one would have to reject.
+            if (next is { Obstacle: not null } && next.Version > (activation.Published.Rejection?.Version ?? 0))
+                offer(program, new ActivationCommand.Passivate(Passivation.Pressure));
             if (next is not null)
                 offer(
                     program,

@@ -1,6 +1,9 @@
 using Iridium.Actors.Diagnostics;
+using Iridium.Actors.Workers;
 using Iridium.Palladium;
 using Iridium.Palladium.Code;
+using Iridium.Palladium.Errors;
+using Iridium.Palladium.Exchange;
 using Microsoft.Extensions.Logging;
 
 namespace Iridium.Actors.Node;
@@ -13,6 +16,8 @@ namespace Iridium.Actors.Node;
 internal sealed class TenantHosts(
     HostFunctions ofNode,
     IReadOnlyList<ITenantHostFunctions> suppliers,
+    ProgramCatalog catalog,
+    WorkerPool workers,
     TimeSpan timeout,
     ILogger logger
 )
@@ -58,18 +63,41 @@ internal sealed class TenantHosts(
         return all.Copy(denials.Where(one => one.Value is not null).ToDictionary(one => one.Key, one => one.Value!));
     }
 
-    /// <summary>Returns the host functions of a version that a node must have itself in order to run it.</summary>
-    /// <remarks>Every node has the same suppliers, so what they supply here does not decide a program's node.</remarks>
-    public async ValueTask<IEnumerable<string>> ListRequiredAsync(Tenant tenant, IEnumerable<string> functions)
+    /// <summary>Returns a function's contract. It asks the suppliers only for one that the node lacks.</summary>
+    public async ValueTask<FunctionContract?> FindContractAsync(string tenant, string function) =>
+        ofNode.ContractOf(function)
+        ?? (await GetAsync(catalog.Tenants[tenant]).ConfigureAwait(false)).ContractOf(function);
+
+    /// <summary>Returns the host functions that a version uses, with the signatures that it has recorded.</summary>
+    public async ValueTask<IEnumerable<(string Name, string Signature)>> ListCallsAsync(string tenant, Template version)
     {
-        if (functions.All(name => ofNode.Function(name) is not null))
-            return functions;
-        HostFunctions all = await GetAsync(tenant).ConfigureAwait(false);
-        // A version that uses the former module http still runs and can be upgraded. Only its requests fail.
-        return functions.Where(name =>
-            ofNode.Function(name) is not null
-            || (all.Function(name) is null && !name.StartsWith("http.", StringComparison.Ordinal))
-        );
+        IEnumerable<(string Name, string Signature)> calls = version.HostFunctions.Zip(version.HostSignatures);
+        if (version.HostSignatures.Count < version.HostFunctions.Count)
+        {
+            // Only the image has the signatures of an old template. It also has those of earlier versions' code.
+            var examine = new Examine(await catalog.GetImageAsync(tenant, version.Image).ConfigureAwait(false));
+            Examined image = await new TenantTools(
+                workers,
+                await catalog.Tenants.GetAsync(tenant).ConfigureAwait(false)
+            )
+                .AskBesideProgramsAsync<Examined>(examine, CancellationToken.None)
+                .ConfigureAwait(false);
+            calls = image.Summary.HostFunctions.IntersectBy(version.HostFunctions, call => call.Name);
+        }
+        // A version that uses the former module http still runs. Only its requests fail.
+        return calls.Where(call => call.Name is not ("http.get" or "http.request"));
+    }
+
+    /// <summary>Returns a change that keeps this node from serving a version's host calls; null if it can.</summary>
+    public async ValueTask<string?> FindObstacleAsync(string tenant, Template version)
+    {
+        foreach ((string function, string signature) in await ListCallsAsync(tenant, version).ConfigureAwait(false))
+        {
+            FunctionContract? today = await FindContractAsync(tenant, function).ConfigureAwait(false);
+            if (new ContractComparison(signature, today).Changes is [var change, ..])
+                return $"{change} {(today is null ? "" : "in ")}{Excerpt.Of(function, 200)}()";
+        }
+        return null;
     }
 
     private async Task RefreshAsync(Tenant tenant, Task<HostFunctions> stale)

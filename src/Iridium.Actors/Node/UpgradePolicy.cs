@@ -42,18 +42,22 @@ internal static class UpgradePolicy
         if (program.Origin.Version >= target)
             return InstanceOutcome.Upgraded;
         bool wasRestored = program.State.HeldVersion >= target && program.State.Rejection is null;
-        bool cannotRun =
-            program.Suspension is not null || program.State.Status is ProgramStatus.Faulted or ProgramStatus.Stalled;
-        return wasRestored || cannotRun ? InstanceOutcome.Skipped : null;
+        bool cannotRun = program.Suspension is not null || program.State.Status == ProgramStatus.Faulted;
+        return wasRestored || cannotRun ? NotUpgraded(program) : null;
     }
 
+    /// <summary>A stalled instance needs its upgrade in order to run, so leaving it behind is a failure.</summary>
+    public static InstanceOutcome NotUpgraded(ProgramRecord program) =>
+        program.State.Status == ProgramStatus.Stalled ? InstanceOutcome.Rejected : InstanceOutcome.Skipped;
+
     /// <returns>Null if the failure is the node's and not the instance's, so that the step is repeated.</returns>
-    public static InstanceOutcome? OutcomeOf(IResponse response, int target) =>
+    public static InstanceOutcome? OutcomeOf(IResponse response, ProgramRecord program, int target) =>
         response switch
         {
             Descriptions { Programs: [var after] } when after.Version >= target => InstanceOutcome.Upgraded,
             Descriptions { Programs: [var after] } when after.Rejection?.Version >= target => InstanceOutcome.Rejected,
             Failed { Kind: FailureKind.StoreUnavailable or FailureKind.NodeUnavailable } => null,
-            _ => InstanceOutcome.Skipped,
+            Failed { Kind: FailureKind.Rejected } => InstanceOutcome.Rejected,
+            _ => NotUpgraded(program),
         };
 }

@@ -1,16 +1,9 @@
 using Iridium.Actors.Persistence;
-using Iridium.Palladium;
 
 namespace Iridium.Actors.Node;
 
 /// <summary>Finds the version that a program should be upgraded to. It is thread-safe.</summary>
-internal sealed class UpgradeSource(
-    StoreSession session,
-    ProgramCatalog catalog,
-    TenantRegistry tenants,
-    TenantHosts hosts,
-    HostFunctions ofNode
-)
+internal sealed class UpgradeSource(StoreSession session, ProgramCatalog catalog, TenantHosts hosts)
 {
     /// <summary>Watches beyond this number are not checked against the new version.</summary>
     private const int MaxWatches = 10_000;
@@ -37,10 +30,6 @@ internal sealed class UpgradeSource(
     {
         IProgramStore store = await session.GetAsync().ConfigureAwait(false);
         IReadOnlyList<WatchRecord> watches = await store.ListWatchesAsync(id, MaxWatches).ConfigureAwait(false);
-        Tenant tenant = await tenants.GetAsync(id.Tenant).ConfigureAwait(false);
-        IEnumerable<string> required = await hosts
-            .ListRequiredAsync(tenant, target.Template.HostFunctions)
-            .ConfigureAwait(false);
         return new OfferedVersion(
             target,
             [
@@ -50,7 +39,7 @@ internal sealed class UpgradeSource(
                     Arguments = watch.Arguments.ToByteString(),
                 }),
             ],
-            required.Except(ofNode.Names).FirstOrDefault()
+            await hosts.FindObstacleAsync(id.Tenant, target.Template).ConfigureAwait(false)
         );
     }
 }

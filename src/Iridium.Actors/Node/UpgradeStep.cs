@@ -118,12 +118,12 @@ internal sealed class UpgradeStep(
             IResponse response = await outbox
                 .SendAsync(program.Id, new Upgrade(), callTimeout, CancellationToken.None)
                 .ConfigureAwait(false);
-            return UpgradePolicy.OutcomeOf(response, target)
+            return UpgradePolicy.OutcomeOf(response, program, target)
                 ?? throw new StoreUnavailableException(((Failed)response).Message);
         }
         catch (IridiumTimeoutException)
         {
-            return InstanceOutcome.Skipped;
+            return UpgradePolicy.NotUpgraded(program);
         }
     }
 }

@@ -124,6 +124,10 @@ internal sealed class VersionFacts
     public int SourceOfImport(int slot) =>
         _imports.GetValueOrDefault(slot) is ({ } module, { } name) ? SlotOf(module, name) : -1;
 
+    /// <summary>Returns the qualified name of the module or variable that a slot imports, or null.</summary>
+    public string? PathOfImport(int slot) =>
+        _imports.GetValueOrDefault(slot) is ({ } module, var name) ? $"{module}.{name}".TrimEnd('.') : null;
+
     public IReadOnlyList<int> AssignedBy(int module, string migration) =>
         _assignedBy.GetValueOrDefault((module, migration)) ?? [];
 

@@ -18,6 +18,9 @@ internal static class HostModule
     /// <summary>The attribute of a stub's class that has the name under which the host has registered it.</summary>
     public const string ClassName = "__host_class__";
 
+    /// <summary>Starts a comment that has a function's name and contract, which editors need not know.</summary>
+    public const string ContractStart = "# contract: ";
+
     /// <summary>
     /// The functions of <see cref="HostCallModule"/>. Their aliases cannot collide with a host function's name or
     /// parameters.
@@ -36,10 +39,19 @@ internal static class HostModule
             [.. Natives.Select(native => new ImportedName(native, AliasOf(native), start))],
             start
         );
+        ILookup<string, string> contracts = (
+            from line in source.Split('\n')
+            where line.StartsWith(ContractStart, StringComparison.Ordinal)
+            select line[ContractStart.Length..].TrimEnd().Split(' ', 2)
+        ).ToLookup(parts => parts[0], parts => $"\n{parts[^1]}");
         return new Module([
+            // As in any stub, an annotation can name a class that comes later.
+            new Statement.ImportFrom("__future__", 0, [new ImportedName("annotations", null, start)], start),
             import,
             .. stub.Body.Select(statement =>
-                statement is Statement.Function function ? Fill(function, name, source) : statement
+                statement is Statement.Function function
+                    ? Fill(function, name, source, contracts[function.Name].FirstOrDefault())
+                    : statement
             ),
         ]);
     }
@@ -64,10 +76,10 @@ internal static class HostModule
     {
         return DeclaredParameter.Format(
             from one in parameters
-            select DeclaredParameter.OfStub(
+            select new DeclaredParameter(
                 one.Name,
                 one.Kind == ParameterKind.Star,
-                TextOf(one.Annotation),
+                DeclaredParameter.TypeOf(TextOf(one.Annotation)),
                 TextOf(one.Default)
             )
         );
@@ -77,7 +89,7 @@ internal static class HostModule
 
     private static string AliasOf(string native) => $"_{native}_host";
 
-    private static Statement.Function Fill(Statement.Function function, string module, string source)
+    private static Statement.Function Fill(Statement.Function function, string module, string source, string? contract)
     {
         Span span = function.Header;
         Expression result = Request(function, module, function.IsAsync);
@@ -89,7 +101,7 @@ internal static class HostModule
                 span
             );
         // The annotations are never evaluated. The docstring records them; see HostSignatures.
-        var recorded = new Expression.Constant(SignatureOf(function.Signature.Parameters, source), span);
+        var recorded = new Expression.Constant(SignatureOf(function.Signature.Parameters, source) + contract, span);
         var signature = new Signature(
             [.. function.Signature.Parameters.Select(parameter => parameter with { Annotation = null })],
             null

@@ -293,7 +293,7 @@ internal sealed class LibraryCheck
             _findings.Placeholders.Add(part);
             _findings.AddWarning(span, message, hint);
         }
-        else if (!IsCalled(import.Scope))
+        else if (!IsCalled(import.Scope) && _find(ModuleNamedBy(import, part)) is not { IsHostProvided: true })
         {
             if (!isOptional && MayBeCalledByNode)
                 _findings.AddWarning(span, message, hint);
@@ -329,7 +329,7 @@ internal sealed class LibraryCheck
     /// <summary>Checks for calls of forbidden functions and for members that a library module lacks.</summary>
     private void Check(GlobalUse use)
     {
-        if (use.Scope.Find(use.Name) is not null || !IsCalled(use.Scope))
+        if (use.Scope.Find(use.Name) is not null || !(IsCalled(use.Scope) || IsOfHost(use)))
             return;
         NameUse inModule = _module.Names.Module.UseOf(use.Name);
         if (use.Member is null)
@@ -349,6 +349,10 @@ internal sealed class LibraryCheck
                 );
         }
     }
+
+    /// <summary>A host module is checked in every function, because the host can call any of them.</summary>
+    private bool IsOfHost(GlobalUse use) =>
+        use.Member is not null && ModuleOf(use.Name) is { } module && _find(module) is { IsHostProvided: true };
 
     private void Check(NameRead inside)
     {

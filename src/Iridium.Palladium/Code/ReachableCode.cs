@@ -336,7 +336,7 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
         }
         SourceModule? found = find(name);
         if (found is not null && from.Names.IsEmpty)
-            AddAll(found);
+            Add(module, found, found.IsHostProvided ? NamesReadBy(module) : null);
         foreach (ImportedName part in from.Names)
         {
             string bound = part.Alias ?? part.Name;
@@ -348,6 +348,16 @@ internal sealed class ReachableCode(Func<string, SourceModule?> find)
                 AddUsed(module, bound, within);
         }
     }
+
+    /// <summary>
+    /// A change of any host function in an image can stall its programs, so a star import takes only those in use.
+    /// </summary>
+    /// <returns>Null if other modules or computed names can read the module's variables.</returns>
+    private static HashSet<string>? NamesReadBy(SourceModule module) =>
+        module is { Name: ProgramCompiler.MainModule, IsLibrary: false }
+        && !module.Names.WholeNames.Overlaps(["globals", "vars", "locals", "dir"])
+            ? [.. module.Names.Reads.Select(read => read.Name)]
+            : null;
 
     private void AddUsed(SourceModule importer, string name, SourceModule imported)
     {

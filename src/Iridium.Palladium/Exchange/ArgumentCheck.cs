@@ -4,6 +4,7 @@ using System.Numerics;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Iridium.Palladium.Errors;
@@ -24,7 +25,7 @@ namespace Iridium.Palladium.Exchange;
 /// </remarks>
 /// <param name="followsSchema">
 /// Whether the program knows the type by its JSON schema. It may then pass what it gets in results, such as a string
-/// for a date and a list for a set, but no bytes where the type is open.
+/// for a date and a list for a set.
 /// </param>
 internal sealed class ArgumentCheck(JsonSerializerOptions options, bool followsSchema)
 {
@@ -36,13 +37,13 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options, bool followsS
 
     /// <param name="Name">The type in Python, such as <c>list[int]</c>.</param>
     /// <param name="Check">Gets a value that is not None, and the nullability of the type's elements.</param>
-    private sealed record Shape(string Name, Func<Value, NullabilityInfo?, Mismatch?> Check);
+    public sealed record Shape(string Name, Func<Value, NullabilityInfo?, Mismatch?> Check);
 
     /// <param name="IsChecked">
     /// False for a computed property, which a record from the host has when it is passed back.
     /// </param>
     /// <param name="IsDropped">Whether the record stores it, but the serializer cannot set it.</param>
-    private sealed record Field(
+    public sealed record Field(
         int Index,
         string Name,
         Type Type,
@@ -81,21 +82,22 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options, bool followsS
         Assembly converter = info.Converter.GetType().Assembly;
         bool isOfIridium = converter == GetType().Assembly || converter == typeof(TupleConverter).Assembly;
         bool isOfApplication = converter != typeof(JsonSerializer).Assembly && !isOfIridium;
-        if (name == "Any" && followsSchema)
+        if (!isOfApplication && (name == "Any" || type.IsAssignableTo(typeof(JsonNode))))
             return new Shape(name, (value, _) =>
                 HasBytes(value)
                     ? new Mismatch("", "has bytes, which JSON lacks; decode them, or encode them as text")
                     : null
             );
         // The application's own converter, or its discriminator, decides what such a type is made from.
-        if (name == "Any" || isOfApplication || info.PolymorphismOptions is not null)
+        if (isOfApplication || info.PolymorphismOptions is not null)
             return new Shape(name, (_, _) => null);
         if (type.IsEnum)
             return ShapeOfEnum(type);
         if (info.Kind == JsonTypeInfoKind.Object)
         {
             Dictionary<string, Field> fields = FieldsOf(info);
-            return new Shape(name, (value, _) => FindInRecord(value, info, fields));
+            Field[] inOrder = [.. fields.Values.Distinct()];
+            return new Shape(name, (value, _) => FindInRecord(value, info, fields, inOrder));
         }
         if (info.Kind == JsonTypeInfoKind.Dictionary)
             return new Shape(name, (value, nullability) => FindInDict(value, name, info, nullability));
@@ -234,7 +236,7 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options, bool followsS
         return null;
     }
 
-    private Mismatch? FindInRecord(Value value, JsonTypeInfo info, Dictionary<string, Field> fields)
+    private Mismatch? FindInRecord(Value value, JsonTypeInfo info, Dictionary<string, Field> fields, Field[] inOrder)
     {
         if (EntriesOf(value) is not { } entries)
             return Wrong("dict", value);
@@ -244,7 +246,9 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options, bool followsS
             if (!entries.IsAt(index))
                 continue;
             (Value key, Value item) = (entries.KeyAt(index), entries.ItemAt(index));
-            if (!fields.TryGetValue(key.String ?? ValueWriter.PlainOf(key).String ?? "", out Field? field))
+            // Most records have their fields in the declared order, and a lookup that ignores case is slow.
+            Field? field = index < inOrder.Length && inOrder[index].Name == key.String ? inOrder[index] : null;
+            if (field is null && !fields.TryGetValue(ValueWriter.PlainOf(key).String ?? "", out field))
             {
                 if (info.Properties.Any(property => property.IsExtensionData))
                     continue;
@@ -265,13 +269,14 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options, bool followsS
             )
                 return inner with { Path = $".{field.Name}{inner.Path}" };
         }
-        foreach (Field field in fields.Values)
+        foreach (Field field in inOrder)
             if (field.IsRequired && !isGiven[field.Index])
                 return new Mismatch("", $"lacks the field '{field.Name}', which the host's {info.Type.Name} requires");
         return null;
     }
 
-    private Dictionary<string, Field> FieldsOf(JsonTypeInfo info)
+    /// <summary>Returns the fields of a record by their current and former names.</summary>
+    public Dictionary<string, Field> FieldsOf(JsonTypeInfo info)
     {
         var fields = new Dictionary<string, Field>(
             options.PropertyNameCaseInsensitive ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal
@@ -281,16 +286,7 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options, bool followsS
         {
             if (property.IsExtensionData || property is { Get: null, Set: null })
                 continue;
-            var parameter = property.AssociatedParameter?.AttributeProvider as ParameterInfo;
-            // The serializer ignores the constructor of a struct, which still says what a record struct requires.
-            if (info.Type.IsValueType && info.Type.GetConstructors() is [var only])
-                parameter ??= Array.Find(only.GetParameters(), one =>
-                    string.Equals(
-                        one.Name,
-                        (property.AttributeProvider as MemberInfo)?.Name,
-                        StringComparison.OrdinalIgnoreCase
-                    )
-                );
+            ParameterInfo? parameter = RecordFields.ParameterOf(property);
             NullabilityInfo? nullability = (parameter ?? property.AttributeProvider) switch
             {
                 ParameterInfo one => context.Create(one),
@@ -299,7 +295,9 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options, bool followsS
                 _ => null,
             };
             bool isSet =
-                property.Set is not null || property.AssociatedParameter is not null || IsPopulated(property, info);
+                RecordFields.SetterOf(property) is not null
+                || property.AssociatedParameter is not null
+                || IsPopulated(property, info);
             fields[property.Name] = new Field(
                 fields.Count,
                 property.Name,
@@ -307,9 +305,15 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options, bool followsS
                 nullability,
                 IsRequired: property.IsRequired || parameter is { HasDefaultValue: false },
                 IsChecked: isSet && property.CustomConverter is null,
-                IsDropped: !isSet && (parameter is not null || IsStored(property))
+                IsDropped: !isSet && parameter is not null
             );
         }
+        foreach (Field field in fields.Values.ToArray())
+        foreach (string former in RecordFields.FormerNamesOf(info.Properties.First(one => one.Name == field.Name)))
+            if (!fields.TryAdd(former, field) && fields[former] != field)
+                throw new ArgumentException(
+                    $"Two fields of {info.Type.Name} have the name or the former name '{former}'. Rename the new one."
+                );
         return fields;
     }
 
@@ -322,22 +326,18 @@ internal sealed class ArgumentCheck(JsonSerializerOptions options, bool followsS
         && !property.PropertyType.IsValueType
         && options.GetTypeInfo(property.PropertyType).CreateObject is not null;
 
-    /// <summary>A property counts as computed if it has only a getter, and that has a body.</summary>
-    private static bool IsStored(JsonPropertyInfo property) =>
-        property.AttributeProvider is FieldInfo or PropertyInfo { CanWrite: true }
-        || (property.AttributeProvider as PropertyInfo)?.GetMethod?.IsDefined(typeof(CompilerGeneratedAttribute))
-            == true;
-
     private static bool HasBytes(Value value)
     {
         value = ValueWriter.PlainOf(value);
-        if (EntriesOf(value) is { } entries)
-            return Enumerable
-                .Range(0, entries.End)
-                .Any(index => entries.IsAt(index) && HasBytes(entries.ItemAt(index)));
-        return TryGetItems(value, out ReadOnlySpan<Value> items)
-            ? items.ToArray().Any(HasBytes)
-            : value.Ref is BytesObject;
+        DictObject? entries = EntriesOf(value);
+        for (int index = 0; index < entries?.End; index++)
+            if (entries.IsAt(index) && HasBytes(entries.ItemAt(index)))
+                return true;
+        TryGetItems(value, out ReadOnlySpan<Value> items);
+        foreach (Value item in items)
+            if (HasBytes(item))
+                return true;
+        return value.Ref is BytesObject;
     }
 
     private static bool TryGetItems(Value value, out ReadOnlySpan<Value> items)

@@ -10,9 +10,6 @@ namespace Iridium.Palladium.Exchange;
 /// </summary>
 internal sealed class HostBinding
 {
-    /// <summary>Far more than the 255 parameters of a function need. A worker supplies the signature.</summary>
-    private const int MaxSignatureLength = 100_000;
-
     private readonly HostFunction _function;
     private readonly DeclaredParameter[] _declared;
 
@@ -22,18 +19,22 @@ internal sealed class HostBinding
     /// <summary>The number of declared parameters that take one argument each.</summary>
     private readonly int _fixed;
     private readonly bool _isUnmoved;
+    private readonly ContractComparison? _comparison;
 
     /// <param name="signature">Null if the arguments are for the parameters of today.</param>
     /// <exception cref="HostException">The function can no longer serve that signature.</exception>
-    public HostBinding(HostFunction function, string? signature)
+    public HostBinding(HostFunction function, string? signature, ValueWriter writer)
     {
-        if (signature?.Length > MaxSignatureLength)
+        if (signature?.Length > DeclaredParameter.MaxSignatureLength)
             throw new HostException($"{function.Name}() cannot be called with these arguments");
         _function = function;
         Signature = signature;
         _declared = signature is null
             ? [.. function.Parameters.Select(one => new DeclaredParameter(one.Name, one.IsRest))]
             : DeclaredParameter.Parse(signature);
+        // Only a signature with a contract knows the fields of records.
+        if (signature?.EndsWith('}') == true)
+            _comparison = new ContractComparison(signature, function.ContractFor(writer));
         _fixed = _declared.TakeWhile(parameter => !parameter.IsRest).Count();
         _places = Array.ConvertAll(_declared, PlaceOf);
         foreach ((int place, HostParameter parameter) in function.Parameters.Index())
@@ -48,6 +49,13 @@ internal sealed class HostBinding
     }
 
     public string? Signature { get; }
+
+    /// <summary>Whether results have fields that the version knows by a former name.</summary>
+    public bool RenamesResult => _comparison is { FormerNames.Count: > 0 };
+
+    /// <summary>Returns a result with the names that the version knows.</summary>
+    public object? Rename(object? result) =>
+        RenamesResult ? new ValueReader.Renamed(result, _comparison!.FormerNames) : result;
 
     /// <summary>
     /// Returns the arguments in today's order, with an ellipsis for each that is left to its default.
@@ -79,11 +87,14 @@ internal sealed class HostBinding
     }
 
     /// <summary>
-    /// Returns the error for a parameter whose type has changed; null if it has not, or if that is unknown.
+    /// Returns the error for an argument that does not fit because a type has changed; null if none is known to have.
     /// </summary>
     /// <param name="place">The index of today's parameter.</param>
     public HostException? FindChangeOfType(int place, string typeOfToday)
     {
+        // The name of a record's type can change without any effect.
+        if (_comparison is not null)
+            return _comparison.Changes is [] ? null : Changed(string.Join(", and ", _comparison.Changes.Take(5)));
         int index = Array.IndexOf(_places, place);
         string type = DeclaredParameter.TypeOf(typeOfToday);
         return index >= 0 && _declared[index] is { Type.Length: > 0 } declared && declared.Type != type

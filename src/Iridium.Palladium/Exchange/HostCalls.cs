@@ -134,7 +134,14 @@ internal sealed class HostCalls(
     /// <summary>Converts the result of a callback as if the function had returned it.</summary>
     /// <param name="name">The function's qualified name. If there is no such function, any JSON is accepted.</param>
     /// <param name="heapBytes">The program's memory limit, which the result cannot exceed.</param>
-    public static HostResultData ResultOfJson(HostFunctions functions, string name, byte[] json, int heapBytes)
+    /// <param name="signature">That of the call; null to give the result today's names.</param>
+    public static HostResultData ResultOfJson(
+        HostFunctions functions,
+        string name,
+        byte[] json,
+        int heapBytes,
+        string? signature = null
+    )
     {
         Type? declared = functions.Function(name)?.Result;
         Type type = declared is null || declared == typeof(void) ? typeof(object) : declared;
@@ -153,6 +160,11 @@ internal sealed class HostCalls(
                 $"the result of {name}() must be {PythonTypes.Of(type)}{place}"
             );
         }
+        if (signature is not null)
+            result = new ValueReader.Renamed(
+                result,
+                new ContractComparison(signature, functions.ContractOf(name)).FormerNames
+            );
         return DataOf(
             ReplyFrom(
                 Task.FromResult(result),
@@ -293,17 +305,22 @@ internal sealed class HostCalls(
             (TupleObject values, bool isArranged, HostObject? target, string? signature) = read();
             HostFunction function = (target is null ? functions?.Function(name) : functions?.Method(target, name))
                 ?? throw new HostException(DescribeMissing(name));
-            HostBinding binding = function.Bind(signature);
+            HostBinding binding = function.Bind(signature, functions!.Writer);
             ReadOnlySpan<Value> given = isArranged
                 ? binding.Arrange(values.Items, named: null)
                 : binding.Arrange(((TupleObject)values[0].Ref!).Items, (DictObject)values[1].Ref!);
-            object?[] arguments = function.Convert(functions!.Writer, binding, given);
+            object?[] arguments = function.Convert(functions.Writer, binding, given);
             if (context.Ledger is not null)
             {
                 Value[] passed = given.ToArray();
                 context = context with { ReadArguments = () => function.Describe(functions.Writer, passed) };
             }
-            return cancellationToken => functions.Call(function, arguments, context, mayBlock, cancellationToken);
+            if (!binding.RenamesResult)
+                return token => functions.Call(function, arguments, context, mayBlock, token);
+            return async token =>
+                binding.Rename(
+                    await functions.Call(function, arguments, context, mayBlock, token).ConfigureAwait(false)
+                );
         }
         catch (Exception rejected) when (rejected is ProgramError or HostException)
         {

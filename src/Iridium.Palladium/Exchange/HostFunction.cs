@@ -35,6 +35,7 @@ internal sealed class HostFunction(
 {
     /// <summary>Nearly all calls of a function come from versions with the same signature.</summary>
     private HostBinding? _latest;
+    private FunctionContract? _contract;
 
     public string Module => module;
 
@@ -92,12 +93,11 @@ internal sealed class HostFunction(
         HostCall call = scope is null
             ? (arguments, context, token) => Call(target, arguments, context, token)
             : (arguments, context, token) => scope(scoped => Call(scoped, arguments, context, token));
-        string description = method.GetCustomAttribute<DescriptionAttribute>()?.Description ?? "";
         return new HostFunction(module, name, given, result, call)
         {
             IsAsynchronous = wait is not null,
             FormerNames = Naming.FormerNamesOf(method, name, naming),
-            Description = description,
+            Description = method.GetCustomAttribute<DescriptionAttribute>()?.Description ?? "",
             Options = options,
         };
 
@@ -144,9 +144,12 @@ internal sealed class HostFunction(
     }
 
     /// <summary>Returns how the arguments of a version reach this function.</summary>
-    /// <inheritdoc cref="HostBinding(HostFunction, string)"/>
-    public HostBinding Bind(string? signature) =>
-        _latest is { } latest && latest.Signature == signature ? latest : _latest = new HostBinding(this, signature);
+    /// <inheritdoc cref="HostBinding(HostFunction, string, ValueWriter)"/>
+    public HostBinding Bind(string? signature, ValueWriter writer) =>
+        _latest is { } latest && latest.Signature == signature ? latest : _latest = new(this, signature, writer);
+
+    /// <param name="writer">Its host's, which all copies of that share.</param>
+    public FunctionContract ContractFor(ValueWriter writer) => _contract ??= FunctionContract.Of(this, writer);
 
     /// <summary>Copies the arguments, because the program can continue while the function runs.</summary>
     /// <param name="given">The result of <see cref="HostBinding.Arrange"/>.</param>
@@ -167,7 +170,7 @@ internal sealed class HostFunction(
             }
             catch (ProgramError)
             {
-                string type = StubWriter.TypeOf(parameter, new PythonTypes(writer.Options));
+                string type = StubWriter.TypeOf(parameter, new PythonTypes(writer.Options), isTaken: true);
                 if (binding.FindChangeOfType(index, type) is { } change)
                     throw change;
                 throw;
@@ -254,7 +257,10 @@ internal sealed class HostFunction(
         try
         {
             object? copy = writer.Write(value, parameter.Type);
-            if (!value.IsNone && (value.Ref is not HostObject { Original: var own } || own != copy))
+            // These two do not pass through JSON, so nothing in them can change.
+            bool isDirect =
+                parameter.Type == typeof(object) || (value.Ref is HostObject { Original: var own } && own == copy);
+            if (!value.IsNone && !isDirect)
                 Check(writer, parameter, value);
             return copy;
         }

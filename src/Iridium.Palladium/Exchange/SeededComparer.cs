@@ -25,13 +25,15 @@ internal static class SeededComparer
 {
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Seeded = [];
 
-    /// <summary>Returns a copy of the options whose collections use this comparer, and that reads UTC.</summary>
+    /// <summary>
+    /// Returns a copy of the options whose collections use this comparer, and that reads UTC and all stored fields.
+    /// </summary>
     public static JsonSerializerOptions AddTo(JsonSerializerOptions options) =>
         Seeded.GetValue(options, static options =>
             new(options)
             {
                 TypeInfoResolver = (options.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(
-                    UseComparer
+                    Adapt
                 ),
                 Converters = { new ReadOnlyDictionaries(), new UtcConverter() },
             }
@@ -67,8 +69,10 @@ internal static class SeededComparer
             System.Runtime.InteropServices.MemoryMarshal.Cast<long, char>(new ReadOnlySpan<long>(in number))
         );
 
-    private static void UseComparer(JsonTypeInfo info)
+    private static void Adapt(JsonTypeInfo info)
     {
+        foreach (JsonPropertyInfo field in info.Properties.Where(field => field.Set is null))
+            field.Set = RecordFields.SetterOf(field);
         if (info.CreateObject is null || info.Kind == JsonTypeInfoKind.Object || !info.Type.IsGenericType)
             return;
         Type[] arguments = info.Type.GetGenericArguments();

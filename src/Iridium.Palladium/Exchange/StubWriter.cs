@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
-using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Iridium.Palladium.Errors;
 using Iridium.Palladium.Host;
 using Iridium.Palladium.Linkage;
 
@@ -12,88 +13,99 @@ namespace Iridium.Palladium.Exchange;
 /// </summary>
 internal static class StubWriter
 {
+    private const int MaxDocstringLength = 4000;
+
     /// <param name="functions">The module's functions.</param>
     /// <param name="offered">The classes that have methods.</param>
     /// <param name="within">The submodules, if the module is a package.</param>
-    /// <param name="options">Determines the names of object members.</param>
+    /// <param name="writer">Determines the names of object members.</param>
     public static string Write(
         IEnumerable<HostFunction> functions,
         IEnumerable<HostClass> offered,
         IEnumerable<string> within,
-        JsonSerializerOptions options
+        ValueWriter writer
     )
     {
-        var types = new PythonTypes(options);
-        var body = new StringBuilder();
-        foreach (HostFunction function in functions.OrderBy(function => function.Name, StringComparer.Ordinal))
-        {
-            string parameters = string.Join(", ", function.Parameters.Select(parameter => Write(parameter, types)));
-            string result = function.IsAwaitedInCoroutines
-                ? Code.HostModule.MaybeAwaitable
-                : types.ForStub(function.Result, isTaken: false);
-            body.Append(
-                CultureInfo.InvariantCulture,
-                $"{(function.Options is { IsAsync: true } ? "async " : "")}def {function.Name}({parameters}) "
-                    + $"-> {result}:"
-            );
-            if (function.Description.Length == 0)
-                body.Append(" ...\n");
-            else
-                body.Append(CultureInfo.InvariantCulture, $"\n    {Library.Literals.Of(function.Description)}\n");
-        }
+        var types = new PythonTypes(writer.Options);
+        functions = [.. functions.OrderBy(function => function.Name, StringComparer.Ordinal)];
+        string body = string.Concat(functions.Select(function => Write(function, types, isMethod: false)));
         Dictionary<string, string> methods = offered.ToDictionary(
             one => types.ForStub(one.Type, isTaken: false),
             one =>
                 $"    {Code.HostModule.ClassName} = {Library.Literals.Of(one.Name)}\n"
-                + string.Concat(
-                    from method in one.Methods
-                    let parameters = string.Concat(
-                        method.Parameters.Select(parameter => $", {Write(parameter, types)}")
-                    )
-                    let result = types.ForStub(method.Result, isTaken: false)
-                    select $"    def {method.Name}(self{parameters}) -> {result}: ...\n"
-                )
+                + string.Concat(one.Methods.Select(method => Write(method, types, isMethod: true)))
         );
         var classes = new StringBuilder();
-        foreach ((string name, IReadOnlyList<(string Name, string Type)> members) in types.Objects())
+        foreach ((string name, _, var members) in types.Objects())
         {
             classes.Append(
                 CultureInfo.InvariantCulture,
                 $"class {name}{(methods.ContainsKey(name) ? "" : "(dict[str, Any])")}:\n"
             );
-            foreach ((string member, string type) in members)
-                classes.Append(CultureInfo.InvariantCulture, $"    {member}: {type}\n");
-            if (members.Count == 0)
+            foreach ((JsonPropertyInfo member, string type) in members)
+                classes.Append(CultureInfo.InvariantCulture, $"    {member.Name}: {type}\n");
+            if (members.Length == 0)
                 classes.Append("    ...\n");
             classes.Append(methods.GetValueOrDefault(name)).Append('\n');
         }
         var text = new StringBuilder(
             "from datetime import date, datetime, time, timedelta\nfrom decimal import Decimal\n"
-                + "from typing import Any\n"
+                + "from typing import Any, Literal\n"
         );
-        IEnumerable<HostFunction> all = functions.Concat(offered.SelectMany(one => one.Methods));
-        if (all.SelectMany(function => function.Parameters).Any(parameter => parameter.FormerNames.Length > 0))
-            text.Append("from typing import Annotated\n");
         foreach (string module in within)
             text.Append(CultureInfo.InvariantCulture, $"from . import {module} as {module}\n");
         if (functions.Any(function => function.IsAwaitedInCoroutines))
             text.Append(CultureInfo.InvariantCulture, $"{Code.HostModule.MaybeAwaitable} = Any\n");
-        return text.Append('\n').Append(classes).Append(body).ToString();
+        text.Append('\n').Append(classes).Append(body).Append('\n');
+        foreach (HostFunction function in functions)
+        {
+            // Without its contract, a function's arguments are still checked in each call.
+            if (function.ContractFor(writer).Text is { Length: < DeclaredParameter.MaxSignatureLength / 2 } contract)
+                text.Append(Code.HostModule.ContractStart).AppendJoin(' ', function.Name, contract).Append('\n');
+        }
+        return text.ToString();
     }
 
-    public static string TypeOf(HostParameter parameter, PythonTypes types)
+    /// <param name="isTaken">As in <see cref="PythonTypes.ForStub"/>.</param>
+    public static string TypeOf(HostParameter parameter, PythonTypes types, bool isTaken)
     {
-        string type = parameter.StubType ?? types.ForStub(parameter.Type, isTaken: true);
+        string type = parameter.StubType ?? types.ForStub(parameter.Type, isTaken);
         bool isNullableReference = parameter.MayBeNone && !parameter.Type.IsValueType;
         return parameter.StubType is null && isNullableReference && type != "Any" ? $"{type} | None" : type;
     }
 
+    /// <returns>Null if the parameter is required.</returns>
+    public static string? DefaultOf(HostParameter parameter) => parameter.HasDefault ? Write(parameter.Default) : null;
+
+    private static string Write(HostFunction function, PythonTypes types, bool isMethod)
+    {
+        string indent = isMethod ? "    " : "";
+        IEnumerable<string> parameters = function.Parameters.Select(parameter => Write(parameter, types));
+        string header =
+            $"{indent}{(function.Options is { IsAsync: true } ? "async " : "")}def {function.Name}"
+            + $"({string.Join(", ", isMethod ? parameters.Prepend("self") : parameters)})";
+        string result = function.IsAwaitedInCoroutines
+            ? Code.HostModule.MaybeAwaitable
+            : types.ForStub(function.Result, isTaken: false);
+        string docstring = Docstring(function.Description, $"{indent}    ");
+        return $"{header} -> {result}:{(docstring.Length == 0 ? " ..." : "")}\n{docstring}";
+    }
+
+    /// <summary>The text can come from a tenant's server, so it must not be able to end the string.</summary>
+    private static string Docstring(string text, string indent)
+    {
+        IEnumerable<string> lines =
+            from line in Excerpt.Of(text.Trim(), MaxDocstringLength).ReplaceLineEndings("\n").Split('\n')
+            select line.Length == 0 ? "" : indent + Library.Literals.Of(line)[1..^1].Replace("\"", "\\\"");
+        return text.Trim().Length == 0 ? "" : $"{indent}\"\"\"{string.Join('\n', lines).TrimStart()}\"\"\"\n";
+    }
+
     private static string Write(HostParameter parameter, PythonTypes types)
     {
-        string type = DeclaredParameter.Annotate(TypeOf(parameter, types), parameter.FormerNames);
+        string type = TypeOf(parameter, types, isTaken: true);
         return parameter.IsRest
             ? $"*{parameter.Name}: {type}"
-            : $"{parameter.Name}: {type}{(parameter.HasDefault ? $" = {Write(parameter.Default)}" : "")}";
+            : $"{parameter.Name}: {type}{(DefaultOf(parameter) is { } value ? $" = {value}" : "")}";
     }
 
     /// <summary>Writes a default value. One without an equivalent Python literal is left to the function.</summary>

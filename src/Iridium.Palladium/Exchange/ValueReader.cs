@@ -2,6 +2,7 @@ using System.Collections;
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Numerics;
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text;
@@ -42,6 +43,11 @@ internal sealed class ValueReader
 
     /// <summary>The classes whose methods programs can call.</summary>
     public HostClass[] HostClasses { get; init; } = [];
+
+    private List<(MemberInfo? Field, string Name)> FormerNames { get; init; } = [];
+
+    /// <summary>An object whose fields a program gets under some of their former names.</summary>
+    public sealed record Renamed(object? Item, List<(MemberInfo? Field, string Name)> FormerNames);
 
     /// <summary>Returns the shared reader for a set of options, which caches type metadata.</summary>
     public static ValueReader For(JsonSerializerOptions options) =>
@@ -98,6 +104,9 @@ internal sealed class ValueReader
     {
         switch (item)
         {
+            case Renamed renamed:
+                var reader = new ValueReader(_options) { HostClasses = HostClasses, FormerNames = renamed.FormerNames };
+                return reader.Read(heap, renamed.Item, depth);
             case float number:
                 return (double)number;
             case decimal number:
@@ -307,7 +316,11 @@ internal sealed class ValueReader
                 [
                     .. from member in shape.Properties
                     where member.Get is not null && !member.IsExtensionData
-                    select new Member(string.Intern(member.Name), member.Get!, member.ShouldSerialize),
+                    let former = FormerNames.Find(one =>
+                        member.AttributeProvider is MemberInfo source
+                        && one.Field?.HasSameMetadataDefinitionAs(source) == true
+                    )
+                    select new Member(string.Intern(former.Name ?? member.Name), member.Get!, member.ShouldSerialize),
                 ];
         });
 

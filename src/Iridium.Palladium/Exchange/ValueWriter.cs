@@ -1,8 +1,11 @@
 using System.Buffers;
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Library.Formatting;
 using Iridium.Palladium.Library.Modules.Collections;
@@ -43,11 +46,11 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
     [ThreadStatic]
     private static (ArrayBufferWriter<byte> Buffer, Utf8JsonWriter Json)? _spare;
 
+    private readonly ConcurrentDictionary<Type, (JsonTypeInfo Info, bool HasFormerNames)> _targets = new();
+
     public JsonSerializerOptions Options => options;
 
     public ArgumentCheck Check => field ??= new ArgumentCheck(options, followsSchema);
-
-    private JsonSerializerOptions Seeded => field ??= SeededComparer.AddTo(options);
 
     private readonly record struct Walk(int Depth, StrongBox<long> BytesLeft)
     {
@@ -148,7 +151,7 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
         _spare = null;
         WriteJson(json, value, new Walk(0, new StrongBox<long>(MaxBytes)));
         json.Flush();
-        object? result = JsonSerializer.Deserialize(buffer.WrittenSpan, type, Seeded);
+        object? result = Deserialize(buffer.WrittenSpan, type);
         buffer.ResetWrittenCount();
         json.Reset();
         if (buffer.Capacity <= maxSpareBytes)
@@ -160,6 +163,23 @@ internal sealed class ValueWriter(JsonSerializerOptions options, bool followsSch
             var buffer = new ArrayBufferWriter<byte>(256);
             return (buffer, new Utf8JsonWriter(buffer, PlainOptions));
         }
+    }
+
+    private object? Deserialize(ReadOnlySpan<byte> json, Type type)
+    {
+        (JsonTypeInfo info, bool hasFormerNames) = _targets.GetOrAdd(type, NewTarget, options);
+        if (!hasFormerNames)
+            return JsonSerializer.Deserialize(json, info);
+        var tree = JsonNode.Parse(json, new() { PropertyNameCaseInsensitive = options.PropertyNameCaseInsensitive });
+        RecordFields.Rename(tree, options.GetTypeInfo(Nullable.GetUnderlyingType(type) ?? type));
+        return tree.Deserialize(info);
+    }
+
+    private static (JsonTypeInfo, bool) NewTarget(Type type, JsonSerializerOptions options)
+    {
+        JsonSerializerOptions seeded = SeededComparer.AddTo(options);
+        seeded.MakeReadOnly();
+        return (seeded.GetTypeInfo(type), RecordFields.HasFormerNames(type, seeded, seen: []));
     }
 
     /// <returns>Null if the value needs a conversion.</returns>

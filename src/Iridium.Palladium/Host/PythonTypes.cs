@@ -39,36 +39,50 @@ internal sealed class PythonTypes(JsonSerializerOptions options)
         [typeof(JsonNode)] = "Any",
     };
 
+    /// <summary>Each call carries the types of its function, so a longer enum is only a <c>str</c>.</summary>
+    private const int MaxLiterals = 100;
+
     private readonly Dictionary<Type, string> _objects = [];
     private readonly Queue<Type> _toWrite = [];
 
     /// <summary>Returns the type name for an error message, where an object is a dict.</summary>
-    public static string Of(Type type) => Of(type, _ => "dict");
+    public static string Of(Type type) => Of(type, one => one.IsEnum ? "str" : "dict");
 
     /// <summary>Returns the type name for a stub, which declares a class for each object type.</summary>
     /// <param name="type">The type of a parameter or result.</param>
     /// <param name="isTaken">Whether the program supplies the value, in which case a dict is also accepted.</param>
-    public string ForStub(Type type, bool isTaken) =>
-        Of(type, one => isTaken ? $"{NameOf(one)} | dict[str, Any]" : NameOf(one));
+    public string ForStub(Type type, bool isTaken) => Of(type, one => one.IsEnum ? LiteralOf(one)
+            : isTaken ? $"{NameOf(one)} | dict[str, Any]"
+            : NameOf(one));
 
     /// <summary>Returns the object types seen so far, with their members.</summary>
-    public IEnumerable<(string Name, IReadOnlyList<(string Name, string Type)> Members)> Objects()
+    public IEnumerable<(string Name, JsonTypeInfo Info, (JsonPropertyInfo Property, string Type)[] Members)> Objects()
     {
         while (_toWrite.TryDequeue(out Type? type))
         {
             yield return (
                 _objects[type],
+                options.GetTypeInfo(type),
                 [
                     .. from member in options.GetTypeInfo(type).Properties
                     where member.Get is not null && !member.IsExtensionData
                     select (
-                        member.Name,
+                        member,
                         ForStub(member.PropertyType, isTaken: false)
                             + (member.IsGetNullable && !member.PropertyType.IsValueType ? " | None" : "")
                     ),
                 ]
             );
         }
+    }
+
+    private string LiteralOf(Type type)
+    {
+        Array members = Enum.GetValues(type);
+        if (members.Length is 0 or > MaxLiterals || type.IsDefined(typeof(FlagsAttribute), inherit: false))
+            return "str";
+        IEnumerable<string> names = members.Cast<object>().Select(one => JsonSerializer.Serialize(one, type, options));
+        return $"Literal[{string.Join(", ", names.Distinct())}]";
     }
 
     private string NameOf(Type type)
@@ -93,7 +107,7 @@ internal sealed class PythonTypes(JsonSerializerOptions options)
         if (Nullable.GetUnderlyingType(type) is { } content)
             return $"{Of(content, ofObject)} | None";
         if (type.IsEnum)
-            return "str";
+            return ofObject(type);
         if (type.IsPrimitive)
             return "int";
         if (type.IsAssignableTo(typeof(ITuple)))

@@ -1,4 +1,6 @@
 using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
+using System.Text;
 using Iridium.Vm.Image;
 using Iridium.Vm.Values;
 
@@ -46,16 +48,15 @@ internal static class HostSignatures
     public static string? OfRetained(FunctionBody stub) =>
         TableOf(stub.Program).Retained.GetValueOrDefault((HostImports.NameOf(stub.Program, stub.Code), stub.Number));
 
-    /// <summary>
-    /// Whether both are stubs, and an argument for one could reach another parameter of the other, or none.
-    /// </summary>
-    public static bool HaveOtherParameters(FunctionBody old, FunctionBody fresh) =>
-        HostImports.IsHostFunction(old.Program, old.Code)
-        && HostImports.IsHostFunction(fresh.Program, fresh.Code)
-        && !NamesOf(fresh.Code)
-            .Split('\n')
-            .AsSpan()
-            .StartsWith(NamesOf(old.Code).Split('\n', StringSplitOptions.RemoveEmptyEntries));
+    /// <returns>Null if the function is not a stub.</returns>
+    public static string? OfStub(FunctionBody function) =>
+        HostImports.IsHostFunction(function.Program, function.Code)
+            ? OfRetained(function)
+                ?? Of(function.Program).GetValueOrDefault(HostImports.NameOf(function.Program, function.Code))
+            : null;
+
+    public static string HashOf(ProgramCode program) =>
+        Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', Of(program)))), 0, 8);
 
     private static Table TableOf(ProgramCode program) => Tables.GetValue(program.Base, Read);
 

@@ -1,5 +1,4 @@
 using Iridium.Palladium.Analysis;
-using Iridium.Palladium.Linkage;
 using Iridium.Vm.Linking;
 using Iridium.Vm.Values;
 
@@ -130,8 +129,7 @@ internal sealed class DefinitionMap
     /// <c>partial(move, 1)</c> would fill whichever parameter is now the first.
     /// </summary>
     private static bool MustStay(HeapObject item, HeapObject counterpart) =>
-        (item, counterpart) is (FunctionObject old, FunctionObject fresh)
-        && HostSignatures.HaveOtherParameters(old.Body, fresh.Body);
+        (item, counterpart) is (FunctionObject old, FunctionObject fresh) && StubChanges.Differ(old.Body, fresh.Body);
 
     private static bool IsNamed(FunctionObject function) =>
         !function.Code.FindsGlobalsByName

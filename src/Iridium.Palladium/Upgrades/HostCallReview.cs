@@ -1,3 +1,4 @@
+using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Linkage;
 using Iridium.Vm.Isa;
 using Iridium.Vm.Linking;
@@ -6,10 +7,10 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Upgrades;
 
 /// <summary>
-/// Rejects an upgrade that would change what a host call in unfinished code means. Such code calls the new version's
-/// stubs, so <c>transfer(a, b)</c> would be reversed if the host had swapped the two parameters between the versions.
+/// Rejects an upgrade that would change what a host call in unfinished code means. If such code finds a new stub,
+/// <c>transfer(a, b)</c> would be reversed if the host had swapped the two parameters between the versions.
 /// </summary>
-/// <remarks>A stub that the state already holds is safe, because <see cref="DefinitionMap"/> keeps it.</remarks>
+/// <remarks>The stubs that it has imported or that the state holds are safe; see <see cref="StubChanges"/>.</remarks>
 /// <param name="machine">The merged machine.</param>
 /// <param name="before">The image that the program is leaving.</param>
 internal sealed class HostCallReview(ValueMachine machine, ProgramCode before, UpgradeRunner runner)
@@ -19,22 +20,19 @@ internal sealed class HostCallReview(ValueMachine machine, ProgramCode before, U
         .. from old in HostSignatures.Of(before)
         let current = HostSignatures.Of(machine.Program).GetValueOrDefault(old.Key, old.Value)
         where current != old.Value
-        let change = new Change(old.Key, DeclaredParameter.Parse(old.Value), DeclaredParameter.Parse(current))
+        let change = new Change(old.Key, NamesIn(old.Value), NamesIn(current), FunctionContract.Parse(current))
         where !change.After.AsSpan().StartsWith(change.Before)
         select change,
     ];
 
     /// <param name="Name">As in <see cref="HostSignatures.Of"/>.</param>
-    private sealed record Change(string Name, DeclaredParameter[] Old, DeclaredParameter[] New)
+    private sealed record Change(string Name, string[] Before, string[] After, FunctionContract? New)
     {
-        public string[] Before { get; } = NamesIn(Old);
-
-        public string[] After { get; } = NamesIn(New);
-
         /// <summary>The number of leading positions that have kept their meaning, also under another name.</summary>
         public int Unmoved { get; } =
-            Old.Zip(New, (old, now) =>
-                    old.IsRest == now.IsRest && (old.Name == now.Name || now.FormerNames.Contains(old.Name))
+            Before
+                .Zip(After, (old, now) =>
+                    old == now || New?.Parameters.GetValueOrDefault(now).FormerNames?.Contains(old) == true
                 )
                 .TakeWhile(isSame => isSame)
                 .Count();
@@ -68,8 +66,8 @@ internal sealed class HostCallReview(ValueMachine machine, ProgramCode before, U
         }
     }
 
-    private static string[] NamesIn(DeclaredParameter[] signature) =>
-        Array.ConvertAll(signature, one => one.IsRest ? $"*{one.Name}" : one.Name);
+    public static string[] NamesIn(string signature) =>
+        Array.ConvertAll(DeclaredParameter.Parse(signature), one => one.IsRest ? $"*{one.Name}" : one.Name);
 
     /// <summary>
     /// A use is safe only if it is a call, also through <c>call(f, …)</c>, whose arguments keep their meaning. Where
@@ -97,7 +95,11 @@ internal sealed class HostCallReview(ValueMachine machine, ProgramCode before, U
                     open.Remove(target + 1 + instruction.C);
             }
             // A script's own `from host import move` only fills a variable, whose loads are checked.
-            if (instruction.Opcode == Opcode.Setglobal && finder.IsStub(machine.Globals[instruction.D]))
+            if (
+                instruction.Opcode == Opcode.Setglobal
+                && machine.Globals[instruction.D].Ref is FunctionObject held
+                && HostSignatures.OfStub(held.Body) is not null
+            )
                 open.Remove(target);
             string? attribute = instruction.Opcode is Opcode.Getattr or Opcode.Method or Opcode.Importfrom
                 ? ConstantOf(instruction).String

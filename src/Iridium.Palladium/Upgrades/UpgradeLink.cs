@@ -38,11 +38,13 @@ internal sealed class UpgradeLink
         Old = VersionFacts.Of(old);
         New = VersionFacts.Of(fresh);
         int[] modules = Array.ConvertAll(old.Modules, module => fresh.ModulesByName.GetValueOrDefault(module.Name, -1));
+        var stubs = new StubChanges(old, fresh);
         string[] names =
         [
             .. old.Globals.Select(
                 (global, slot) =>
-                    NameInWorkingImage(
+                    stubs.Pin(slot, Old)
+                    ?? NameInWorkingImage(
                         global.Name,
                         slot,
                         fresh.SlotOf(modules[global.Module], global.Name.TrimEnd(Shadowed)),

@@ -126,7 +126,10 @@ internal sealed class VariableMerger(HeapMerge heaps, UpgradeRecord record, Repo
 
     private void Remove(int slot, int old, Value live)
     {
-        Merged[slot] = GrowingString.Peek(live, strings);
+        Merged[slot] =
+            live.Ref is ModuleObject { IsLibrary: false } module && Link.NameOf(slot).Contains(StubChanges.Pinned)
+                ? StubChanges.Copy(heaps.Live, module)
+                : GrowingString.Peek(live, strings);
         // The host, or another module, gave the program a variable that neither version binds.
         bool isGiven =
             live.IsBound

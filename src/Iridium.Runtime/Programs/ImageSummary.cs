@@ -11,7 +11,7 @@ namespace Iridium.Runtime.Programs;
 internal sealed record ImageSummary(
     string SourceHash,
     bool IsPython,
-    ImmutableArray<string> HostFunctions,
+    ImmutableArray<(string Name, string Signature)> HostFunctions,
     ImmutableArray<string> Migrations
 )
 {
@@ -27,7 +27,7 @@ internal sealed record ImageSummary(
         return new ImageSummary(
             sourceHash,
             isPython,
-            isPython ? HostImports.Of(image) : [],
+            [.. HostImports.Of(image).Select(name => (name, HostSignatures.Find(image, name)!))],
             [.. ProgramUpgrades.MigrationsOf(image)]
         );
     }

@@ -45,7 +45,8 @@ internal sealed partial class Template
             WasDurable = true,
             OldestLevel = Compatibility.OldestForImages,
             SourceHash = image.SourceHash,
-            HostFunctions = { image.HostFunctions },
+            HostFunctions = { image.HostFunctions.Select(function => function.Name) },
+            HostSignatures = { image.HostFunctions.Select(function => function.Signature) },
             Migrations = { image.Migrations },
         };
 

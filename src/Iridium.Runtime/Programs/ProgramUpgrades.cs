@@ -18,8 +18,8 @@ internal sealed record UpgradeOffer(ProgramVersion Target, IReadOnlyList<Call> W
 {
     public int Version => Target.Template.Version;
 
-    /// <summary>A host function that the version needs and the node lacks; otherwise null.</summary>
-    public string? MissingFunction { get; init; }
+    /// <summary>Why the node cannot serve the version's host calls; null if it can.</summary>
+    public string? Obstacle { get; init; }
 }
 
 /// <summary>How an upgrade went. Either <see cref="Code"/> or <see cref="Rejection"/> is set.</summary>
@@ -146,13 +146,13 @@ internal sealed class ProgramUpgrades(
         log.RequireEntry();
         (Template target, VerifiedImage image) = offer.Target;
         Template current = context.Template;
-        if (offer.MissingFunction is { } missing)
+        if (offer.Obstacle is { } obstacle)
         {
             _outcome = new UpgradeOutcome(offer.Version, 0)
             {
                 Rejection =
-                    $"Its node lacks the host function {missing}(). "
-                    + $"Add it there, and run `iridium upgrade {target.Deployment}`.",
+                    $"Its node cannot serve version {offer.Version}, because of {obstacle}. "
+                    + $"Release an application that can, and run `iridium upgrade {target.Deployment}`.",
             };
             return true;
         }

@@ -68,6 +68,9 @@ internal sealed record Request(ProgramId Program, IRequest Body) : IIridiumMessa
     /// </summary>
     public long ReleasedBy { get; init; }
 
+    /// <summary>The nodes that have passed it on because of their host functions; null if none has.</summary>
+    public Declined? Declined { get; init; }
+
     /// <summary>
     /// Returns the key under which the store may have this request's result; null if it cannot have one.
     /// </summary>
@@ -89,6 +92,10 @@ internal sealed record Request(ProgramId Program, IRequest Body) : IIridiumMessa
 
     public Reply ReplyWith(IResponse body, long instance = 0) => new(Correlation, Attempt, body, instance);
 }
+
+/// <param name="Nodes">The ids of those that cannot serve the version which a program should be on.</param>
+/// <param name="Fallback">One of them that can serve the version which it is on; 0 if there is none.</param>
+internal sealed record Declined(ImmutableArray<long> Nodes, long Fallback);
 
 /// <param name="Instance">
 /// Not 0 if the sender is the program's VmActor, which later requests can then address directly. It is the id under

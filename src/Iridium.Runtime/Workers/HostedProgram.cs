@@ -322,7 +322,9 @@ internal sealed class HostedProgram
     {
         if (_runtime.Upgrades.IsDue)
             RunSlice(fuel: 1, now);
-        bool isLate = _runtime.Upgrades.IsPending && (_runtime.CanRun || _runtime.Upgrades.IsUntaken);
+        // A host call ends soon. A stalled program often continues with one, and a job must not skip it for that.
+        bool isBusy = _runtime.CanRun || _runtime.IsCallingHost || _runtime.Upgrades.IsUntaken;
+        bool isLate = _runtime.Upgrades.IsPending && isBusy;
         return isLate ? new Busy("it is running") : new Done();
     }
 

@@ -54,7 +54,7 @@ internal sealed class ImageCache
     }
 
     public UpgradeOffer Load(OfferedVersion offer) =>
-        new(Load(offer.Target), offer.Watches) { MissingFunction = offer.MissingFunction };
+        new(Load(offer.Target), offer.Watches) { Obstacle = offer.Obstacle };
 
     /// <summary>Returns what a replay of a history needs.</summary>
     public ProgramContext ContextOf(RecordedHistory history)

@@ -161,7 +161,7 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
 
     private StartTried TryStart(TryStart request, CancellationToken cancellationToken)
     {
-        UpgradeOffer offer = images.Load(new OfferedVersion(request.Code, [], MissingFunction: null));
+        UpgradeOffer offer = images.Load(new OfferedVersion(request.Code, [], Obstacle: null));
         var context = new ProgramContext(request.Id, offer.Target.Template, offer.Target.Image, request.Options);
         var trial = new UpgradeTrial(context, offer, engine, request.Now, cancellationToken);
         try

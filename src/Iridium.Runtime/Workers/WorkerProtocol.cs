@@ -35,8 +35,8 @@ internal sealed record StoredVersion(Template Template, Blob? Image);
 
 /// <summary>A version that a program should be upgraded to.</summary>
 /// <param name="Watches">The calls that the program's watches will make, which the new version must accept.</param>
-/// <param name="MissingFunction">A host function that the version needs and the node lacks; otherwise null.</param>
-internal sealed record OfferedVersion(StoredVersion Target, IReadOnlyList<Call> Watches, string? MissingFunction)
+/// <param name="Obstacle">Why the node cannot serve the version's host calls; null if it can.</param>
+internal sealed record OfferedVersion(StoredVersion Target, IReadOnlyList<Call> Watches, string? Obstacle)
 {
     public int Version => Target.Template.Version;
 }

@@ -29,6 +29,20 @@ internal static class GeneratedHost
     /// <param name="receive">Gets the arguments, in the order of the parameters.</param>
     public static HostFunctions Create(Member[] parameters, HostFunctionOptions options, Action<object?[]> receive)
     {
+        // The default options would keep every generated type alive.
+        var json = new JsonSerializerOptions(Palladium.Exchange.Naming.Default);
+        return new HostFunctions { Json = json }.Add(
+            "f",
+            Emit(parameters, receive),
+            target: null,
+            scope: null,
+            options
+        );
+    }
+
+    /// <inheritdoc cref="Create"/>
+    public static MethodInfo Emit(Member[] parameters, Action<object?[]> receive)
+    {
         ModuleBuilder module = AssemblyBuilder
             .DefineDynamicAssembly(new AssemblyName("Release"), AssemblyBuilderAccess.RunAndCollect)
             .DefineDynamicModule("Release");
@@ -54,9 +68,7 @@ internal static class GeneratedHost
         code.Emit(OpCodes.Ret);
         Type created = owner.CreateType();
         created.GetField("Receive")!.SetValue(null, receive);
-        // The default options would keep every generated type alive.
-        var json = new JsonSerializerOptions(Palladium.Exchange.Naming.Default);
-        return new HostFunctions { Json = json }.Add("f", created.GetMethod("F")!, target: null, scope: null, options);
+        return created.GetMethod("F")!;
     }
 
     /// <summary>A record has a constructor and a property for each field, as a positional record in C# does.</summary>

@@ -93,14 +93,15 @@ public sealed class ReleaseTests : IDisposable
     [Fact]
     public async Task A_module_that_is_supplied_for_one_tenant_can_change_while_its_programs_run()
     {
+        var releases = new ConcurrentStack<Delegate>([(int source, int target) => ""]);
         await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
-        {
-            iridium.Services.AddSingleton(new ConcurrentStack<Delegate>([(int source, int target) => ""]));
-            iridium.AddTenantHostFunctions<Hooks>();
-        });
+            iridium.Services.AddSingleton<ITenantHostFunctions>(
+                new Supplier(host => host.Add("hooks.move", releases.First()))
+            )
+        );
         await node.DeployAsync("app", "from hooks import move\ndef run(): return move(source=1, target=2)");
 
-        node.Get<ConcurrentStack<Delegate>>().Push((int target, int source) => $"{source} to {target}");
+        releases.Push((int target, int source) => $"{source} to {target}");
         await node.Get<IIridiumTenants>().ReloadHostFunctionsAsync(ProgramId.DefaultTenant);
 
         Assert.Equal("1 to 2", await node.Client.GetProgram("app").Call<string>("run"));
@@ -109,15 +110,22 @@ public sealed class ReleaseTests : IDisposable
     private static string Beside(string name, [CallerFilePath] string path = "") =>
         Path.Combine(Path.GetDirectoryName(path)!, name);
 
+    /// <summary>The release has lost a parameter of <c>note</c>, so the programs stall at first.</summary>
     private static async Task RunSecondReleaseAsync(string store)
     {
         await using TestNode node = await TestNode.StartAsync(store, build: iridium =>
             iridium.AddHostModule<Bank>("bank", method => method.Name == nameof(Bank.Pay) ? Approved : null)
         );
+        Task released = node.Client.GetProgram("app", "later").Call("release");
+        Assert.Contains(
+            "the missing parameter queue in bank.note()",
+            (await StallTests.UntilStalled(node.Client.GetProgram("app", "later"))).Detail
+        );
+        await node.DeployAsync("app", Source.Replace("\"billing\", ", "").Replace("bank.move", "bank.transfer"));
         List<PendingCall> pending = await node.Client.PendingCalls.ListAsync().ToListAsync();
         foreach (PendingCall call in pending)
             await node.Client.PendingCalls.CompleteAsync(call.Id);
-        await node.Client.GetProgram("app", "later").Call("release");
+        await released;
 
         Assert.Equal(2, pending.Count);
         Assert.Equal("5 to 6", await ResultAsync<string>("blocking"));
@@ -147,14 +155,5 @@ public sealed class ReleaseTests : IDisposable
         public static string Pay(int target, int source) => $"{source} to {target}";
 
         public static string Note(string text) => text;
-    }
-
-    private sealed class Hooks(ConcurrentStack<Delegate> releases) : ITenantHostFunctions
-    {
-        public Task AddAsync(string tenant, HostFunctions host, CancellationToken cancellationToken)
-        {
-            host.Add("hooks.move", releases.First());
-            return Task.CompletedTask;
-        }
     }
 }

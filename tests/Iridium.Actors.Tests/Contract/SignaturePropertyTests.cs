@@ -1,14 +1,18 @@
 using System.Globalization;
+using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text;
 using Iridium.Actors.Tests.Runtime;
 using Iridium.Palladium;
 using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Linkage;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Iridium.Actors.Tests.Contract;
 
 /// <summary>
 /// An application changes a function under a deployed script. Each call delivers exactly what the script meant, or is
-/// rejected with the change named.
+/// rejected with the change named. A node knows that before the call, and stalls the program until it is upgraded.
 /// </summary>
 public sealed class SignaturePropertyTests
 {
@@ -31,6 +35,21 @@ public sealed class SignaturePropertyTests
             return "delivered"
         """;
 
+    private const string OnNode = """
+        import asyncio, host
+        from datetime import datetime
+        from decimal import Decimal
+        from iridium import HostError
+        go = asyncio.Event()
+        def release(): go.set()
+        async def later():
+            await go.wait()
+            try: host.f(ARGUMENTS)
+            except HostError as error: return str(error)
+            return "delivered"
+        def now(): host.f(ARGUMENTS)
+        """;
+
     private static readonly Type[] Types =
     [
         typeof(int),
@@ -49,6 +68,27 @@ public sealed class SignaturePropertyTests
 
     [Fact, Trait("Category", "Long")]
     public void Many_calls_are_delivered_exactly_or_rejected_with_the_change_named() => CheckSeeds(40, 1500);
+
+    [Fact]
+    public Task A_program_stalls_if_its_calls_may_fail_and_can_be_upgraded() => CheckSeedsOnNodeAsync(0, 8);
+
+    [Fact, Trait("Category", "Long")]
+    public Task Many_programs_stall_if_their_calls_may_fail_and_can_be_upgraded() => CheckSeedsOnNodeAsync(8, 120);
+
+    private static async Task CheckSeedsOnNodeAsync(int first, int count)
+    {
+        using var store = new TestStore();
+        var release = new StrongBox<MethodInfo>();
+        await using TestNode node = await TestNode.StartAsync(store.Location, build: iridium =>
+            iridium.Services.AddSingleton<ITenantHostFunctions>(
+                new Supplier(host => host.Add("f", release.Value!, target: null, scope: null))
+            )
+        );
+        int stalled = 0;
+        foreach (int seed in Enumerable.Range(first, count))
+            stalled += await new Case(seed).CheckOnNodeAsync(node, release) ? 1 : 0;
+        Assert.InRange(stalled, count / 5, count - 1);
+    }
 
     private static void CheckSeeds(int first, int count)
     {
@@ -86,11 +126,17 @@ public sealed class SignaturePropertyTests
                 after = Change(after, isField: false);
             List<object?[]> received = [];
 
-            string[] outcomes = Run(
-                source,
-                GeneratedHost.Create(before, options, _ => throw new IOException()),
-                GeneratedHost.Create(after, options, received.Add)
+            HostFunctions first = GeneratedHost.Create(before, options, _ => throw new IOException());
+            HostFunctions second = GeneratedHost.Create(after, options, received.Add);
+            // Versions of earlier builds have no contract, and so only what their stubs declare.
+            bool hasContract = _random.Next(4) > 0;
+            var stub = new PythonModule(
+                hasContract ? first.Describe("host") : first.Describe("host").Split("# contract")[0],
+                "host.pyi"
             );
+            var script = PythonScript.Compile(source, "app.py", name => name == "host" ? stub : null);
+
+            string[] outcomes = Run(script, first, second);
 
             string story =
                 $"Seed {seed}: f({arguments}) for ({string.Join<Member>(", ", before)}) and then "
@@ -99,6 +145,72 @@ public sealed class SignaturePropertyTests
             Assert.True(received.Count == 0 || received.Count == outcomes.Length, story);
             foreach (string rejection in outcomes.Where(outcome => outcome != "delivered"))
                 Assert.True(_broken.Exists(rejection.Contains), story);
+            List<string> foreseen = new ContractComparison(
+                HostSignatures.Find(script.Verified, "host.f")!,
+                second.ContractOf("host.f")
+            ).Changes;
+            Assert.All(foreseen, change => Assert.True(_broken.Exists(change.Contains), $"{change}. {story}"));
+            Assert.True(
+                received.Count > 0 || foreseen.Count > 0 || !hasContract || IsOutOfRange(outcomes[0]),
+                $"Not foreseen. {story}"
+            );
+            AssertExact(before, after, received, story);
+            return received.Count > 0;
+        }
+
+        /// <summary>A task waits while the host changes, and a call is made afterward.</summary>
+        /// <returns>Whether the program has stalled.</returns>
+        public async Task<bool> CheckOnNodeAsync(TestNode node, StrongBox<MethodInfo> release)
+        {
+            Member[] before = InOrder(Enumerable.Range(0, _random.Next(1, 5)).Select(_ => NewMember(isField: false)));
+            string arguments = Pass(before, positional: _random.Next(before.Length + 1), "{0}={1}");
+            Member[] after = Change(before, isField: false);
+            string story =
+                $"Seed {seed}: f({arguments}) for ({string.Join<Member>(", ", before)}) and then ({string.Join<Member>(", ", after)})";
+            var keyed = new CallOptions { IdempotencyKey = "k" };
+            List<object?[]> received = [];
+            release.Value = GeneratedHost.Emit(before, _ => throw new IOException());
+            ProgramHandle app = await node.DeployAsync("app", OnNode.Replace("ARGUMENTS", arguments), $"t{seed}");
+            await app.SendAsync("later", [], keyed);
+
+            release.Value = GeneratedHost.Emit(after, received.Add);
+            await node.Tenants.ReloadHostFunctionsAsync($"t{seed}");
+            Task now = app.Call("now");
+            ProgramDescription described = await TestNode.Until(app, one =>
+                now.IsCompleted || one.Status == ProgramStatus.Stalled
+            );
+            bool isStalled = !now.IsCompleted;
+            if (isStalled)
+            {
+                Assert.True(_broken.Exists(described.Detail!.Contains), $"{described.Detail}. {story}");
+                // The host's function stays in the new version, with today's signature.
+                await node.DeployAsync("app", OnNode.Replace("host.f(ARGUMENTS)", "host.f"), $"t{seed}");
+                Assert.True(
+                    (await node.Client.ForTenant($"t{seed}").GetDeploymentHandle("app").UpgradeAsync()).Skipped == 0,
+                    story
+                );
+            }
+            await now.ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+            );
+            await app.Call("release");
+
+            string outcome = await app.CallAsync<string>("later", [], keyed);
+            Assert.True((await app.DescribeAsync()).Version == (isStalled ? 2 : 1), story);
+            Assert.True(
+                outcome == "delivered" ? received.Count > 0 : isStalled && _broken.Exists(outcome.Contains),
+                $"{outcome}. {story}"
+            );
+            AssertExact(before, after, received, story);
+            return isStalled;
+        }
+
+        /// <summary>Python has one type for all integers, so no contract shows that a number no longer fits.</summary>
+        private static bool IsOutOfRange(string rejection) =>
+            rejection.Contains("must be int, not") || rejection.Contains("is too large");
+
+        private void AssertExact(Member[] before, Member[] after, List<object?[]> received, string story)
+        {
             foreach (object?[] values in received)
             {
                 (Member Member, object? Value)[] arrived = [.. after.Zip(values).SelectMany(WithFields)];
@@ -113,17 +225,13 @@ public sealed class SignaturePropertyTests
                     Assert.True(expected == Show(value), $"{member.Name} is {Show(value)}, not {expected}. {story}");
                 }
             }
-            return received.Count > 0;
         }
 
-        private string[] Run(string source, HostFunctions before, HostFunctions after)
+        private string[] Run(PythonScript script, HostFunctions before, HostFunctions after)
         {
             var driver = new RuntimeDriver { IsTimeFrozen = true };
             var template = new Template { File = "app.py", Kind = (int)ProgramKind.Service };
-            DrivenProgram program = driver.Add(
-                "app",
-                new ProgramVersion(template, PythonScript.Compile(source, "app.py", host: before).Verified)
-            );
+            DrivenProgram program = driver.Add("app", new ProgramVersion(template, script.Verified));
             program.Host.Functions = before;
             // A blocking call holds up the program, so it comes last.
             DrivenRequest[] calls =
@@ -257,7 +365,7 @@ public sealed class SignaturePropertyTests
                     Break(old);
                     _broken.Add(changed[0].Name);
                     break;
-                case 4 when !isField:
+                case 4:
                     changed[0] = old with { Name = NewName(), FormerName = old.FormerName ?? old.Name };
                     if (_broken.Contains(old.Name) || old.Fields.Any(field => _broken.Contains(field.Name)))
                         _broken.Add(changed[0].Name);

@@ -32,7 +32,7 @@ public sealed class ServiceHostModuleTests
             _host.Names.ToArray()
         );
         Assert.Contains(
-            "def charge_card(customer_id: str, amount: Decimal) -> str:\n    'Charges a card.'",
+            "def charge_card(customer_id: str, amount: Decimal) -> str:\n    \"\"\"Charges a card.\"\"\"",
             _host.Describe("billing")
         );
 

@@ -159,10 +159,10 @@ public sealed class NextReleaseTests : IDisposable
         Peer older = NodeOf(1, Compatibility.Level);
         Peer newer = NodeOf(2, Next);
         var view = new ClusterView(older) { Nodes = [older, newer], Leases = [1, 2] };
-        var needs = new PlacementPolicy.Needs([], PreferredNode: "node1") { Level = Next };
+        var needs = new PlacementPolicy.Needs(Obstacle: null, "node1", DedicatedPrograms: null) { Level = Next };
         var request = new Request(Id, new Wake());
 
-        Assert.Null(PlacementPolicy.Stall(new CatalogState(), needs, view, DateTimeOffset.UnixEpoch));
+        Assert.Null(PlacementPolicy.Stall(request, new CatalogState(), needs, view, DateTimeOffset.UnixEpoch));
         Assert.Equal(new Placement.Redirect(newer, 0), PlacementPolicy.FindOtherNode(request, needs, view));
         Assert.Null(PlacementPolicy.FindOtherNode(request, needs, view with { Self = newer }));
         Assert.Null(PlacementPolicy.FindOtherNode(request, needs with { Level = 0 }, view));

@@ -295,7 +295,7 @@ internal sealed partial class StoryRunner
             ];
             var trial = new TryUpgrade(
                 history,
-                new OfferedVersion(AsStored(target), watches, MissingFunction: null),
+                new OfferedVersion(AsStored(target), watches, Obstacle: null),
                 Calls: 20,
                 _driver.Now
             );

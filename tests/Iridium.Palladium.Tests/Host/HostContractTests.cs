@@ -1,5 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Linkage;
 using Iridium.Palladium.Tests.Upgrades;
 
 namespace Iridium.Palladium.Tests.Host;
@@ -31,7 +33,9 @@ public sealed class HostContractTests
         .Add("due", (DateTime? value) => $"{value:O}")
         .Add("dues", (List<DateTime> value) => $"{value[0]:O}")
         .Add("agenda", (Dictionary<DateTime, Meeting> value) => $"{value.Keys.First():O} {value.Values.First().At:O}")
-        .Add("anything", (JsonElement value) => value);
+        .Add("anything", (JsonElement value) => value)
+        .Add("extras", (Dictionary<string, object> value) => value.Count)
+        .Add("boxed", (object value) => value is byte[]);
 
     private enum Color
     {
@@ -47,6 +51,15 @@ public sealed class HostContractTests
     }
 
     private sealed record Line(string Article);
+
+    private sealed record NewLine([FormerName("Article")] string Sku);
+
+    private enum Shade
+    {
+        Red,
+        Green,
+        Blue,
+    }
 
     private sealed record Meeting(DateTime At);
 
@@ -89,8 +102,8 @@ public sealed class HostContractTests
     [InlineData("order({'id': 'a', 'Id': 'b', 'lines': []})", "'value' has the field 'id' in two spellings")]
     [InlineData("order({'id': 'a', 'lines': [{}]})", "'value.lines[0]' lacks the field 'article'")]
     [InlineData("order({'id': 'a', 'lines': [], 'rush': 1})", "has the field 'rush', which the host's Order lacks")]
-    [InlineData("ticket({'tags': ['a']})", "'value' has the field 'tags', which the host's Ticket cannot set")]
-    [InlineData("ticket({'votes': 1})", "'value' has the field 'votes', which the host's Ticket cannot set")]
+    [InlineData("anything({'a': [b'abc']})", "'value' has bytes, which JSON lacks")]
+    [InlineData("extras({'a': b'abc'})", "'value.a' has bytes, which JSON lacks")]
     [InlineData("price({'cents': 1})", "'value' has the field 'cents', which the host's Price cannot set")]
     [InlineData("color('Red, Green')", "'value' must be the name of a Color")]
     public void A_value_that_would_be_changed_is_rejected(string call, string error)
@@ -110,6 +123,8 @@ public sealed class HostContractTests
     [InlineData("notes(('a', None)), names({'a'}), unique({1, 2}), anything(None)", "(2, 1, 2, None)")]
     [InlineData("order(order({'id': 'a', 'lines': [{'article': 'b'}]})).priority", "3")]
     [InlineData("ticket({'notes': ['a']}).notes, access('Read, Write')", "(['a'], 'ReadWrite')")]
+    [InlineData("ticket(ticket({'tags': ['a'], 'votes': 2}))", "{'tags': ['a'], 'votes': 2, 'notes': []}")]
+    [InlineData("boxed(b'abc')", "True")]
     [InlineData("due(datetime.fromisoformat('2026-01-02T03:00+02:00'))", "'2026-01-02T01:00:00.0000000Z'")]
     [InlineData("dues([datetime.fromisoformat('2026-01-02T03:00+02:00')])", "'2026-01-02T01:00:00.0000000Z'")]
     [InlineData("dues([datetime(2026, 1, 2)])", "'2026-01-02T00:00:00.0000000'")]
@@ -127,8 +142,8 @@ public sealed class HostContractTests
         HostFunctions after = new HostFunctions().Add("f", (string id) => id).Add("g", (int[] ids) => 0);
 
         Assert.StartsWith(
-            "HostError: f() was not called, because it has changed since this version was compiled: its parameter "
-                + "'id' was int, and is now str.",
+            "HostError: f() was not called, because it has changed since this version was compiled: the change of "
+                + "the parameter id from int to str, and the change of the result from int to str.",
             Assert.Throws<UncaughtException>(() => Evaluate("f(1)", before, after)).Message.Replace("iridium.", "")
         );
         Assert.Contains(
@@ -168,13 +183,14 @@ public sealed class HostContractTests
     }
 
     [Theory]
-    [InlineData("move(1, 2, 3)", false)]
-    [InlineData("host.move(1, 2, 3)", false)]
-    [InlineData("call(move, 1, 2, 3)", false)]
-    [InlineData("move(*[1, 2, 3])", false)]
-    [InlineData("[move][0](1, 2, 3)", false)]
-    [InlineData("move(1, source=2, target=3)", true)]
-    [InlineData("call(host.move, 1, source=2, target=3)", true)]
+    [InlineData("api.move(1, 2, 3)", false)]
+    [InlineData("call(api.move, 1, 2, 3)", false)]
+    [InlineData("api.move(*[1, 2, 3])", false)]
+    [InlineData("[api.move][0](1, 2, 3)", false)]
+    [InlineData("move(1, 2, 3)", true)]
+    [InlineData("host.move(1, 2, 3)", true)]
+    [InlineData("api.move(1, source=2, target=3)", true)]
+    [InlineData("call(api.move, 1, source=2, target=3)", true)]
     public void An_upgrade_does_not_reorder_the_arguments_of_code_that_has_not_finished(string call, bool isSafe)
     {
         string source = $"""
@@ -182,6 +198,7 @@ public sealed class HostContractTests
             from host import move
             from iridium import call
             def flow():
+                import host as api
                 yield
                 {call}
             waiting = None
@@ -204,6 +221,107 @@ public sealed class HostContractTests
                 isSafe ? Assert.Single(program.Upgrade(next).Warnings) : program.Reject(next)
             );
         }
+    }
+
+    [Fact]
+    public void A_version_knows_a_renamed_field_by_its_own_name_in_arguments_and_results()
+    {
+        HostFunctions before = new HostFunctions().Add("f", (Line[] lines) => lines);
+        HostFunctions after = new HostFunctions().Add("f", (NewLine[] lines) =>
+            Array.ConvertAll(lines, line => new NewLine($"{line.Sku}!"))
+        );
+
+        Assert.Equal("[{'article': 'a!!'}]", Evaluate("f(f([{'article': 'a'}]))", before, after));
+        Assert.Equal("[{'sku': 'a!!'}]", Evaluate("f(f([{'sku': 'a'}]))", after, after));
+        Assert.Contains(
+            "two spellings",
+            Assert.Throws<UncaughtException>(() => Evaluate("f([{'article': 'a', 'sku': 'b'}])", before, after)).Message
+        );
+    }
+
+    public static TheoryData<Delegate, Delegate, string> Releases =>
+        new()
+        {
+            { (int a, string b) => 0, (string b, int a, bool c = true) => 0, "" },
+            { (int a, string b) => 0, (decimal a, string? b) => 0, "" },
+            { (int a = 1) => 0, ([FormerName("a")] long b) => 0, "" },
+            { (Color a) => Color.Red, (Shade a) => Shade.Red, "" },
+            { (List<Line> a) => a, (NewLine[] a) => a, "" },
+            { () => { }, () => new Line(""), "" },
+            { (int a) => 0, (int a, string author) => 0, "the new required parameter author" },
+            { (int a = 0) => 0, () => 0, "the missing parameter a" },
+            { (double a = 0.5) => 0, (double a) => 0, "the missing default of the parameter a" },
+            { (string? a) => 0, (string a) => 0, "the change of the parameter a from str | None to str" },
+            { (int[] a) => 0, (string[] a) => 0, "the change of the parameter a from list[int] to list[str]" },
+            {
+                (Shade a) => 0,
+                (Color a) => 0,
+                "the change of the parameter a from Literal['Red', 'Green', 'Blue'] to Literal['Red', 'Green']"
+            },
+            {
+                (Dictionary<string, Line> a) => 0,
+                (Dictionary<string, Meeting> a) => 0,
+                "the missing field Meeting.article; the new required field Meeting.at"
+            },
+            { () => new Line(""), () => new Meeting(default), "the missing field Meeting.article" },
+            { () => 0, () => "", "the change of the result from int to str" },
+        };
+
+    [Theory, MemberData(nameof(Releases), DisableDiscoveryEnumeration = true)]
+    public void A_change_that_can_fail_a_valid_call_is_found_without_one(Delegate before, Delegate after, string found)
+    {
+        var script = PythonScript.Compile("from host import f", host: new HostFunctions().Add("f", before));
+
+        var comparison = new ContractComparison(
+            HostSignatures.Find(script.Verified, "host.f")!,
+            new HostFunctions().Add("f", after).ContractOf("host.f")
+        );
+
+        Assert.Equal(found, string.Join("; ", comparison.Changes));
+    }
+
+    [Theory]
+    [InlineData("\n{")]
+    [InlineData("\n{\"parameters\":null}")]
+    [InlineData("\n{\"parameters\":{\"value\":null}}")]
+    [InlineData("\n{\"parameters\":{\"value\":{\"type\":\"X\"}},\"records\":{\"X\":null}}")]
+    [InlineData("\n{\"parameters\":{\"value\":{\"type\":\"]]'[\"}}}")]
+    public void A_forged_signature_does_not_fit(string signature) =>
+        Assert.NotEmpty(new ContractComparison(signature, Typed.ContractOf("host.order")).Changes);
+
+    [Fact]
+    public void A_star_import_takes_nested_records_and_only_the_functions_in_use()
+    {
+        var script = PythonScript.Compile("from host import *\ndef run(): return text(Order.__name__)", host: Typed);
+
+        Assert.Equal("Order", script.Start().Call<string>("run"));
+        Assert.Equal(["host.text"], HostImports.Of(script.Verified).ToArray());
+        Assert.Equal(
+            "a",
+            PythonScript
+                .Compile("from host import *\ndef run(): return globals()['text']('a')", host: Typed)
+                .Start()
+                .Call<string>("run")
+        );
+    }
+
+    [Theory]
+    [InlineData("import host\ndef run(): host.nope()")]
+    [InlineData("import host as api\nclass A:\n    def run(self): return api.nope")]
+    [InlineData("def run():\n    from host import nope\n    nope()")]
+    public void An_unknown_function_is_a_compile_error_also_in_a_function_that_only_the_host_calls(string source) =>
+        Assert.Contains("nope", Assert.Single(PythonScript.Compile(source, host: Typed).Errors).Message);
+
+    [Fact]
+    public void Stubs_have_the_documentation_and_the_members_of_enums()
+    {
+        HostFunctions host = new HostFunctions()
+            .Add("retry", (HostFunctionOptions options, Color color) => 0)
+            .Add("quoted", [System.ComponentModel.Description("\"\"\"\n# contract: quoted {\\")] () => 0);
+        string stub = host.Describe("host");
+
+        Assert.Contains("color: Literal[\"Red\", \"Green\"]", stub);
+        Assert.Equal("0", Evaluate("quoted()", host, host));
     }
 
     private static string Evaluate(string expression, HostFunctions compiledAgainst, HostFunctions current)

@@ -222,7 +222,7 @@ public sealed class HostFunctionTests
                 """
                 from datetime import date, datetime, time, timedelta
                 from decimal import Decimal
-                from typing import Any
+                from typing import Any, Literal
 
                 class Payment(dict[str, Any]):
                     id: str
@@ -233,8 +233,9 @@ public sealed class HostFunctionTests
                 def mail(to: str, *lines: str) -> None: ...
                 def reserve(item: str, count: int = 1) -> str: ...
 
+                # contract: broken {"parameters":{},"result":"str"}
                 """,
-                File.ReadAllText(Path.Combine(folder, "host.pyi")),
+                File.ReadAllText(Path.Combine(folder, "host.pyi")).Split("\n# contract: charge")[0],
                 ignoreLineEndingDifferences: true
             );
             Assert.True(File.Exists(Path.Combine(folder, "crm", "orders.pyi")));

@@ -50,11 +50,60 @@ public sealed class HostCallUpgradeTests
         Assert.Equal("1 to 2", program.Call<string>("finish"));
     }
 
-    [Fact]
-    public void A_former_keyword_or_another_parameter_in_the_same_position_is_rejected()
+    [Theory]
+    [InlineData("move(1, 2)")]
+    [InlineData("host.move(1, 2)")]
+    [InlineData("move(1, target=2)")]
+    [InlineData("move(*[1, 2])")]
+    [InlineData("start(host.move)")]
+    public void Unfinished_code_keeps_the_functions_that_it_has_imported_through_several_upgrades(string call)
     {
-        AssertRejected(SourceOf("None", "move(1, target=2)"), Renamed);
-        AssertRejected(SourceOf("None", "move(1, 2)"), new HostFunctions().Add("move", (int source, int sum) => ""));
+        PythonProgram program = Begin(SourceOf("None", call));
+
+        foreach (HostFunctions release in (HostFunctions[])[Swapped, Renamed, Swapped])
+            program.Upgrade(PythonScript.Compile(SourceOf("None", "None"), host: release));
+
+        Assert.Equal("1 to 2", program.Call<string>("finish"));
+    }
+
+    [Theory]
+    [InlineData("move(1, 2)", "no longer has the parameter 'target'")]
+    [InlineData("host.move(source=1, target=2)", "no longer has the parameter 'target'")]
+    public void Unfinished_code_gets_HostError_from_a_function_that_no_longer_fits(string call, string change)
+    {
+        PythonProgram program = Begin(SourceOf("None", call));
+        HostFunctions next = new HostFunctions().Add("move", (int source, int sum) => "");
+
+        program.Upgrade(PythonScript.Compile(SourceOf("None", "None"), host: next));
+
+        var failure = Assert.Throws<UncaughtException>(() => program.Call<string>("finish"));
+        Assert.EndsWith("HostError", failure.Type);
+        Assert.Contains(change, failure.Message);
+    }
+
+    [Fact]
+    public void Unfinished_code_keeps_the_functions_of_a_package()
+    {
+        const string source = """
+            import bank.accounts
+            def flow():
+                yield
+                yield bank.accounts.move(1, 2)
+            waiting = None
+            def begin():
+                global waiting
+                waiting = flow()
+                next(waiting)
+            def finish(): return next(waiting)
+            """;
+        HostFunctions before = new HostFunctions().Add("bank.accounts.move", (int a, int b) => "");
+        HostFunctions after = new HostFunctions().Add("bank.accounts.move", (int b, int a) => $"{a} to {b}");
+        PythonProgram program = PythonScript.Compile(source, host: before).Start();
+        program.Call("begin");
+
+        program.Upgrade(PythonScript.Compile(source, host: after));
+
+        Assert.Equal("1 to 2", program.Call<string>("finish"));
     }
 
     [Fact]

@@ -231,7 +231,10 @@ internal sealed class SimulatedNode : ILogger
         services.AddSingleton(new NodeAccessor(options, environment));
         var database = _world.Store.Connect(this, environment, _world.Settings.CommitLanes);
         services.AddSingleton(new ConfiguredStore(new SqlProgramStore(database, options.Store, this)));
-        services.AddIridium().AddHostFunctions(functions => _world.Host.AddTo(functions, this));
+        services
+            .AddIridium()
+            .AddHostFunctions(functions => _world.Host.AddTo(functions, this))
+            .AddHostFunctions(functions => Workloads.ReleaseWorkload.AddTo(functions, this));
         services.AddSingleton<INotebookToolProvider>(_world.Host);
         return services.BuildServiceProvider();
     }

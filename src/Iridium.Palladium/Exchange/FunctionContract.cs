@@ -1,0 +1,120 @@
+using System.Reflection;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Iridium.Palladium.Host;
+using Iridium.Palladium.Linkage;
+using Members = System.Collections.Generic.Dictionary<string, Iridium.Palladium.Exchange.ContractMember>;
+
+namespace Iridium.Palladium.Exchange;
+
+/// <summary>A parameter of a host function, or a field of a record.</summary>
+/// <param name="Type">As in a stub; null if it was not recorded.</param>
+/// <param name="Default">As in a stub; null if it is required.</param>
+/// <param name="Source">The property of a field, in the contract of a function that this process has.</param>
+internal readonly record struct ContractMember(
+    string? Type,
+    string? Default,
+    string[]? FormerNames = null,
+    [property: JsonIgnore] MemberInfo? Source = null
+);
+
+/// <summary>All that a version can rely on when it calls a host function.</summary>
+/// <remarks>
+/// Images and files store it as JSON, so it must stay readable. Everything is ordered by name, because the order in C#
+/// is no part of the contract.
+/// </remarks>
+internal sealed class FunctionContract
+{
+    public static JsonSerializerOptions Json { get; } =
+        new(JsonSerializerDefaults.Web)
+        {
+            DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+            Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+            RespectNullableAnnotations = true,
+        };
+
+    public string[]? FormerNames { get; init; }
+
+    /// <summary>The name of one that takes any number of arguments starts with an asterisk.</summary>
+    public required Members Parameters { get; init; }
+
+    public string? Result { get; init; }
+
+    /// <summary>The fields of the records that the types name.</summary>
+    public Dictionary<string, Members?>? Records { get; init; }
+
+    /// <summary>The JSON, on one line.</summary>
+    [JsonIgnore]
+    public string Text => field ??= JsonSerializer.Serialize(this, Json);
+
+    public static FunctionContract Of(HostFunction function, ValueWriter writer)
+    {
+        var types = new PythonTypes(writer.Options);
+        Members parameters = InOrder(
+            from one in function.Parameters.OrderBy(one => one.Name, StringComparer.Ordinal)
+            let star = one.IsRest ? "*" : ""
+            let type = StubWriter.TypeOf(one, types, isTaken: false)
+            let @default = one.IsRest ? "()" : StubWriter.DefaultOf(one)
+            select (star + one.Name, NewMember(type, @default, one.FormerNames.Select(name => star + name)))
+        );
+        string result = types.ForStub(function.Result, isTaken: false).Replace('"', '\'');
+        Dictionary<string, Members?> records = InOrder(
+            from record in types.Objects()
+            let fields = writer.Check.FieldsOf(record.Info)
+            let members = record.Members.Select(one =>
+                (
+                    one.Property.Name,
+                    NewMember(
+                        one.Type,
+                        fields[one.Property.Name].IsRequired ? null : "...",
+                        RecordFields.FormerNamesOf(one.Property)
+                    ) with
+                    {
+                        Source = one.Property.AttributeProvider as MemberInfo,
+                    }
+                )
+            )
+            select (record.Name, (Members?)InOrder(members))
+        );
+        return new FunctionContract
+        {
+            FormerNames = OrNull(function.FormerNames.Select(name => $"{function.Module}.{name}")),
+            Parameters = parameters,
+            Result = result,
+            Records = records.Count == 0 ? null : records,
+        };
+    }
+
+    /// <summary>Reads what a version has recorded. Without a contract, that is the names of the parameters.</summary>
+    /// <param name="signature">Any text, because a worker supplies it.</param>
+    /// <returns>Null if it cannot be read.</returns>
+    public static FunctionContract? Parse(string signature)
+    {
+        if (signature.Length > DeclaredParameter.MaxSignatureLength)
+            return null;
+        try
+        {
+            if (signature.IndexOf("\n{", StringComparison.Ordinal) is >= 0 and var start)
+                return JsonSerializer.Deserialize<FunctionContract>(signature.AsSpan(start), Json);
+            Members parameters = [];
+            foreach (DeclaredParameter one in DeclaredParameter.Parse(signature))
+                parameters[one.IsRest ? $"*{one.Name}" : one.Name] = new ContractMember(Type: null, one.Default);
+            return new FunctionContract { Parameters = parameters };
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    public static Dictionary<string, T> InOrder<T>(IEnumerable<(string Name, T Value)> entries) =>
+        entries.OrderBy(entry => entry.Name, StringComparer.Ordinal).ToDictionary();
+
+    /// <summary>Single quotes need no escapes in JSON.</summary>
+    private static ContractMember NewMember(string type, string? @default, IEnumerable<string> formerNames) =>
+        new(type.Replace('"', '\''), @default?.Replace('"', '\''), OrNull(formerNames));
+
+    private static string[]? OrNull(IEnumerable<string> names) =>
+        names.Distinct().Order(StringComparer.Ordinal).ToArray() is [_, ..] some ? some : null;
+}
