@@ -465,10 +465,23 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         ArgumentNullException.ThrowIfNull(id);
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         var program = new ProgramId(tenant, id.Program);
-        // A stored result needs no activation, and is there even if the program cannot run.
-        if (await ReadStoredResultAsync(node, id, cancellationToken).ConfigureAwait(false) is { } stored)
-            return stored;
         IRequest request = requestFor(id.Key);
+        // A stored result needs no activation, and is there even if the program cannot run.
+        IResponse? stored = await ReadStoredResultAsync(node, id, cancellationToken).ConfigureAwait(false);
+        long bytes = stored is not null && request is GetResult { Waits: true } ? ResultSize.Of(stored) : 0;
+        if (bytes >= ResultSize.Large)
+        {
+            using ByteWindow.Claim room = node.Tenants[tenant].Requests.Results.Ask(bytes);
+            if (!room.Granted.IsCompleted)
+            {
+                // It waits without the result, and without the turn that the reads of small results need too.
+                stored = null;
+                await room.Granted.WaitAsync(cancellationToken).ConfigureAwait(false);
+                stored = await ReadStoredResultAsync(node, id, cancellationToken).ConfigureAwait(false);
+            }
+        }
+        if (stored is not null)
+            return stored;
         IResponse response = await node
             .Outbox.SendAsync(
                 new PendingRequest(program, request) { Window = node.Tenants[tenant].Requests.Results },
@@ -492,15 +505,9 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         await turn.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            if (node.Session.ReachableStore is null)
-                return null;
-            IResponse? stored = await node.Session.ReadAsync(ReadAsync, cancellationToken).ConfigureAwait(false);
-            if (stored is not null && ResultSize.Of(stored) is >= ResultSize.Large and var bytes)
-            {
-                using ByteWindow.Claim room = node.Tenants[tenant].Requests.Results.Ask(bytes);
-                await room.Granted.WaitAsync(cancellationToken).ConfigureAwait(false);
-            }
-            return stored;
+            return node.Session.ReachableStore is null
+                ? null
+                : await node.Session.ReadAsync(ReadAsync, cancellationToken).ConfigureAwait(false);
         }
         // The program's node has the result too, and may still reach the store.
         catch (StoreUnavailableException)

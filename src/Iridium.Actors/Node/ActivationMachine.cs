@@ -132,6 +132,9 @@ internal sealed class ActivationMachine
     private bool _isClaimDue;
     private bool _hasExited;
 
+    /// <summary>Whether fetched failures wait for the next commit, and keep their room until then.</summary>
+    private bool _keepsRoom;
+
     /// <param name="record">The program's row under a new epoch.</param>
     public ActivationMachine(Activation activation, ProgramRecord record, ActivationSettings node, IActivationHost host)
     {
@@ -448,6 +451,9 @@ internal sealed class ActivationMachine
         // A caller that gets its reply may describe the program at once.
         Describe();
         ReleaseHeldEffects();
+        if (_keepsRoom)
+            _host.ReleaseRoom();
+        _keepsRoom = false;
         if (commit.CallWatches.Any(watch => watch.IsDue))
             _host.DeliverWatches();
         if (commit.State is { Owner: null })
@@ -582,7 +588,7 @@ internal sealed class ActivationMachine
             _timers.ContinueAfter(OverrunCheck);
             return;
         }
-        if (_phase == Phase.Running && _step is null && _gate.IsOpen)
+        if (_phase == Phase.Running && _step is null && _gate.IsOpen && !_keepsRoom)
             FetchResults();
         if (_phase == Phase.Running && _step is null && !_gate.IsFull)
             SendStepIfDue();
@@ -715,7 +721,7 @@ internal sealed class ActivationMachine
 
     /// <summary>
     /// Fetches the large results that wait in the worker, once the node has room for them. The step neither runs nor
-    /// commits, so they are passed on as soon as they arrive.
+    /// commits, so they are passed on as soon as they arrive. Only a failure needs a further commit.
     /// </summary>
     private void FetchResults()
     {
@@ -941,7 +947,8 @@ internal sealed class ActivationMachine
             Describe();
             ReleaseHeldEffects();
         }
-        if (hadRoom || _program.WantedRoom == 0)
+        _keepsRoom |= hadRoom && _gate.NeedsCommit;
+        if (!_keepsRoom && (hadRoom || _program.WantedRoom == 0))
             _host.ReleaseRoom();
         Continue();
     }
@@ -1114,7 +1121,7 @@ internal sealed class ActivationMachine
             : MemoryBudget.Activity.Busy;
         // The second copy is for a snapshot, or for the one by which a call is undone.
         long bytes = MemoryBudget.BaseBytes + 2 * program.LiveBytes + _subscriptions!.Bytes + _requests.Keys.Bytes;
-        _host.Reserve(bytes, activity, isBlocked: !program.CanRun && _step is null);
+        _host.Reserve(bytes + program.WaitingBytes, activity, isBlocked: !program.CanRun && _step is null);
     }
 
     private void SetTimers()

@@ -81,8 +81,6 @@ internal sealed class RequestTurns(TimeProvider time, int cores)
     /// <summary>Ends a turn, or the wait for it. It can then be started again.</summary>
     public void End(Turn turn)
     {
-        if (turn.Node.List is null)
-            return;
         lock (_lock)
         {
             if (turn.Node.List == _started)

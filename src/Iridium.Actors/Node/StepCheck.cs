@@ -203,7 +203,7 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
             return "it has returned to its replay";
         bool areCountsPossible =
             state is { Fuel: >= 0, Calls: >= 0 and <= MaxIncrease, LiveBytes: >= 0 and <= MaxIncrease, Restarts: >= 0 }
-            && state.WantedRoom is >= 0 and <= MaxIncrease
+            && state is { WantedRoom: >= 0 and <= MaxIncrease, WaitingBytes: >= 0 and <= MaxIncrease }
             && state.Fuel - _fuel <= MaxIncrease;
         if (!areCountsPossible || state.Detail?.Length > MaxText)
             return "it reports impossible counts";

@@ -478,6 +478,7 @@ internal sealed class HostedProgram
             IsWaitingForProgram = _runtime.IsWaitingForProgram,
             HasQueries = _queries is { IsEmpty: false },
             WantedRoom = _results.WantedRoom,
+            WaitingBytes = _results.Bytes,
             Status = WaitingPlace.StatusOf(execution.Status, place),
             WaitsAt = place,
             Labels = ProgramLabels.Of((execution.Current?.Machine as PythonMachine)?.Values),

@@ -185,6 +185,9 @@ internal sealed record ProgramState
     /// <summary>The <see cref="Step.Room"/> that its next waiting results need; 0 if none wait.</summary>
     public long WantedRoom { get; init; }
 
+    /// <summary>The size of all its waiting results, which count as its memory.</summary>
+    public long WaitingBytes { get; init; }
+
     public ProgramStatus Status { get; init; }
 
     /// <summary>Where it waits, if its status is <see cref="ProgramStatus.Waiting"/>; otherwise null.</summary>

@@ -11,15 +11,23 @@ internal sealed class WaitingResults
 {
     private const int MaxBytes = 1 << 20;
 
+    /// <summary>
+    /// A paused program still answers repeated calls with their results. Beyond this size such a reply is dropped, and
+    /// its caller asks again.
+    /// </summary>
+    private const int MaxKeptBytes = 8 << 20;
+
     private List<StepEffect.Respond> _waiting = [];
-    private long _bytes;
+
+    /// <inheritdoc cref="ProgramState.WaitingBytes"/>
+    public long Bytes { get; private set; }
 
     /// <summary>Whether the program must pause, so that it runs no faster than its results are delivered.</summary>
-    public bool IsFull => _bytes >= MaxBytes;
+    public bool IsFull => Bytes >= MaxBytes;
 
     /// <inheritdoc cref="ProgramState.WantedRoom"/>
     public long WantedRoom =>
-        _waiting is [var first, ..] ? Math.Max(ResultSize.Of(first.Response), Math.Min(_bytes, MaxBytes)) : 0;
+        _waiting is [var first, ..] ? Math.Max(ResultSize.Of(first.Response), Math.Min(Bytes, MaxBytes)) : 0;
 
     /// <summary>Returns the effects that a step has room for, and keeps the other results.</summary>
     public ImmutableArray<StepEffect> Pass(List<StepEffect> effects, long room)
@@ -28,7 +36,7 @@ internal sealed class WaitingResults
         {
             effects.InsertRange(0, _waiting);
             _waiting = [];
-            _bytes = 0;
+            Bytes = 0;
         }
         room += ResultSize.Large;
         ImmutableArray<StepEffect>.Builder passed = ImmutableArray.CreateBuilder<StepEffect>(effects.Count);
@@ -49,9 +57,9 @@ internal sealed class WaitingResults
     /// <remarks>A caller asks again every few seconds while it waits, and needs its result only once.</remarks>
     private void Keep(StepEffect.Respond respond, long size)
     {
-        if (_waiting.Exists(earlier => earlier.Requester == respond.Requester))
+        if (Bytes >= MaxKeptBytes || _waiting.Exists(earlier => earlier.Requester == respond.Requester))
             return;
         _waiting.Add(respond);
-        _bytes += size;
+        Bytes += size;
     }
 }

@@ -574,13 +574,19 @@ public sealed class RetryTests : IAsyncLifetime
         Assert.Equal(["post"], _shop.Effects());
     }
 
-    [Fact]
-    public async Task The_calls_of_a_task_group_to_a_shared_program_are_made_anew_after_its_outage()
+    [Theory]
+    [InlineData("pass")]
+    // The second call fails only after the group has cancelled it.
+    [InlineData("if what == 'b': await until(lambda: log)")]
+    public async Task The_calls_of_a_task_group_to_a_shared_program_are_made_anew_after_its_outage(string wait)
     {
         ProgramHandle parcel = await StartParcelAsync(
-            """
+            $"""
             async def post(what):
-                if not log: raise ConnectionError("down")
+                try:
+                    {wait}
+                finally:
+                    if not log: raise ConnectionError("down")
                 return host.step(what)
             def repair(): log.append("up")
             """

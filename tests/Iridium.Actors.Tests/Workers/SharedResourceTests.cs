@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Iridium.Actors.Delivery;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
@@ -132,6 +133,92 @@ public sealed class SharedResourceTests
         Assert.All(await Task.WhenAll(calls), result => Assert.Equal(2_000_000, result.Length));
         Assert.InRange(largestFrame, 2_000_000, 40 * Megabyte);
         await tenant.Requests.Results.Ask(long.MaxValue).Granted.WaitAsync(TestNode.Patience);
+    }
+
+    [Fact]
+    public async Task A_large_stored_result_that_waits_for_room_delays_no_other_read()
+    {
+        await using TestNode node = await WorkerNode.StartAsync();
+        ProgramHandle program = await node.DeployAsync("maker", "def make(size): return 'x' * size");
+        CallId large = await program.SendAsync("make", [Megabyte]);
+        CallId small = await program.SendAsync("make", [1]);
+        await node.Client.GetResultAsync<string>(small);
+        ByteWindow window = node.Services.Tenants[ProgramId.DefaultTenant].Requests.Results;
+        Task<string> waiting;
+
+        using (window.Hold(RequestAccount.MaxResultBytes))
+        {
+            waiting = node.Client.GetResultAsync<string>(large);
+            await TestNode.Until(() => window.HasWaiting);
+
+            Assert.Equal("x", await node.Client.GetResultAsync<string>(small).WaitAsync(TestNode.Patience));
+            Assert.True(await node.Client.IsCompletedAsync(large).WaitAsync(TestNode.Patience));
+            Assert.False(waiting.IsCompleted);
+        }
+
+        Assert.Equal(Megabyte, (await waiting).Length);
+    }
+
+    [Fact]
+    public async Task A_result_that_waits_for_room_counts_as_its_tenants_memory()
+    {
+        await using TestNode node = await WorkerNode.StartAsync();
+        ProgramHandle program = await node.DeployAsync("maker", "def small(): return 1");
+        await program.Call<int>("small");
+        Tenant tenant = node.Services.Tenants[ProgramId.DefaultTenant];
+        long before = tenant.Memory.Used;
+        Task<string> waiting;
+
+        using (tenant.Requests.Results.Hold(RequestAccount.MaxResultBytes))
+        {
+            waiting = program.QueryAsync<string>("'x' * 3_000_000");
+
+            await TestNode.Until(() => tenant.Memory.Used > before + 2_000_000);
+        }
+
+        Assert.Equal(3_000_000, (await waiting).Length);
+        await TestNode.Until(() => tenant.Memory.Used < before + 2_000_000);
+    }
+
+    [Fact]
+    public void A_worker_keeps_only_a_few_replies_to_the_repetitions_of_a_call()
+    {
+        var results = new WaitingResults();
+        var result = new Returned(new byte[3 * Megabyte]);
+
+        for (int requester = 1; requester <= 100; requester++)
+            Assert.Empty(results.Pass([new StepEffect.Respond(requester, Attempt: 1, result)], room: 0));
+
+        Assert.Equal(3, results.Pass([], room: int.MaxValue).Length);
+    }
+
+    [Fact]
+    public async Task A_large_failure_keeps_its_room_until_the_commit_that_lets_it_leave()
+    {
+        await using TestNode node = await WorkerNode.StartAsync();
+        ProgramHandle program = await node.DeployIsolatedAsync("maker", "def fail(): raise KeyError('x' * 500_000)");
+        ByteWindow window = node.Services.Tenants[WorkerNode.Tenant].Requests.Results;
+        bool isFetched = false;
+        bool? hadRoomAtCommit = null;
+        node.Tamper(
+            (_, answer) =>
+            {
+                if (isFetched && answer.Response is StepResult { Commit: not null })
+                {
+                    using ByteWindow.Claim all = window.Ask(long.MaxValue);
+                    hadRoomAtCommit ??= !all.Granted.IsCompleted;
+                }
+                isFetched |=
+                    answer.Response is StepResult step
+                    && step.Effects.Any(effect => effect is StepEffect.Respond { Response: Failed });
+                return WorkerNode.Encode(answer);
+            }
+        );
+
+        await Assert.ThrowsAsync<Palladium.UncaughtException>(() => program.Call<string>("fail"));
+
+        Assert.True(hadRoomAtCommit);
+        await window.Ask(long.MaxValue).Granted.WaitAsync(TestNode.Patience);
     }
 
     [Fact]
