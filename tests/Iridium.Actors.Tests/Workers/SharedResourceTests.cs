@@ -69,11 +69,18 @@ public sealed class SharedResourceTests
         const int Keys = 12;
         await using TestNode node = await WorkerNode.StartAsync();
         ProgramHandle program = await node.DeployIsolatedAsync("large", "def make(n): return str(n % 10) * 1_500_000");
-        int mostInOneStep = 0;
+        long mostInOneStep = 0;
+        long waiting = 0;
         node.Tamper(
             (_, answer) =>
             {
-                mostInOneStep = Math.Max(mostInOneStep, (answer.Response as StepResult)?.Handled ?? 0);
+                // The step's count of requests would include the confirmations of earlier results.
+                if (answer.Response is StepResult step)
+                {
+                    long passed = step.Effects.OfType<StepEffect.Respond>().Sum(one => ResultSize.Of(one.Response));
+                    mostInOneStep = Math.Max(mostInOneStep, (passed + step.State.WaitingBytes - waiting) / 1_500_000);
+                    waiting = step.State.WaitingBytes;
+                }
                 return WorkerNode.Encode(answer);
             }
         );
