@@ -42,7 +42,8 @@ internal sealed class CallAdmission(string name, ClientContext context)
         {
             throw new QuotaExceededException(
                 $"Tenant {tenant.Name} stores {tenant.StoredBytes:N0} bytes; its limit is "
-                    + $"{tenant.Limits.MaxStoredBytes:N0} (MaxStoredBytes). Delete programs, or raise the limit."
+                    + $"{tenant.Limits.MaxStoredBytes:N0} (MaxStoredBytes). Delete programs, wait until stored results "
+                    + "expire, or raise the limit."
             )
             {
                 Limit = nameof(TenantLimits.MaxStoredBytes),

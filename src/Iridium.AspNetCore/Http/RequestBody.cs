@@ -78,7 +78,8 @@ internal static class RequestBody
         if (!ticket.TryResize(ticket.Bytes + bytes))
             throw ApiProblem.Overloaded(
                 nameof(IridiumApiOptions.MaxBufferedBytes),
-                "Too many large requests are in flight. Retry later, or send fewer at once."
+                "The tenant's large requests and unread responses, or those of all tenants, leave no memory for this "
+                    + "request. Retry later, or send fewer at once."
             );
     }
 

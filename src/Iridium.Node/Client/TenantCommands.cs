@@ -217,7 +217,7 @@ internal static partial class TenantCommands
             one.Name.Equals(name.Replace("-", ""), StringComparison.OrdinalIgnoreCase)
         )
             ?? throw Invalid(
-                $"`{name}` is not a limit",
+                $"`{name}` is not a limit that a tenant can be given",
                 $"use one of "
                     + $"{string.Join(", ", known.Select(one => JsonNamingPolicy.KebabCaseLower.ConvertName(one.Name)))}"
             );

@@ -257,7 +257,7 @@ public sealed class ClientCommandTests(Daemon node) : IClassFixture<Daemon>
             (await node.RunAsync("tenants", "limits", "units", "max-program-memory-bytes=2GiB")).Failed(ExitCode.Usage)
         );
         Assert.Contains(
-            "`max-fuel` is not a limit",
+            "`max-fuel` is not a limit that a tenant can be given",
             (await node.RunAsync("tenants", "limits", "units", "max-fuel=1")).Failed(ExitCode.Usage)
         );
         (await node.RunAsync("tenants", "delete", "units")).Succeeded();
