@@ -33,6 +33,15 @@ public interface IIridiumCluster
     /// The node is not a reachable member, or no other node can take its programs.
     /// </exception>
     Task DrainAsync(string node, CancellationToken cancellationToken = default);
+
+    /// <summary>Compares the host functions of a release with every version that is in use, in all tenants.</summary>
+    /// <param name="contract">
+    /// The text of the file that <see cref="IridiumHostingExtensions.WriteHostContractAsync"/> writes.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the check, which changes nothing.</param>
+    /// <exception cref="ArgumentException">The text is not a contract.</exception>
+    /// <exception cref="StoreUnavailableException">The store cannot be reached.</exception>
+    Task<HostContractReport> CheckHostContractAsync(string contract, CancellationToken cancellationToken = default);
 }
 
 /// <summary>Whether a node can serve calls, and what it hosts.</summary>
@@ -61,6 +70,12 @@ public sealed record NodeStatus
     /// started yet.
     /// </summary>
     public string? Unconfined { get; init; }
+
+    /// <summary>
+    /// Why the node is degraded: its host functions do not fit a version that is in use. Otherwise
+    /// <see langword="null"/>.
+    /// </summary>
+    public string? Warning { get; init; }
 }
 
 /// <summary>The outcome of forming or joining a cluster.</summary>

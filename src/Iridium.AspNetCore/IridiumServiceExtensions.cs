@@ -61,7 +61,7 @@ public static class IridiumServiceExtensions
     /// <summary>
     /// Adds the check <c>iridium</c>, with the tag <c>ready</c>. It is unhealthy while the node cannot serve calls:
     /// before it has joined its cluster, while it cannot reach its store, and while it drains. Use it for readiness,
-    /// never for liveness.
+    /// never for liveness. It is degraded while the node's host functions do not fit a version that is in use.
     /// </summary>
     /// <param name="builder">The result of <c>AddHealthChecks()</c>.</param>
     /// <returns>The same builder.</returns>
@@ -89,9 +89,12 @@ public static class IridiumServiceExtensions
             CancellationToken cancellationToken = default
         ) =>
             Task.FromResult(
-                cluster.Status is { IsReady: false } status
-                    ? new HealthCheckResult(context.Registration.FailureStatus, status.Reason)
-                    : HealthCheckResult.Healthy()
+                cluster.Status switch
+                {
+                    { IsReady: false } status => new(context.Registration.FailureStatus, status.Reason),
+                    { Warning: { } warning } => HealthCheckResult.Degraded(warning),
+                    _ => HealthCheckResult.Healthy(),
+                }
             );
     }
 }

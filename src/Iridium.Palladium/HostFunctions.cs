@@ -260,6 +260,10 @@ public sealed class HostFunctions
 
     internal FunctionContract? ContractOf(string name) => Function(name)?.ContractFor(Writer);
 
+    /// <summary>The contracts of the functions that versions can call, by their current, qualified names.</summary>
+    internal IEnumerable<(string Name, FunctionContract Contract)> Contracts =>
+        _functions.Where(one => !IsHidden(one.Value.Module)).Select(one => (one.Key, one.Value.ContractFor(Writer)));
+
     /// <summary>Calls a function as soon as a call slot is free.</summary>
     /// <remarks>Unless blocking is allowed, the function runs on another thread and times out like a task.</remarks>
     /// <exception cref="HostException">The function failed. The message is safe to show to the program.</exception>

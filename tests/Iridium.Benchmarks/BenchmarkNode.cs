@@ -28,7 +28,8 @@ internal sealed class BenchmarkNode : IDisposable
         BenchmarkNode? seed = null,
         string hocon = "",
         IProgramOutputSink? output = null,
-        INotebookToolProvider? tools = null
+        INotebookToolProvider? tools = null,
+        Action<Iridium.Palladium.HostFunctions>? host = null
     )
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
@@ -37,6 +38,8 @@ internal sealed class BenchmarkNode : IDisposable
             options.Isolation.Default = BenchmarkIsolation.Choose();
             configure(options);
         });
+        if (host is not null)
+            builder.Services.AddIridium().AddHostFunctions(host);
         if (output is not null)
             builder.Services.AddSingleton(output);
         if (tools is not null)

@@ -51,6 +51,7 @@ internal sealed class IridiumCluster : IIridiumCluster
                 BudgetBytes = node.Memory.BudgetBytes,
                 Workers = node.Workers.Describe(),
                 Unconfined = node.Workers.LatestReport?.Unconfined,
+                Warning = node.Warning,
             };
         }
     }
@@ -159,6 +160,16 @@ internal sealed class IridiumCluster : IIridiumCluster
         return await new StoreVerifier(store.Database, options ?? new VerifyOptions(), cancellationToken)
             .RunAsync()
             .ConfigureAwait(false);
+    }
+
+    public async Task<HostContractReport> CheckHostContractAsync(
+        string contract,
+        CancellationToken cancellationToken = default
+    )
+    {
+        var parsed = HostContract.Parse(contract);
+        (NodeServices node, _) = await _context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        return await new ContractCheck(node, parsed).RunAsync(cancellationToken).ConfigureAwait(false);
     }
 
     private async IAsyncEnumerable<NodeEvent> SubscribeWhenStartedAsync(

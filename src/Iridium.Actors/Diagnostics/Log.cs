@@ -52,6 +52,9 @@ internal static partial class Log
     [LoggerMessage(4, LogLevel.Warning, "Program {Program} of tenant {Tenant} is stalled: {Reason}")]
     public static partial void ProgramStalled(this ILogger logger, string tenant, string program, string reason);
 
+    [LoggerMessage(26, LogLevel.Warning, "This node cannot serve all versions that are in use. {Change}")]
+    public static partial void ContractBroken(this ILogger logger, string change);
+
     [LoggerMessage(5, LogLevel.Warning, "This node hosts no named programs: {Reason}")]
     public static partial void StoreProblem(this ILogger logger, string reason);
 

@@ -190,6 +190,36 @@ public static partial class IridiumHostingExtensions
     }
 
     /// <summary>
+    /// Writes the signatures of the application's host functions to a JSON file, for <c>iridium host check</c>. It
+    /// starts no node and opens no store, so call it instead of running the application.
+    /// </summary>
+    /// <param name="services">The services of the application, after it was built.</param>
+    /// <param name="path">The file, which is replaced. The same functions always give the same text.</param>
+    /// <param name="tenants">
+    /// The tenants whose <see cref="ITenantHostFunctions"/> to include. For any other, a check assumes that they stay
+    /// as they are.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the writing.</param>
+    public static async Task WriteHostContractAsync(
+        this IServiceProvider services,
+        string path,
+        IEnumerable<string>? tenants = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        HostFunctions host = services.GetRequiredService<ClientContext>().Host;
+        List<(string Name, HostFunctions Host)> supplied =
+        [
+            .. tenants?.Distinct().Select(one => (one, host.Copy())) ?? [],
+        ];
+        foreach ((string tenant, HostFunctions own) in supplied)
+        foreach (ITenantHostFunctions supplier in services.GetServices<ITenantHostFunctions>())
+            await supplier.AddAsync(tenant, own, cancellationToken).ConfigureAwait(false);
+        string json = HostContract.Of(host, supplied).ToJson();
+        await File.WriteAllTextAsync(path, json, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>
     /// Runs programs in this actor system. With <c>WithClustering</c>, before or after, it is a node of that cluster.
     /// </summary>
     /// <param name="builder">The actor system's builder.</param>

@@ -70,6 +70,8 @@ internal sealed class NodeFactory(
         AddShutdownTasks(system, node, cluster.IsDowningProvider);
         if (options.Isolation.Confinement == Confinement.Required)
             RequireConfinement(node);
+        if (node.Session.IsConfigured)
+            _ = Task.Run(() => ContractCheck.WatchAsync(accessor));
     }
 
     /// <summary>Builds the node's services, each from those that it needs, and starts its actors.</summary>

@@ -57,6 +57,9 @@ internal sealed class NodeServices
 
     public bool HasStopped { get; set; }
 
+    /// <inheritdoc cref="NodeStatus.Warning"/>
+    public string? Warning { get; set; }
+
     public long Id => Membership.View.Self.Profile.Id;
 
     public string Alias => Membership.Alias;

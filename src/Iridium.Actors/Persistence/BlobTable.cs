@@ -124,6 +124,27 @@ internal static class BlobTable
             );
     }
 
+    /// <summary>Reads those of some blobs that are stored and intact. The small ones take one round trip.</summary>
+    public static async Task<Dictionary<BlobHash, byte[]>> FindAllAsync(SqlDatabase database, BlobHash[] hashes)
+    {
+        IReadOnlyList<(BlobHash, byte[])> rows = await database
+            .QueryAsync(
+                "SELECT hash, data FROM iridium_blob "
+                    + $"WHERE hash IN ({string.Join(", ", hashes.Select((_, index) => $"${index + 1}"))})",
+                row => (new BlobHash(row.Text()), row.Bytes()),
+                [.. hashes.Select(hash => hash.Hex)]
+            )
+            .ConfigureAwait(false);
+        Dictionary<BlobHash, byte[]> intact = [];
+        foreach ((BlobHash hash, byte[] data) in rows)
+        {
+            byte[]? blob = data is [] ? await BlobPieces.GetAsync(database, hash).ConfigureAwait(false) : data;
+            if (blob is not null && BlobHash.Of(blob) == hash)
+                intact[hash] = blob;
+        }
+        return intact;
+    }
+
     /// <returns>"missing" or "corrupt"; null if the blob is intact, or nothing refers to it any more.</returns>
     public static async Task<string?> FindDamageAsync(SqlDatabase database, BlobHash hash)
     {

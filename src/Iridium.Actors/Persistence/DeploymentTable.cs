@@ -2,6 +2,11 @@ using Iridium.Actors.Persistence.Sql;
 
 namespace Iridium.Actors.Persistence;
 
+/// <summary>A template that programs are on, or that new instances get.</summary>
+/// <param name="Deployment">Empty for programs that no deployment has started.</param>
+/// <param name="Instances">Those that have not ended.</param>
+internal sealed record UsedVersion(string Tenant, string Deployment, int Number, BlobHash Template, long Instances);
+
 /// <summary>The versions of deployments, and which of them instances use.</summary>
 internal static class DeploymentTable
 {
@@ -149,6 +154,29 @@ internal static class DeploymentTable
             tenant,
             name,
             StoredStatus.FirstFinal
+        );
+
+    /// <summary>Reads those of all tenants that are not being deleted, and an index entry for each instance.</summary>
+    public static Task<IReadOnlyList<UsedVersion>> ListAllUsedAsync(SqlDatabase database) =>
+        database.QueryAsync(
+            $$"""
+            SELECT t.name, u.deployment, u.version, u.template, CAST(SUM(u.instances) AS BIGINT)
+            FROM (
+                SELECT o.tenant, o.deployment, o.version, o.template, COUNT(*) AS instances
+                FROM iridium_origin o CROSS JOIN iridium_program p {index iridium_program_origin}
+                WHERE p.origin = o.id AND p.status < $1 AND o.deleted_by IS NULL GROUP BY o.id
+                UNION ALL
+                SELECT d.tenant, d.name, d.version, d.template, 0
+                FROM iridium_deployment latest JOIN iridium_deployment d ON d.tenant = latest.tenant
+                    AND d.name = latest.name AND d.version IN (latest.version,
+                        CASE WHEN latest.canary_percent > 0 THEN latest.stable_version END)
+                WHERE NOT EXISTS (SELECT 1 FROM iridium_deployment later
+                    WHERE later.tenant = latest.tenant AND later.name = latest.name AND later.version > latest.version)
+            ) u JOIN iridium_tenant t ON t.id = u.tenant
+            WHERE t.name NOT LIKE '#%' GROUP BY t.name, u.deployment, u.version, u.template
+            """,
+            row => new UsedVersion(row.Text(), row.Text(), row.Int(), new BlobHash(row.Text()), row.Long()),
+            (long)ProgramStatus.Completed
         );
 
     public static async Task<IReadOnlyList<VersionUsage>> CountInstancesAsync(

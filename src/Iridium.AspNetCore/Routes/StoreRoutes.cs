@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Iridium.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -79,6 +80,18 @@ internal sealed class StoreRoutes(IServiceProvider services)
                 IsClusterWide = true,
                 IsCostly = true,
             },
+            new(
+                "checkHostContract",
+                "POST",
+                "/host/check",
+                IridiumRoles.Deploy,
+                "Compares the contract of an application's release with every version in use, in all tenants.",
+                ApiHandler.Json<JsonElement, HostContractReport>(CheckAsync)
+            )
+            {
+                IsClusterWide = true,
+                IsCostly = true,
+            },
         ];
 
     private static async Task ExportAsync(ApiRequest request)
@@ -156,6 +169,13 @@ internal sealed class StoreRoutes(IServiceProvider services)
         long programs = await request.Client.ResumeImportedAsync(options, request.Cancellation);
         request.AuditDetail = $"{programs} programs";
         return new ResumeResult(programs);
+    }
+
+    private Task<HostContractReport> CheckAsync(ApiRequest request, JsonElement contract)
+    {
+        request.RemoveDeadline();
+        var cluster = services.GetRequiredService<IIridiumCluster>();
+        return cluster.CheckHostContractAsync(contract.GetRawText(), request.Cancellation);
     }
 
     private Task VerifyAsync(ApiRequest request)

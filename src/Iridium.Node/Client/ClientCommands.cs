@@ -43,6 +43,7 @@ internal sealed class ClientCommands
             NotebookCommands.Create(this),
             .. ArchiveCommands.Create(this),
             JobCommands.Create(this),
+            HostCommands.Create(this),
             TenantCommands.Create(this),
             SecretCommands.Create(this),
             TokenCommands.Create(this),

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.ComponentModel;
 using System.Reflection;
 using System.Text.Encodings.Web;
 using System.Text.Json;
@@ -59,8 +58,10 @@ internal sealed class HostFunction(
     /// </summary>
     public bool IsAwaitedInCoroutines { get; init; }
 
-    /// <summary>A description for people and language models. Can be empty.</summary>
-    public string Description { get; init; } = "";
+    /// <summary>A description for people and language models; null for the method's documentation.</summary>
+    public string? Description { get; init; }
+
+    public MethodInfo? Method { get; init; }
 
     private bool NeedsLedger => Options is { RequiresApproval: true } or { IsAtMostOnce: true };
 
@@ -97,7 +98,7 @@ internal sealed class HostFunction(
         {
             IsAsynchronous = wait is not null,
             FormerNames = Naming.FormerNamesOf(method, name, naming),
-            Description = method.GetCustomAttribute<DescriptionAttribute>()?.Description ?? "",
+            Method = method,
             Options = options,
         };
 

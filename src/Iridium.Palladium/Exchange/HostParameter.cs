@@ -18,6 +18,7 @@ internal sealed class HostParameter
     /// <param name="naming">Converts the name to Python's.</param>
     public HostParameter(ParameterInfo parameter, JsonNamingPolicy? naming)
     {
+        Source = parameter;
         Name = InPython(parameter.Name!);
         FormerNames = [.. FormerNameAttribute.Of(parameter).Select(InPython).Except([Name])];
         IsRest = parameter.IsDefined(typeof(ParamArrayAttribute)) && parameter.ParameterType.IsArray;
@@ -32,6 +33,8 @@ internal sealed class HostParameter
     }
 
     public string Name { get; }
+
+    public ParameterInfo? Source { get; }
 
     /// <summary>The names by which older versions know it; see <see cref="FormerNameAttribute"/>.</summary>
     public string[] FormerNames { get; init; } = [];

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Reflection;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
 using Iridium.Palladium.Errors;
@@ -36,14 +37,18 @@ internal static class StubWriter
                 + string.Concat(one.Methods.Select(method => Write(method, types, isMethod: true)))
         );
         var classes = new StringBuilder();
-        foreach ((string name, _, var members) in types.Objects())
+        foreach ((string name, JsonTypeInfo info, var members) in types.Objects())
         {
             classes.Append(
                 CultureInfo.InvariantCulture,
                 $"class {name}{(methods.ContainsKey(name) ? "" : "(dict[str, Any])")}:\n"
             );
+            classes.Append(Docstring(XmlDocumentation.SummaryOf(info.Type), "    "));
             foreach ((JsonPropertyInfo member, string type) in members)
+            {
                 classes.Append(CultureInfo.InvariantCulture, $"    {member.Name}: {type}\n");
+                classes.Append(Docstring(XmlDocumentation.SummaryOf(member.AttributeProvider as MemberInfo), "    "));
+            }
             if (members.Length == 0)
                 classes.Append("    ...\n");
             classes.Append(methods.GetValueOrDefault(name)).Append('\n');
@@ -87,8 +92,23 @@ internal static class StubWriter
         string result = function.IsAwaitedInCoroutines
             ? Code.HostModule.MaybeAwaitable
             : types.ForStub(function.Result, isTaken: false);
-        string docstring = Docstring(function.Description, $"{indent}    ");
+        string docstring = Docstring(DocumentationOf(function), $"{indent}    ");
         return $"{header} -> {result}:{(docstring.Length == 0 ? " ..." : "")}\n{docstring}";
+    }
+
+    /// <summary>Uses Google's style of docstrings, which editors show for each parameter.</summary>
+    private static string DocumentationOf(HostFunction function)
+    {
+        string arguments = string.Concat(
+            from parameter in function.Parameters
+            let text = XmlDocumentation.Of(parameter.Source)
+            where text.Length > 0
+            select $"\n    {parameter.Name}: {text}"
+        );
+        string result = XmlDocumentation.ResultOf(function.Method);
+        return (function.Description ?? XmlDocumentation.SummaryOf(function.Method))
+            + (arguments.Length == 0 ? "" : $"\n\nArgs:{arguments}")
+            + (result.Length == 0 ? "" : $"\n\nReturns:\n    {result}");
     }
 
     /// <summary>The text can come from a tenant's server, so it must not be able to end the string.</summary>

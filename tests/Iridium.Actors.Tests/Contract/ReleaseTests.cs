@@ -121,6 +121,7 @@ public sealed class ReleaseTests : IDisposable
             "the missing parameter queue in bank.note()",
             (await StallTests.UntilStalled(node.Client.GetProgram("app", "later"))).Detail
         );
+        await TestNode.Until(() => node.Cluster.Status.Warning?.Contains("1 deployment, with 3 instances") == true);
         await node.DeployAsync("app", Source.Replace("\"billing\", ", "").Replace("bank.move", "bank.transfer"));
         List<PendingCall> pending = await node.Client.PendingCalls.ListAsync().ToListAsync();
         foreach (PendingCall call in pending)

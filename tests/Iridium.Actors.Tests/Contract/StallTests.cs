@@ -41,6 +41,8 @@ public sealed class StallTests : IDisposable
 
         Task<string> waiting = app.Call<string>("now");
         Assert.Contains("the new required parameter author in desk.note()", (await UntilStalled(app)).Detail);
+        await TestNode.Until(() => node.Cluster.Status.Warning is not null);
+        Assert.Contains(node.Log, line => line.EndsWith("author breaks 1 deployment, with 1 instance"));
 
         await node.DeployAsync("app", Corrected);
 
@@ -50,6 +52,7 @@ public sealed class StallTests : IDisposable
         Assert.Equal("7 ada now", await waiting);
         await app.Call("release");
         Assert.Contains("the new required parameter 'author'", await app.CallAsync<string>("later", [], Keyed));
+        await TestNode.Until(() => node.Cluster.Status.Warning is null);
     }
 
     [Fact]
@@ -141,10 +144,84 @@ public sealed class StallTests : IDisposable
         Assert.Equal("7 now", await waiting);
     }
 
+    [Fact]
+    public async Task A_check_counts_the_versions_in_use_of_all_tenants()
+    {
+        await using TestNode node = await StartAsync(First);
+        await (await node.DeployAsync("app", Source, tenant: "acme")).StartAsync();
+        await node.Client.ForTenant("acme").GetProgram("app", "2").StartAsync();
+        await node.Client.ForTenant("acme").GetProgram("app", "ended").StartAsync();
+        await node.Client.ForTenant("acme").GetProgram("app", "ended").TerminateAsync();
+        await node.DeployAsync("unused", "import desk\ndef f(): return 1");
+        await node.DeployAsync("replaced", Source);
+        await node.DeployAsync("replaced", "def f(): pass");
+        await node.DeployAsync("canary", Source);
+        await node.Client.DeployAsync("canary", TestNode.Source("x = 1", "c.py"), new() { CanaryPercent = 5 });
+
+        HostContractReport report = await node.Cluster.CheckHostContractAsync(await ContractOfAsync(Second));
+
+        Assert.Equal(5, report.Versions);
+        BreakingChange change = Assert.Single(report.Changes);
+        Assert.Equal(
+            "desk.note: the new required parameter author breaks 2 deployments, with 2 instances",
+            change.Message
+        );
+        Assert.Equal(["acme/app", "default/canary"], change.Deployments);
+        Delegate renamed = [FormerName("note")] (string text, int ticket, bool isPublic = true) => "";
+        Assert.Empty((await node.Cluster.CheckHostContractAsync(await ContractOfAsync(renamed, "desk.add"))).Changes);
+        report = await node.Cluster.CheckHostContractAsync(await ContractOfAsync(First, "desk.add"));
+        Assert.StartsWith("desk.note: the missing function breaks", Assert.Single(report.Changes).Message);
+    }
+
+    [Fact]
+    public async Task A_check_takes_the_modules_of_a_tenant_from_the_file_or_else_from_the_node()
+    {
+        await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
+            iridium.Services.AddSingleton<ITenantHostFunctions>(new Supplier(host => host.Add("desk.note", First)))
+        );
+        await node.DeployAsync("app", Source, tenant: "acme");
+        await node.DeployAsync("app", Source, tenant: "globex");
+
+        HostContractReport report = await node.Cluster.CheckHostContractAsync(
+            await ContractOfAsync(Second, tenant: "acme")
+        );
+
+        Assert.Equal(["acme/app"], Assert.Single(report.Changes).Deployments);
+    }
+
+    [Theory]
+    [InlineData("""{"format": 1, "functions": {"desk.note": null}, "events": {}}""", null)]
+    [InlineData("""{"format": 2, "functions": {}}""", "has a format that")]
+    [InlineData("""{"format": 1, "functions": {"desk.note": {"parameters": 1}}}""", "invalid at $.functions")]
+    [InlineData("{}", "invalid at $")]
+    public void A_contract_can_have_further_sections_but_no_other_format(string contract, string? error)
+    {
+        Exception? failure = Record.Exception(() => Actors.Client.HostContract.Parse(contract));
+
+        Assert.Equal(error is null, failure is null);
+        Assert.Contains(error ?? "", (failure as ArgumentException)?.Message ?? "");
+    }
+
     internal static Task<ProgramDescription> UntilStalled(ProgramHandle program) =>
         TestNode.Until(program, described =>
             described.Detail?.StartsWith("no node can serve") == true && described.Status == ProgramStatus.Stalled
         );
+
+    private static async Task<string> ContractOfAsync(Delegate note, string name = "desk.note", string? tenant = null)
+    {
+        var services = new ServiceCollection();
+        IIridiumBuilder iridium = services.AddIridium();
+        if (tenant is null)
+            iridium.AddHostFunctions(host => host.Add(name, note));
+        else
+            services.AddSingleton<ITenantHostFunctions>(new Supplier(host => host.Add(name, note)));
+        await using ServiceProvider provider = services.BuildServiceProvider();
+        string file = Path.GetTempFileName();
+        await provider.WriteHostContractAsync(file, tenant is null ? null : [tenant]);
+        string contract = await File.ReadAllTextAsync(file);
+        File.Delete(file);
+        return contract;
+    }
 
     private Task<TestNode> StartAsync(Delegate note, string? alias = null) =>
         TestNode.StartAsync(_store.Location, alias, build: iridium =>

@@ -74,6 +74,8 @@ public sealed class DocumentationTests
     public void Every_Python_block_compiles() =>
         Assert.Empty(
             from page in Page.All
+            // ReleasingTests deploys the scripts of this page, each against another release of its host.
+            where page.Name != "docs/releasing.md"
             let blocks = page.Blocks.Where(block => block.Language == "python").ToArray()
             from block in blocks
             from error in PythonScript.Compile(block.Text, page.Name, name => FindModule(name, blocks)).Errors

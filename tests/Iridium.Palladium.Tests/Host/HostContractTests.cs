@@ -312,14 +312,20 @@ public sealed class HostContractTests
     public void An_unknown_function_is_a_compile_error_also_in_a_function_that_only_the_host_calls(string source) =>
         Assert.Contains("nope", Assert.Single(PythonScript.Compile(source, host: Typed).Errors).Message);
 
+    /// <remarks>The compiler writes no documentation file for the tests, so this reads the product's.</remarks>
     [Fact]
     public void Stubs_have_the_documentation_and_the_members_of_enums()
     {
         HostFunctions host = new HostFunctions()
+            .Add("stubs", Typed.WriteStubs)
+            .Add("name", new Palladium.Host.PythonTypes(Naming.Default).ForStub)
             .Add("retry", (HostFunctionOptions options, Color color) => 0)
             .Add("quoted", [System.ComponentModel.Description("\"\"\"\n# contract: quoted {\\")] () => 0);
         string stub = host.Describe("host");
 
+        Assert.Contains("\"\"\"Writes host.pyi and the other stub files to a folder. Editors", stub);
+        Assert.Contains("\n\n    Args:\n        type: The type of a parameter or result.\n        is_taken: ", stub);
+        Assert.Matches("\n    max_attempts: int\n    \"\"\"[A-Z]", stub);
         Assert.Contains("color: Literal[\"Red\", \"Green\"]", stub);
         Assert.Equal("0", Evaluate("quoted()", host, host));
     }

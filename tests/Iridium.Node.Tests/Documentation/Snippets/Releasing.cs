@@ -1,0 +1,155 @@
+using System.Collections.Concurrent;
+using Akka.Cluster.Hosting;
+using Akka.Hosting;
+using Akka.Remote.Hosting;
+using Iridium.Actors;
+using Iridium.AspNetCore;
+using Iridium.Palladium;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Iridium.Node.Tests.Documentation.Snippets;
+
+/// <summary>The application of docs/releasing.md, and its releases.</summary>
+internal static class Releasing
+{
+    /// <returns>Null if the application has only written its contract.</returns>
+    public static async Task<WebApplication?> StartAsync<THelpdesk>(string[] args, string store, Comments comments)
+        where THelpdesk : class
+    {
+        var builder = WebApplication.CreateBuilder([
+            .. args,
+            "--urls=http://127.0.0.1:0",
+            "--Logging:LogLevel:Default=None",
+        ]);
+        builder.Services.AddSingleton(comments);
+        builder
+            .Services.AddIridium(options => options.Node.Alias = $"replica-{Guid.NewGuid():N}"[..16])
+            .UseSqlite(store)
+            .AddHostModule<THelpdesk>("helpdesk");
+        // begin-snippet: releasing-replica
+        builder.Services.AddAkka("helpdesk", akka =>
+            akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
+                .WithRemoting("127.0.0.1", port: 0)
+                .WithClustering()
+                .WithStoreMembership()
+                .WithFastFailover()
+                .WithIridium()
+        );
+        builder.Services.AddHealthChecks().AddIridium();
+        // end-snippet
+        return await RunAsync(builder, args);
+    }
+
+    private static async Task<WebApplication?> RunAsync(WebApplicationBuilder builder, string[] args)
+    {
+        WebApplication? started = null;
+        await Main();
+        return started;
+
+        async Task Main()
+        {
+            // begin-snippet: releasing-contract
+            var app = builder.Build();
+            if (args is ["--write-contract", var file])
+            {
+                await app.Services.WriteHostContractAsync(file);
+                return;
+            }
+            app.MapIridiumApi("/iridium");
+            app.MapHealthChecks("/health/ready");
+            // end-snippet
+            await app.StartAsync();
+            started = app;
+        }
+    }
+
+    public sealed class Comments
+    {
+        public ConcurrentQueue<string> All { get; } = [];
+
+        public void Add(int ticket, string text, string author) => All.Enqueue($"{ticket} {author}: {text}");
+
+        public string SubjectOf(int ticket) => $"Printer {ticket}";
+    }
+
+    public static class First
+    {
+        // begin-snippet: releasing-first
+        public sealed record Ticket(int Id, string Title);
+
+        public sealed class Helpdesk(Comments comments)
+        {
+            public Ticket GetTicket(int id) => new(id, comments.SubjectOf(id));
+
+            public void AddComment(int ticket, string text) => comments.Add(ticket, text, "system");
+        }
+        // end-snippet
+    }
+
+    public static class Extended
+    {
+        public sealed class Helpdesk(Comments comments)
+        {
+            public First.Ticket GetTicket(int id) => new(id, comments.SubjectOf(id));
+
+            // begin-snippet: releasing-extended
+            public void AddComment(string text, int ticket, string author = "system") =>
+                comments.Add(ticket, text, author);
+            // end-snippet
+        }
+    }
+
+    public static class Renamed
+    {
+        // begin-snippet: releasing-renamed
+        public sealed record Ticket(int Id, [FormerName("Title")] string Subject);
+
+        public sealed class Helpdesk(Comments comments)
+        {
+            [FormerName("GetTicket")]
+            public Ticket FindTicket([FormerName("id")] int number) => new(number, comments.SubjectOf(number));
+
+            public void AddComment(int ticket, string text) => comments.Add(ticket, text, "system");
+        }
+        // end-snippet
+    }
+
+    public static class Breaking
+    {
+        public sealed class Helpdesk(Comments comments)
+        {
+            [FormerName("GetTicket")]
+            public Renamed.Ticket FindTicket([FormerName("id")] int number) => new(number, comments.SubjectOf(number));
+
+            public void AddComment(int ticket, string text, string author) => comments.Add(ticket, text, author);
+        }
+    }
+
+    public static class Expanded
+    {
+        public sealed class Helpdesk(Comments comments)
+        {
+            [FormerName("GetTicket")]
+            public Renamed.Ticket FindTicket([FormerName("id")] int number) => new(number, comments.SubjectOf(number));
+
+            // begin-snippet: releasing-expanded
+            /// <summary>Deprecated: use <c>reply</c>.</summary>
+            public void AddComment(int ticket, string text) => Reply(ticket, text, "system");
+
+            public void Reply(int ticket, string text, string author) => comments.Add(ticket, text, author);
+            // end-snippet
+        }
+    }
+
+    public static class Contracted
+    {
+        public sealed class Helpdesk(Comments comments)
+        {
+            [FormerName("GetTicket")]
+            public Renamed.Ticket FindTicket([FormerName("id")] int number) => new(number, comments.SubjectOf(number));
+
+            public void Reply(int ticket, string text, string author) => comments.Add(ticket, text, author);
+        }
+    }
+}
