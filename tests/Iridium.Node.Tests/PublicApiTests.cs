@@ -31,7 +31,7 @@ public sealed class PublicApiTests
     /// <summary>A new parameter would break every caller of its constructor and of its deconstruction.</summary>
     [Fact]
     public void No_record_is_positional() =>
-        Assert.Empty(Types.Where(type => type.GetMember("Deconstruct", Declared).Length > 0));
+        Assert.DoesNotContain(Types, type => type.GetMember("Deconstruct", Declared).Length > 0);
 
     /// <summary>A member can then be added anywhere.</summary>
     [Fact]
@@ -57,8 +57,8 @@ public sealed class PublicApiTests
     {
         Type[] actors = [.. Types.Where(type => type.Namespace?.Split('.')[1] is not ("Vm" or "Palladium"))];
 
-        Assert.Empty(
-            actors.Where(type => Regex.IsMatch(type.Name, "Prompt|Interactive|Shell|Image|Assembly|^Vm(?!Options)"))
+        Assert.DoesNotContain(actors, type =>
+            Regex.IsMatch(type.Name, "Prompt|Interactive|Shell|Image|Assembly|^Vm(?!Options)")
         );
         Assert.Empty(
             from type in actors
