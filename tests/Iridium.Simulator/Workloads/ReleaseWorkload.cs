@@ -15,11 +15,7 @@ internal sealed class ReleaseWorkload(Simulation world, Clients clients) : Workl
 
     private int _keys;
 
-    /// <summary>A node that stays cut off could be the only one with its release.</summary>
-    private string[] Parameters =>
-        World.Settings.LeavesNodeCutOff ? []
-        : World.Settings.Nodes > 1 ? ["parcel", "crate"]
-        : ["parcel"];
+    private string[] Parameters => World.Settings.Nodes > 1 ? ["parcel", "crate"] : ["parcel"];
 
     public static void AddTo(HostFunctions functions, SimulatedNode node) =>
         functions.Add(
@@ -45,7 +41,9 @@ internal sealed class ReleaseWorkload(Simulation world, Clients clients) : Workl
         }
     }
 
-    public override Task RunAsync() => Parameters is [] ? Task.CompletedTask : WhileBusyAsync(3, ShipAsync);
+    /// <remarks>A node that stays cut off could be the only one with its release.</remarks>
+    public override Task RunAsync() =>
+        World.Settings.LeavesNodeCutOff ? Task.CompletedTask : WhileBusyAsync(3, ShipAsync);
 
     public override Task CheckAsync() => Task.CompletedTask;
 
