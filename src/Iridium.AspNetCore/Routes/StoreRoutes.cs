@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Iridium.AspNetCore.Http;
+using Iridium.AspNetCore.Responses;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Iridium.AspNetCore.Routes;
@@ -173,6 +174,8 @@ internal sealed class StoreRoutes(IServiceProvider services)
 
     private Task<HostContractReport> CheckAsync(ApiRequest request, JsonElement contract)
     {
+        if (contract.ValueKind == JsonValueKind.Undefined)
+            throw ApiProblem.BadRequest("The body is empty. Send the contract that the application has written.");
         request.RemoveDeadline();
         var cluster = services.GetRequiredService<IIridiumCluster>();
         return cluster.CheckHostContractAsync(contract.GetRawText(), request.Cancellation);
