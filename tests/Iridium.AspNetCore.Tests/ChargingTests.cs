@@ -51,6 +51,21 @@ public sealed class ChargingTests
             Assert.Equal(300_002, (await call).Is(200).Text.Length);
         });
 
+    [Fact]
+    public Task A_request_that_meets_a_limit_after_its_admission_keeps_a_turn_too() =>
+        new TestApplication
+        {
+            Services = services => services.Configure<IridiumApiOptions>(options => options.MaxBodyBytes = 1024),
+        }.RunAsync(async app =>
+        {
+            RequestAccount account = NodeOf(app).RequestsOf("default");
+
+            (await app.SendAsync("POST /call/cart/add", $"[\"{new string('x', 2000)}\"]")).Is(413);
+
+            await UntilAsync(() => account.InFlight == 0);
+            Assert.Equal(1, account.Party.Load);
+        });
+
     [Theory]
     [InlineData(401, null)]
     [InlineData(403, "acme")]

@@ -55,8 +55,7 @@ internal sealed class Admission(IServiceProvider services)
         }
         catch (ApiProblem rejected) when (rejected.Limit is { } limit)
         {
-            account.CountRejection(limit);
-            await ThrottleAsync(context, account.Party);
+            await RejectAsync(context, account, limit);
             throw;
         }
         finally
@@ -64,6 +63,13 @@ internal sealed class Admission(IServiceProvider services)
             context.Response.Body = response;
             connection?.IsBusy = false;
         }
+    }
+
+    /// <summary>Counts a request that is over a limit, and throttles it, whether or not it had been admitted.</summary>
+    public Task RejectAsync(HttpContext context, RequestAccount account, string limit)
+    {
+        account.CountRejection(limit);
+        return ThrottleAsync(context, account.Party);
     }
 
     /// <summary>

@@ -96,8 +96,11 @@ internal sealed partial class RequestPipeline(IServiceProvider services)
         else
         {
             ApiProblem problem = ProblemOf(context, failure, caller);
-            if (problem.Limit is { } limit)
-                ticket?.Account.CountRejection(limit);
+            if (ticket is not null && problem.Limit is { } limit)
+            {
+                ticket.EndTurn();
+                await _admission.RejectAsync(context, ticket.Account, limit);
+            }
             await problem.WriteAsync(context.Response);
         }
     }
