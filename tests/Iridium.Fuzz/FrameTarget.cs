@@ -52,9 +52,14 @@ internal sealed class FrameTarget : IFuzzTarget
                 Handled: 1,
                 commit,
                 [
-                    new StepEffect.Respond(1, 1, new Failed(FailureKind.Raised, "no")),
-                    new StepEffect.Send(1, "cart/ada", new Invoke("add", [3], CallMode.Call) { Chain = ["shop"] }, 0),
-                    new StepEffect.Abandon(1),
+                    new ProgramEffect.Respond(1, 1, new Failed(FailureKind.Raised, "no")),
+                    new ProgramEffect.Send(
+                        1,
+                        "cart/ada",
+                        new Invoke("add", [3], CallMode.Call) { Chain = ["shop"] },
+                        0
+                    ),
+                    new ProgramEffect.Abandon(1),
                 ],
                 [new StepNotice.TimerFired(TimeSpan.Zero), new StepNotice.Failed(1, failure)],
                 new ProgramState { Status = ProgramStatus.Waiting, NextWakeUp = DateTimeOffset.UnixEpoch }

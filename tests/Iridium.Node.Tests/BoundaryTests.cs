@@ -30,6 +30,7 @@ public sealed class BoundaryTests
         "RuntimeTools",
         "Upgrader",
         "UpgradeTrial",
+        "CopyRunner",
         "PythonInterface",
         "PythonFunction",
         "PythonArguments",

@@ -207,11 +207,9 @@ internal sealed class BatchStarter(string tenant, ClientContext context)
         CancellationToken cancellationToken
     )
     {
+        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         if (definition.Action == JobAction.Retry)
         {
-            (NodeServices node, IProgramStore store) = await context
-                .GetStoreAsync(cancellationToken)
-                .ConfigureAwait(false);
             RetryOptions options = definition.RetryOptions with { DryRun = true };
             Task<RetryResult?> retry = new Retrier(context, node, store) { IsOfBatch = true }.RetryAsync(
                 program,
@@ -222,60 +220,61 @@ internal sealed class BatchStarter(string tenant, ClientContext context)
             (JobOutcomeStatus status, string detail) = await BatchActions.OutcomeOfAsync(retry).ConfigureAwait(false);
             return Outcome(status, detail);
         }
+        var copies = new TenantCopies(tenant, context, () =>
+            new NodeUnavailableException("The dry run got no memory for its copies. Try again later.")
+        );
         try
         {
-            CallTried tried = await TryCallAsync(definition, program, cancellationToken).ConfigureAwait(false);
-            return Outcome(tried.HasFailed ? JobOutcomeStatus.Failed : JobOutcomeStatus.Succeeded, tried.Detail);
+            // The second heap is the one by which a call is undone.
+            CallTried tried = await copies
+                .AskAsync<CallTried>(2 * program.State.MemoryBytes, PrepareAsync, cancellationToken)
+                .ConfigureAwait(false);
+            return Outcome(
+                tried.Result.Error is null ? JobOutcomeStatus.Succeeded : JobOutcomeStatus.Failed,
+                Describe(tried)
+            );
         }
         catch (Exception failure)
-            when (failure is ProgramRejectedException or InvalidDataException or ReplayDivergenceException)
+            when (failure
+                    is ProgramRejectedException
+                        or InvalidDataException
+                        or StoreDamagedException
+                        or ReplayDivergenceException
+            )
         {
             return Outcome(JobOutcomeStatus.Failed, failure.Message);
         }
 
         JobOutcome Outcome(JobOutcomeStatus status, string detail) =>
             new(program.Id.Name, status, BatchActions.Shorten(detail));
-    }
 
-    private async Task<CallTried> TryCallAsync(
-        BatchDefinition definition,
-        ProgramRecord program,
-        CancellationToken cancellationToken
-    )
-    {
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
-        using var allowance = new CopyAllowance(node.Memory, owner);
-        // The second heap is the one by which a call is undone.
-        bool hasMemory = await allowance
-            .TryWaitAsync(2 * program.State.MemoryBytes, context, cancellationToken)
-            .ConfigureAwait(false);
-        if (!hasMemory)
-            throw new NodeUnavailableException("The dry run got no memory for its copies. Try again later.");
-        CallTried tried = await new TenantTools(node.Workers, owner)
-            .AskAsync<CallTried>(PrepareAsync, cancellationToken)
-            .ConfigureAwait(false);
-        if (tried.Fuel is < 0 or > StepCheck.MaxIncrease)
-            throw new ProgramRejectedException("The worker for this dry run has given an impossible answer.");
-        allowance.Spend(tried.Fuel);
-        await store.AddUsageAsync(tenant, 0, tried.Fuel).ConfigureAwait(false);
-        cancellationToken.ThrowIfCancellationRequested();
-        return tried;
-
-        async Task<WorkerRequest> PrepareAsync()
+        async Task<WorkerRequest> PrepareAsync(Tenant owner)
         {
-            ProgramSearch.Copy copy = await ProgramSearch
-                .CopyAsync(context, program, cancellationToken)
-                .ConfigureAwait(false);
+            RecordedHistory history = await HistoryLoader.LoadLatestAsync(node, store, program).ConfigureAwait(false);
+            int version = Math.Max(program.Origin.Version, program.State.HeldVersion);
             OfferedVersion? offer = await node
-                .Upgrades.FindAsync(
-                    program.Id,
-                    program.Origin.Deployment,
-                    Math.Max(program.Origin.Version, program.State.HeldVersion)
-                )
+                .Upgrades.FindAsync(program.Id, program.Origin.Deployment, version)
                 .ConfigureAwait(false);
-            RecordedHistory history = copy.History ?? throw new ProgramRejectedException(copy.Problem);
-            return new TryCall(history, offer, definition.Function, definition.Arguments, node.Clock.Now);
+            return new TryCall(
+                program.Id,
+                history,
+                offer,
+                owner.ProgramLimits,
+                node.RuntimeOptions,
+                definition.Function,
+                definition.Arguments,
+                node.Clock.Now
+            );
         }
     }
+
+    private static string Describe(CallTried tried) =>
+        tried switch
+        {
+            { Result.Error: { } error } => error,
+            { Result.Result: { } value } => $"It would return {value}.",
+            { Result.Requests: [var call, ..] } => $"It would call {call}. The trial ends there.",
+            { IsOutOfFuel: true } => "It computes for longer than a trial lasts.",
+            _ => "It would wait.",
+        };
 }

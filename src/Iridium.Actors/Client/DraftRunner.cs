@@ -12,6 +12,13 @@ internal sealed class DraftRunner(string tenant, string name, ClientContext cont
     /// <summary>The heaps that an upgrade holds at once: the copy, the merged one and the upgraded one.</summary>
     private const int CopiesPerTrial = 3;
 
+    private readonly TenantCopies _copies = new(tenant, context, () =>
+        new QuotaExceededException("There was no memory for a copy of the instance. Try again later.")
+        {
+            Limit = nameof(TenantLimits.MaxMemoryBytes),
+        }
+    );
+
     public async Task<DraftResult> TryCallAsync(
         ProgramSource source,
         string key,
@@ -31,17 +38,33 @@ internal sealed class DraftRunner(string tenant, string name, ClientContext cont
         if (program is { State.Status.IsFinal: true })
             throw new ProgramEndedException($"'{id.Name}' has ended, so it has no state to copy. Choose another key.");
         long? bytes = CopiesPerTrial * program?.State.MemoryBytes;
-        DraftTried tried = await AskAsync<DraftTried>(PrepareAsync, bytes, answer => answer.Fuel, cancellationToken)
+        CallTried tried = await _copies
+            .AskAsync<CallTried>(bytes, PrepareAsync, cancellationToken)
             .ConfigureAwait(false);
-        return tried.Trial;
+        DraftResult result = tried.IsOutOfFuel
+            ? new() { Error = $"The call was stopped after {tried.Fuel:N0} instructions." }
+            : tried.Result;
+        return result with { IsNewInstance = program is null };
 
-        async Task<WorkerRequest> PrepareAsync(RecordedLimits limits)
+        async Task<WorkerRequest> PrepareAsync(Tenant owner)
         {
             RecordedHistory? history = program is null
                 ? null
                 : await HistoryLoader.LoadAsync(node, store, program).ConfigureAwait(false);
             OfferedVersion offer = await node.Upgrades.OfferAsync(id, candidate.Code).ConfigureAwait(false);
-            return new TryDraft(id, history, offer, limits, node.RuntimeOptions, function, bound, node.Clock.Now);
+            return new TryCall(
+                id,
+                history,
+                offer,
+                owner.ProgramLimits,
+                node.RuntimeOptions,
+                function,
+                bound,
+                node.Clock.Now
+            )
+            {
+                IsDraft = true,
+            };
         }
     }
 
@@ -57,14 +80,11 @@ internal sealed class DraftRunner(string tenant, string name, ClientContext cont
             .GetGrantedAsync(current?.Grants ?? new Grants(), cancellationToken)
             .ConfigureAwait(false);
         Compile code = TenantTools.CompilationOf(source, host);
-        TestsRun run = await AskAsync<TestsRun>(
-                limits => Task.FromResult<WorkerRequest>(new RunTests(code.Source, code.Host, limits)),
-                bytes: null,
-                answer => answer.Fuel,
-                cancellationToken
-            )
-            .ConfigureAwait(false);
+        TestsRun run = await _copies.AskAsync<TestsRun>(bytes: null, Prepare, cancellationToken).ConfigureAwait(false);
         return run.Outcomes;
+
+        Task<WorkerRequest> Prepare(Tenant owner) =>
+            Task.FromResult<WorkerRequest>(new RunTests(code.Source, code.Host, owner.ProgramLimits));
     }
 
     private async Task<Candidate> CompileAsync(
@@ -83,34 +103,5 @@ internal sealed class DraftRunner(string tenant, string name, ClientContext cont
         return candidate.Template.ProgramKind == ProgramKind.Service
             ? candidate
             : throw new ProgramRejectedException($"'{name}' is a script, so it has no functions to call.");
-    }
-
-    /// <summary>Runs a request when the tenant has the fuel and the memory for it, as an instance would.</summary>
-    private async Task<T> AskAsync<T>(
-        Func<RecordedLimits, Task<WorkerRequest>> prepare,
-        long? bytes,
-        Func<T, long> fuelOf,
-        CancellationToken cancellationToken
-    )
-        where T : WorkerResponse
-    {
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
-        using var allowance = new CopyAllowance(node.Memory, owner);
-        if (!await allowance.TryWaitAsync(bytes, context, cancellationToken).ConfigureAwait(false))
-            throw new QuotaExceededException("There was no memory for a copy of the instance. Try again later.")
-            {
-                Limit = nameof(TenantLimits.MaxMemoryBytes),
-            };
-        T answer = await new TenantTools(node.Workers, owner)
-            .AskAsync<T>(() => prepare(owner.ProgramLimits), cancellationToken)
-            .ConfigureAwait(false);
-        // A worker can report any number. It also answers a cancelled request, of which only the fuel is valid.
-        long fuel = Math.Clamp(fuelOf(answer), 0, StepCheck.MaxIncrease);
-        allowance.Spend(fuel);
-        if (fuel > 0)
-            await store.AddUsageAsync(tenant, 0, fuel).ConfigureAwait(false);
-        cancellationToken.ThrowIfCancellationRequested();
-        return answer;
     }
 }

@@ -23,6 +23,18 @@ internal static class HistoryLoader
         return await AddCodeAsync(node, program, stored).ConfigureAwait(false);
     }
 
+    /// <summary>Loads only what a recovery would read.</summary>
+    public static async Task<RecordedHistory> LoadLatestAsync(
+        NodeServices node,
+        IProgramStore store,
+        ProgramRecord program
+    )
+    {
+        StoredProgram stored = await store.LoadAsync(program.Instance).ConfigureAwait(false);
+        var history = new StoredHistory(stored.Snapshot is { } snapshot ? [snapshot] : [], stored.Entries);
+        return await AddCodeAsync(node, program, history).ConfigureAwait(false);
+    }
+
     public static async Task<RecordedHistory> AddCodeAsync(
         NodeServices node,
         ProgramRecord program,

@@ -45,16 +45,16 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
 
     public void Add(StartTried tried)
     {
-        Fuel += Bounded(tried.Fuel);
+        Fuel += tried.Fuel;
         StartFailure = tried.Failure;
     }
 
     /// <summary>Adds the trial of one instance.</summary>
     public void Add(ProgramId program, UpgradeTried tried)
     {
-        Fuel += Bounded(tried.Fuel);
+        Fuel += tried.Fuel;
         if (tried.Rejection is { } reason)
-            Reject(program, reason, Bounded(tried.UpgradeFuel));
+            Reject(program, reason, Math.Clamp(tried.UpgradeFuel, 0, tried.Fuel));
         else if (tried.Report is { } report)
             Add(report);
         else
@@ -69,9 +69,6 @@ internal sealed class PlanBuilder(Candidate candidate, long instances)
         Add(replay);
         Add(PlanItemKind.Warning, tried.Warnings);
     }
-
-    /// <summary>A worker can report any number, and this one is added to its tenant's usage.</summary>
-    private static long Bounded(long fuel) => Math.Clamp(fuel, 0, StepCheck.MaxIncrease);
 
     private void Reject(ProgramId program, string reason, long fuel)
     {

@@ -32,6 +32,16 @@ internal sealed class Planner(
     /// </summary>
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(20);
 
+    private readonly TenantCopies _copies = new(tenant, context, () =>
+        new DeploymentRejectedException(
+            $"The plan for '{candidate.Template.Deployment}' got no memory for its copies, so nothing was deployed. "
+                + $"Raise the tenant's or the node's limit, or skip the plan."
+        )
+    )
+    {
+        DefersUsage = true,
+    };
+
     private string Name => candidate.Template.Deployment;
 
     public async Task<DeploymentPlan> RunAsync(CancellationToken cancellationToken)
@@ -52,13 +62,7 @@ internal sealed class Planner(
             {
                 try
                 {
-                    await WithinLimitsAsync(
-                            plan,
-                            CopiesPerTrial * program.State.MemoryBytes,
-                            () => TryAsync(program, plan, cancellationToken),
-                            cancellationToken
-                        )
-                        .ConfigureAwait(false);
+                    await TryAsync(program, plan, cancellationToken).ConfigureAwait(false);
                 }
                 catch (Exception unreadable)
                     when (unreadable
@@ -82,58 +86,18 @@ internal sealed class Planner(
                 }
             }
             if (plan.Rejected == 0 && candidate.Template.ProgramKind == ProgramKind.Service)
-                await WithinLimitsAsync(
-                        plan,
-                        bytes: null,
-                        () => TryNewInstanceAsync(plan, limits, cancellationToken),
-                        cancellationToken
-                    )
-                    .ConfigureAwait(false);
+                plan.Add(await TryNewInstanceAsync(limits, cancellationToken).ConfigureAwait(false));
         }
         finally
         {
-            if (plan.Fuel > 0)
-                await store.AddUsageAsync(tenant, 0, plan.Fuel).ConfigureAwait(false);
+            await _copies.RecordUsageAsync().ConfigureAwait(false);
         }
         return plan.Build();
     }
 
-    /// <summary>Runs a trial when the tenant has the fuel and the memory for it, as an instance would.</summary>
-    /// <param name="bytes">
-    /// Null for a new instance, so that a deploy does not wait for the memory that programs hold. A tenant's requests
-    /// for tools take turns.
-    /// </param>
-    private async Task WithinLimitsAsync(
-        PlanBuilder plan,
-        long? bytes,
-        Func<Task> trial,
-        CancellationToken cancellationToken
-    )
+    /// <remarks>It reserves no memory, so that a deploy does not wait for the memory that programs hold.</remarks>
+    private Task<StartTried> TryNewInstanceAsync(RecordedLimits limits, CancellationToken cancellationToken)
     {
-        using var allowance = new CopyAllowance(node.Memory, await node.Tenants.GetAsync(tenant).ConfigureAwait(false));
-        if (!await allowance.TryWaitAsync(bytes, context, cancellationToken).ConfigureAwait(false))
-        {
-            throw new DeploymentRejectedException(
-                $"The plan for '{Name}' got no memory for its copies, so nothing was deployed. "
-                    + $"Raise the tenant's or the node's limit, or skip the plan."
-            );
-        }
-        long before = plan.Fuel;
-        try
-        {
-            await trial().ConfigureAwait(false);
-            // A cancelled trial is answered too, but only its fuel is valid.
-            cancellationToken.ThrowIfCancellationRequested();
-        }
-        finally
-        {
-            allowance.Spend(plan.Fuel - before);
-        }
-    }
-
-    private async Task TryNewInstanceAsync(PlanBuilder plan, RecordedLimits limits, CancellationToken cancellationToken)
-    {
-        TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
         var request = new TryStart(
             new ProgramId(tenant, Name),
             candidate.Code,
@@ -141,7 +105,11 @@ internal sealed class Planner(
             node.RuntimeOptions,
             node.Clock.Now
         );
-        plan.Add(await tools.AskAsync<StartTried>(request, cancellationToken).ConfigureAwait(false));
+        return _copies.AskAsync<StartTried>(
+            bytes: null,
+            _ => Task.FromResult<WorkerRequest>(request),
+            cancellationToken
+        );
     }
 
     /// <summary>A canary is planned for all keys, because its promotion has no plan of its own.</summary>
@@ -180,13 +148,14 @@ internal sealed class Planner(
     private async Task TryAsync(ProgramRecord program, PlanBuilder plan, CancellationToken cancellationToken)
     {
         bool hasHistory = false;
-        TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
-        UpgradeTried tried = await tools.AskAsync<UpgradeTried>(PrepareAsync, cancellationToken).ConfigureAwait(false);
+        UpgradeTried tried = await _copies
+            .AskAsync<UpgradeTried>(CopiesPerTrial * program.State.MemoryBytes, PrepareAsync, cancellationToken)
+            .ConfigureAwait(false);
         // A program that has been deleted meanwhile is not worth a warning.
         if (hasHistory)
             plan.Add(program.Id, tried);
 
-        async Task<WorkerRequest> PrepareAsync()
+        async Task<WorkerRequest> PrepareAsync(Tenant _)
         {
             RecordedHistory history = await HistoryLoader
                 .LoadAsync(node, store, program)

@@ -31,6 +31,10 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
         ImmutableArray<string>
     >();
 
+    private readonly TenantCopies _copies = new(tenant, context, () =>
+        new NodeUnavailableException("The search got no memory for its copies. Try again later.")
+    );
+
     private SearchProgress _progress = new();
     private ProgramQuery _query = new();
 
@@ -106,8 +110,8 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
         copy?.Stored.Snapshots.Concat(copy.Stored.Entries).Sum(entry => (long)entry.Data.Length) ?? 0;
 
     private bool IsPossible(Searched answer, int programs) =>
-        answer.Fuel is >= 0 and <= StepCheck.MaxIncrease
-        && answer.Outcomes.Length <= programs
+        answer.Outcomes.Length <= programs
+        && (programs == 0 || !answer.Outcomes.IsEmpty)
         && answer.Outcomes.All(outcome => outcome.Reason.Length <= SearchOutcome.MaxReasonLength)
         && answer.Outcomes.All(outcome =>
             outcome.Values.Length == (outcome.Verdict == SearchVerdict.Match ? options.Variables.Count : 0)
@@ -121,50 +125,31 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
     )
     {
         (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
-        using var allowance = new CopyAllowance(node.Memory, owner);
         long memory = CopiesPerProgram * waiting.Max(program => program.Record.State.MemoryBytes);
-        if (!await allowance.TryWaitAsync(memory, context, cancellationToken).ConfigureAwait(false))
-            throw new NodeUnavailableException("The search got no memory for its copies. Try again later.");
         List<Copy> copies = [];
-        long fuelBefore = _progress.Fuel;
-        try
-        {
-            Searched answer = await new TenantTools(node.Workers, owner)
-                .AskAsync<Searched>(PrepareAsync, cancellationToken)
-                .ConfigureAwait(false);
-            int sent = copies.Count(copy => copy.History is not null);
-            if (!IsPossible(answer, sent))
-                throw new ProgramRejectedException("The worker for this search has given an impossible answer.");
-            _progress = _progress with { Fuel = _progress.Fuel + answer.Fuel };
-            cancellationToken.ThrowIfCancellationRequested();
-            if (!answer.Errors.IsEmpty)
-                throw new InvalidScriptException(answer.Errors);
-            if (sent > 0 && answer.Outcomes.IsEmpty)
-                throw new ProgramRejectedException("The worker for this search has examined no program.");
-            return Record(waiting, copies, answer.Outcomes);
-        }
-        finally
-        {
-            allowance.Spend(_progress.Fuel - fuelBefore);
-            if (_progress.Fuel > fuelBefore)
-                await store.AddUsageAsync(tenant, 0, _progress.Fuel - fuelBefore).ConfigureAwait(false);
-        }
+        Searched answer = await _copies
+            .AskAsync<Searched>(memory, PrepareAsync, cancellationToken)
+            .ConfigureAwait(false);
+        _progress = _progress with { Fuel = _progress.Fuel + answer.Fuel };
+        if (!answer.Errors.IsEmpty)
+            throw new InvalidScriptException(answer.Errors);
+        return IsPossible(answer, copies.Count(copy => copy.History is not null))
+            ? Record(waiting, copies, answer.Outcomes)
+            : throw TenantCopies.Impossible("its outcomes do not fit the search");
 
-        async Task<WorkerRequest> PrepareAsync()
+        async Task<WorkerRequest> PrepareAsync(Tenant owner)
         {
             long end = Math.Min(options.MaxBytes, _progress.Bytes + MaxBatchBytes);
             // Large programs are read one at a time, because only so much memory has been reserved.
             foreach (ListedProgram[] some in waiting.Chunk(memory > MaxBatchBytes ? 1 : ConcurrentReads))
             {
-                Copy[] read = await Task.WhenAll(
-                        some.Select(program => CopyAsync(context, program.Record, cancellationToken))
-                    )
+                Copy[] read = await Task.WhenAll(some.Select(program => CopyAsync(node, store, program.Record)))
                     .WaitAsync(cancellationToken)
                     .ConfigureAwait(false);
                 copies.AddRange(read);
                 long bytes = read.Sum(copy => BytesOf(copy.History));
                 _progress = _progress with { Bytes = _progress.Bytes + bytes, Fuel = _progress.Fuel + bytes };
+                _copies.Charge(owner, bytes);
                 if (_progress.Bytes >= end)
                     break;
             }
@@ -221,19 +206,11 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
         return matches.DrainToImmutable();
     }
 
-    /// <summary>Reads what a recovery would read.</summary>
-    public static async Task<Copy> CopyAsync(
-        ClientContext context,
-        ProgramRecord program,
-        CancellationToken cancellationToken
-    )
+    private static async Task<Copy> CopyAsync(NodeServices node, IProgramStore store, ProgramRecord program)
     {
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            StoredProgram stored = await store.LoadAsync(program.Instance).ConfigureAwait(false);
-            var history = new StoredHistory(stored.Snapshot is { } snapshot ? [snapshot] : [], stored.Entries);
-            return new Copy(await HistoryLoader.AddCodeAsync(node, program, history).ConfigureAwait(false), "");
+            return new Copy(await HistoryLoader.LoadLatestAsync(node, store, program).ConfigureAwait(false), "");
         }
         catch (Exception unreadable) when (unreadable is InvalidDataException or StoreDamagedException)
         {
@@ -243,5 +220,5 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
 
     /// <param name="History">Null if the program cannot be read.</param>
     /// <param name="Problem">Why not.</param>
-    public sealed record Copy(RecordedHistory? History, string Problem);
+    private sealed record Copy(RecordedHistory? History, string Problem);
 }

@@ -42,7 +42,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
     /// <summary>Decides whether a program is still to be retried, after its row has changed.</summary>
     public Func<Task<bool>>? Matches { get; init; }
 
-    /// <inheritdoc cref="TryRetry.IsOfBatch"/>
+    /// <inheritdoc cref="RetryOrder.IsOfBatch"/>
     public bool IsOfBatch { get; init; }
 
     /// <param name="where">A Python expression that the program's variables must satisfy; null for none.</param>
@@ -55,9 +55,9 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
         CancellationToken cancellationToken
     )
     {
-        var order = new Order(RetryMode.Resume, options.Call?.Key)
+        var order = new RetryOrder(RetryMode.Resume, options.Call?.Key)
         {
-            Key = options.IdempotencyKey,
+            IdempotencyKey = options.IdempotencyKey,
             Filter = where,
             IsWaiting = options.Waiting,
         };
@@ -101,7 +101,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
         CancellationToken cancellationToken
     )
     {
-        var order = new Order(RetryMode.Again, call?.Key);
+        var order = new RetryOrder(RetryMode.Again, call?.Key);
         Trial trial = await TryAsync(program, order, cancellationToken).ConfigureAwait(false);
         return trial.Verdict as RetryVerdict.Found ?? throw FailureOf(trial);
     }
@@ -109,12 +109,9 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
     private static Exception FailureOf(Trial trial) =>
         trial.Verdict is RetryVerdict.Rejected rejected
             ? RetryRules.Reject(trial.Program.Id, rejected.Reason, rejected.Message, rejected.Difference)
-            : Impossible($"it answered with {trial.Verdict.GetType().Name}");
+            : TenantCopies.Impossible($"it answered with {trial.Verdict.GetType().Name}");
 
-    private static ProgramRejectedException Impossible(string violation) =>
-        new($"The worker's answer is impossible, so nothing was changed: {violation}.");
-
-    private async Task<RetryResult?> PlanAsync(Plan plan, ProgramRecord program, Order order)
+    private async Task<RetryResult?> PlanAsync(Plan plan, ProgramRecord program, RetryOrder order)
     {
         Trial trial = await TryAsync(program, order, plan.Cancellation).ConfigureAwait(false);
         switch (trial.Verdict)
@@ -162,7 +159,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
         {
             if (await FindAsync(callee.Tenant, has.Program).ConfigureAwait(false) is { } caller)
             {
-                var order = new Order(RetryMode.Resume, Call: null) { Key = plan.Key };
+                var order = new RetryOrder(RetryMode.Resume, Call: null) { IdempotencyKey = plan.Key };
                 RetryResult? result = await PlanAsync(plan, caller, order).ConfigureAwait(false);
                 if (plan.Calls.Contains((callee.Name, has.Program, has.Message)))
                     return result!;
@@ -270,7 +267,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
         if (await FindAsync(caller.Id.Tenant, call.Program).ConfigureAwait(false) is not { } callee)
             return null;
         string key = CallKey.Of(caller.Sender, call.Message, null).ToString();
-        var order = new Order(mode, key) { Key = plan.Key, RepeatsStep = plan.RepeatsStep };
+        var order = new RetryOrder(mode, key) { IdempotencyKey = plan.Key, RepeatsStep = plan.RepeatsStep };
         Trial trial = await TryAsync(callee, order, plan.Cancellation).ConfigureAwait(false);
         return trial.Verdict switch
         {
@@ -291,11 +288,11 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
         }
         catch (ArgumentException)
         {
-            throw Impossible("it names an invalid program");
+            throw TenantCopies.Impossible("it names an invalid program");
         }
     }
 
-    private async Task<Trial> TryAsync(ProgramRecord program, Order order, CancellationToken cancellationToken)
+    private async Task<Trial> TryAsync(ProgramRecord program, RetryOrder order, CancellationToken cancellationToken)
     {
         RetryRules.RequireRetryable(program);
         try
@@ -311,42 +308,34 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
         async Task<TryRetry> PrepareAsync(OfferedVersion? target)
         {
             RecordedHistory history = await HistoryLoader.LoadAsync(node, store, program).ConfigureAwait(false);
-            return new TryRetry(history, target, order.Mode, node.Clock.Now)
+            return new TryRetry(history, target, order with { IsOfBatch = IsOfBatch }, node.Clock.Now)
             {
-                Call = order.Call,
                 LatestDeletion = node.Outbox.LatestDeletion.Value,
                 PrefersUnobserved = program.OpenFailures > 0,
-                IdempotencyKey = order.Key,
-                Filter = order.Filter,
-                IsWaiting = order.IsWaiting,
-                IsOfBatch = IsOfBatch,
-                RepeatsStep = order.RepeatsStep,
             };
         }
     }
 
-    /// <summary>Has a worker try a retry within the tenant's memory, and bills its fuel.</summary>
     private async Task<Trial> AskAsync(
         ProgramRecord program,
         Func<Task<TryRetry>> prepare,
         CancellationToken cancellationToken
     )
     {
-        Tenant tenant = await node.Tenants.GetAsync(program.Id.Tenant).ConfigureAwait(false);
-        using var allowance = new CopyAllowance(node.Memory, tenant);
-        long memory = CopiesPerTrial * program.State.MemoryBytes;
-        if (!await allowance.TryWaitAsync(memory, context, cancellationToken).ConfigureAwait(false))
-            throw new NodeUnavailableException("The retry got no memory for its copies. Try again later.");
+        var copies = new TenantCopies(program.Id.Tenant, context, () =>
+            new NodeUnavailableException("The retry got no memory for its copies. Try again later.")
+        );
         TryRetry? request = null;
-        RetryTried answer = await new TenantTools(node.Workers, tenant)
-            .AskAsync<RetryTried>(async () => request = await prepare().ConfigureAwait(false), cancellationToken)
+        RetryVerdict verdict = await copies
+            .AskAsync<RetryVerdict>(
+                CopiesPerTrial * program.State.MemoryBytes,
+                async _ => request = await prepare().ConfigureAwait(false),
+                cancellationToken
+            )
             .ConfigureAwait(false);
-        if (RetryRules.Check(answer, request!.History.Stored) is { } violation)
-            throw Impossible(violation);
-        allowance.Spend(answer.Fuel);
-        await store.AddUsageAsync(tenant.Name, 0, answer.Fuel).ConfigureAwait(false);
-        cancellationToken.ThrowIfCancellationRequested();
-        return new Trial(program, request, answer.Verdict);
+        return RetryRules.Check(verdict, request!.History.Stored) is { } violation
+            ? throw TenantCopies.Impossible(violation)
+            : new Trial(program, request, verdict);
     }
 
     /// <summary>Returns the version that the program should run, even if it runs it already.</summary>
@@ -376,11 +365,12 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
         Template template = trial
             .Request.History.Versions.FirstOrDefault(one => one.Template.Hash == prepared.Template)
             ?.Template
-            ?? throw Impossible("the state belongs to none of the program's versions");
+            ?? throw TenantCopies.Impossible("the state belongs to none of the program's versions");
         IReadOnlyList<ReadOnlyMemory<byte>> blobs = [];
         if (prepared.IsUpgraded)
         {
-            OfferedVersion target = trial.Request.Target ?? throw Impossible("no version had been offered");
+            OfferedVersion target = trial.Request.Target
+                ?? throw TenantCopies.Impossible("no version had been offered");
             Blob? linked = prepared.LinkedImage is null ? null : Blob.Of(prepared.LinkedImage);
             (template, blobs) = CatalogRow.Upgrade(template, target, linked, prepared.SourceHash);
         }
@@ -475,19 +465,6 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
         {
             // The retry is committed, whether or not that node replies.
         }
-    }
-
-    /// <summary>Which failure of a program to retry, and how.</summary>
-    /// <param name="Call">A <see cref="CallKey"/>; null for the latest failure.</param>
-    private sealed record Order(RetryMode Mode, string? Call)
-    {
-        public string? Key { get; init; }
-
-        public string? Filter { get; init; }
-
-        public bool IsWaiting { get; init; }
-
-        public bool RepeatsStep { get; init; }
     }
 
     private sealed record Trial(ProgramRecord Program, TryRetry Request, RetryVerdict Verdict);

@@ -54,11 +54,8 @@ internal static class RetryRules
         };
 
     /// <summary>Returns what cannot be true in a worker's answer; null if it can.</summary>
-    public static string? Check(RetryTried answer, StoredHistory stored)
-    {
-        if (answer.Fuel is < 0 or > StepCheck.MaxIncrease)
-            return "it reports an impossible amount of fuel";
-        return answer.Verdict switch
+    public static string? Check(RetryVerdict verdict, StoredHistory stored) =>
+        verdict switch
         {
             RetryVerdict.Prepared { Commit.Snapshot: null } => "it has no state",
             RetryVerdict.Prepared prepared when !AreShort([prepared.SourceHash]) => TooLong,
@@ -77,7 +74,6 @@ internal static class RetryRules
             RetryVerdict.Rejected rejected when !AreShort([rejected.Message, rejected.Difference ?? ""]) => TooLong,
             _ => null,
         };
-    }
 
     public static RetryResult ResultOf(ProgramId program, RetrySummary summary, int version) =>
         new()

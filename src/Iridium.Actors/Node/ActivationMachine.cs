@@ -108,8 +108,8 @@ internal sealed class ActivationMachine
     private readonly StepInputs _inputs;
     private readonly ActivationTimers _timers;
     private readonly CommitGate _gate = new();
-    private readonly Action<StepEffect> _perform;
-    private readonly Func<StepEffect, bool> _needsOwnership;
+    private readonly Action<ProgramEffect> _perform;
+    private readonly Func<ProgramEffect, bool> _needsOwnership;
     private Phase _phase;
     private StepCheck _check = null!;
     private Subscriptions? _subscriptions;
@@ -268,7 +268,7 @@ internal sealed class ActivationMachine
             _callers.TurnAway(requester, _phase == Phase.Retired ? AnswerRetired(requester) : new Resend());
             return;
         }
-        _callers.Add(requester.Address!);
+        _callers.Add(requester.Address);
         if (request.Body is not ReadUpdates)
             _usedAt = _host.Milliseconds;
         bool isFromDurableProgram = request.Generation is not null;
@@ -500,7 +500,7 @@ internal sealed class ActivationMachine
             status == ProgramStatus.Lost ? Failed.Ended(_activation.Id, status) : Failed.Deleted(_activation.Id);
         _callers.FailDelivered(failure);
         var exit = new ProgramExit(status, 0, _program?.Fuel ?? 0, (_program?.Restarts ?? 0) + 1);
-        _subscriptions?.Add(new StepEffect.Exited(exit, IsFinal: true), replaces: false);
+        _subscriptions?.Add(new ProgramEffect.Exited(exit, IsFinal: true), replaces: false);
         NotifySubscribers();
         _activation.Description = _activation.Description with { Status = status, Detail = null, EndedAt = _host.Now };
         if (_subscriptions is not null && status == ProgramStatus.Lost)
@@ -934,7 +934,7 @@ internal sealed class ActivationMachine
         CheckProbation();
         _row.NoteActivity(_program, _host.Now);
         bool mayBeReplaced = IsNamed && result.Commit is null;
-        ImmutableArray<StepEffect> effects = mayBeReplaced
+        ImmutableArray<ProgramEffect> effects = mayBeReplaced
             ? _gate.HoldForNextCommit(result.Effects, _needsOwnership)
             : result.Effects;
         if (_gate.NeedsCommit)
@@ -1023,25 +1023,25 @@ internal sealed class ActivationMachine
         NotifySubscribers();
     }
 
-    private void Perform(StepEffect effect)
+    private void Perform(ProgramEffect effect)
     {
-        bool actsOutside = effect is StepEffect.CallHost or StepEffect.Send;
+        bool actsOutside = effect is ProgramEffect.CallHost or ProgramEffect.Send;
         Invariant.Require(_row.IsClaimed || !actsOutside, "A program acts only after its activation owns its row.");
         switch (effect)
         {
-            case StepEffect.Respond respond:
+            case ProgramEffect.Respond respond:
                 _callers.Respond(respond);
                 return;
             // The next activation makes these calls.
-            case StepEffect.CallHost or StepEffect.Send when _phase == Phase.Passivating:
+            case ProgramEffect.CallHost or ProgramEffect.Send when _phase == Phase.Passivating:
                 return;
-            case StepEffect.Print print:
+            case ProgramEffect.Print print:
                 _subscriptions!.Add(print.Chunk);
                 break;
-            case StepEffect.Started started:
+            case ProgramEffect.Started started:
                 _subscriptions!.Started(started.Run);
                 break;
-            case StepEffect.Exited exited:
+            case ProgramEffect.Exited exited:
                 _subscriptions!.Add(exited);
                 _hasExited |= exited.IsFinal;
                 if (exited.IsFinal && IsNamed)

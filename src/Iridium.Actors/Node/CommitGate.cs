@@ -17,8 +17,8 @@ internal sealed class CommitGate
     /// <summary>Bounds the effects that gather while the store is slow.</summary>
     private const int MaxHeldSteps = 64;
 
-    private readonly List<StepEffect> _held = [];
-    private readonly List<StepEffect> _heldForNextCommit = [];
+    private readonly List<ProgramEffect> _held = [];
+    private readonly List<ProgramEffect> _heldForNextCommit = [];
     private int _heldSteps;
 
     /// <summary>The commit that the store has not answered yet; null if there is none.</summary>
@@ -45,9 +45,9 @@ internal sealed class CommitGate
     }
 
     /// <summary>Holds some effects until the next commit has succeeded, and returns the others.</summary>
-    public ImmutableArray<StepEffect> HoldForNextCommit(
-        ImmutableArray<StepEffect> effects,
-        Func<StepEffect, bool> mustWait
+    public ImmutableArray<ProgramEffect> HoldForNextCommit(
+        ImmutableArray<ProgramEffect> effects,
+        Func<ProgramEffect, bool> mustWait
     )
     {
         if (!effects.Any(mustWait))
@@ -56,7 +56,7 @@ internal sealed class CommitGate
         return effects.RemoveAll(mustWait.Invoke);
     }
 
-    public void Hold(ImmutableArray<StepEffect> effects)
+    public void Hold(ImmutableArray<ProgramEffect> effects)
     {
         _held.AddRange(effects);
         _heldSteps += effects.IsEmpty ? 0 : 1;
@@ -71,10 +71,10 @@ internal sealed class CommitGate
     }
 
     /// <summary>Lets all held effects leave, in order.</summary>
-    public void Release(Action<StepEffect> perform)
+    public void Release(Action<ProgramEffect> perform)
     {
         Invariant.Require(IsOpen, "No effect leaves while the commit of its causes is in flight.");
-        foreach (StepEffect effect in _held)
+        foreach (ProgramEffect effect in _held)
             perform(effect);
         Clear();
     }

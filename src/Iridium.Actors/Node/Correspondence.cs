@@ -54,13 +54,13 @@ internal sealed class Correspondence(Activation activation, IActivationHost host
     /// Returns whether an effect is a reply that would be wrong if this activation had been replaced. Its successor may
     /// know further calls, and a retry may have reopened one that has failed.
     /// </summary>
-    public bool NeedsOwnership(StepEffect effect) =>
-        effect is StepEffect.Respond { Response: Failed failure } respond
+    public bool NeedsOwnership(ProgramEffect effect) =>
+        effect is ProgramEffect.Respond { Response: Failed failure } respond
         && failure.Kind is FailureKind.CallNotFound or FailureKind.Raised or FailureKind.Limit
         && _requesters.IsAboutCall(respond.Requester);
 
     /// <summary>Passes on a worker's response.</summary>
-    public void Respond(StepEffect.Respond respond)
+    public void Respond(ProgramEffect.Respond respond)
     {
         if (_requesters.Resolve(respond) is not { } to)
             return;
@@ -85,12 +85,12 @@ internal sealed class Correspondence(Activation activation, IActivationHost host
     }
 
     public void Respond(Requester to, IResponse response) =>
-        Reply(to.Address!, to.Request.Correlation, to.Request.Attempt, response);
+        Reply(to.Address, to.Request.Correlation, to.Request.Attempt, response);
 
     /// <summary>Responds without inviting the sender to address this activation directly.</summary>
     public void TurnAway(Requester to, IResponse response) =>
         host.Tell(
-            to.Address!,
+            to.Address,
             to.Request.ReplyWith(response is Busy busy ? busy with { HasMetProgram = true } : response)
         );
 

@@ -28,7 +28,7 @@ internal sealed record LedgerServices(
 /// </remarks>
 internal sealed class HostCallLedger(
     Activation activation,
-    StepEffect.CallHost effect,
+    ProgramEffect.CallHost effect,
     HostCallRequest.HostFunction request,
     LedgerServices node,
     CancellationToken cancelled

@@ -52,7 +52,7 @@ internal sealed class HostCallRunner(
     private ProgramId Id => activation.Id;
 
     /// <exception cref="InvalidOperationException">The program exceeds a limit that its runtime enforces.</exception>
-    public void Start(StepEffect.CallHost call)
+    public void Start(ProgramEffect.CallHost call)
     {
         if (
             _callBytes.Count > node.Options.Limits.MaxHostCallsInFlight + MaxUnawaitedCalls
@@ -119,7 +119,7 @@ internal sealed class HostCallRunner(
     }
 
     /// <param name="traceParent">Empty if the call that sends is not traced.</param>
-    public void Send(StepEffect.Send send, string traceParent)
+    public void Send(ProgramEffect.Send send, string traceParent)
     {
         Invoke invoke = send.Invoke with
         {
@@ -260,7 +260,7 @@ internal sealed class HostCallRunner(
         + (call.KeptKeys?.Length ?? 0)
         + (call.Chain?.Sum(name => StringBytes + sizeof(char) * (long)name.Length) ?? 0);
 
-    private static int SizeOf(StepEffect.CallHost call) =>
+    private static int SizeOf(ProgramEffect.CallHost call) =>
         CallBytes
         + (call.Image?.Length ?? 0)
         + call.Request switch

@@ -21,7 +21,7 @@ internal sealed class HostFunctionCaller(
     public async Task<HostResultData> CallAsync(
         Activation activation,
         HostCallRequest.HostFunction function,
-        StepEffect.CallHost effect,
+        ProgramEffect.CallHost effect,
         CancellationToken cancelled
     )
     {

@@ -85,7 +85,7 @@ internal interface IActivationHost
     /// <summary>
     /// Performs an effect whose causes are committed. Outcomes go to <see cref="ActivationMachine.OnInput"/>.
     /// </summary>
-    void Perform(StepEffect effect);
+    void Perform(ProgramEffect effect);
 
     /// <summary>Starts to deliver the tenant's due watches, which the scheduler would do within a second.</summary>
     void DeliverWatches();

@@ -32,7 +32,7 @@ internal sealed class ModuleTemplates(ProgramCatalog catalog, StoreSession sessi
     public async Task<Creation> StoreAsync(
         ProgramId starter,
         HostCallRequest.Start start,
-        StepEffect.CallHost call,
+        ProgramEffect.CallHost call,
         StoredVersion code,
         SourceHold? hold
     )

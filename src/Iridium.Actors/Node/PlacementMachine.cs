@@ -288,11 +288,11 @@ internal sealed class PlacementMachine(ActivationTable programs, IPlacementHost 
             ReleasedBy = redirect.ReleasedBy,
             Declined = redirect.Declined,
         };
-        host.Redirect(redirect.Node, request, requester.Address!);
+        host.Redirect(redirect.Node, request, requester.Address);
     }
 
     private void Respond(Requester requester, IResponse response) =>
-        host.Tell(requester.Address!, requester.Request.ReplyWith(response));
+        host.Tell(requester.Address, requester.Request.ReplyWith(response));
 
     private void End(IEnumerable<ActiveProgram> ending, Func<ActiveProgram, object> command, Acknowledgement? done)
     {

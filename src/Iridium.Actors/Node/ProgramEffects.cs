@@ -70,14 +70,14 @@ internal sealed class ProgramEffects(
         return overrun;
     }
 
-    public void Perform(StepEffect effect)
+    public void Perform(ProgramEffect effect)
     {
         switch (effect)
         {
-            case StepEffect.Print print:
+            case ProgramEffect.Print print:
                 Print(print.Chunk);
                 break;
-            case StepEffect.Log log:
+            case ProgramEffect.Log log:
                 activation.Tenant.Log.Write(
                     outlets.Logger,
                     activation.Id,
@@ -87,18 +87,18 @@ internal sealed class ProgramEffects(
                     }
                 );
                 break;
-            case StepEffect.CallHost call:
+            case ProgramEffect.CallHost call:
                 HostCalls.Start(
                     call.TraceParent.Length == 0 ? call : call with { TraceParent = Resolve(call.TraceParent) }
                 );
                 break;
-            case StepEffect.Send send:
+            case ProgramEffect.Send send:
                 HostCalls.Send(send, Resolve(send.Invoke.TraceParent ?? ""));
                 break;
-            case StepEffect.Abandon abandon:
+            case ProgramEffect.Abandon abandon:
                 HostCalls.Abandon(abandon.Number, abandon.IsWithdrawn);
                 break;
-            case StepEffect.CancelHostCall cancel:
+            case ProgramEffect.CancelHostCall cancel:
                 HostCalls.Cancel(cancel.Number);
                 break;
         }

@@ -21,7 +21,7 @@ internal sealed class ProgramLog(TimeProvider time)
     private readonly TokenBucket _notices = new(0.1, 1, time);
     private long _dropped;
 
-    public void Write(ILogger logger, ProgramId program, StepEffect.Log log)
+    public void Write(ILogger logger, ProgramId program, ProgramEffect.Log log)
     {
         LogLevel level = log.Level switch
         {

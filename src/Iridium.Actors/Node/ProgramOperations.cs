@@ -34,7 +34,7 @@ internal sealed class ProgramOperations(
     private ProgramId Id => activation.Id;
 
     /// <summary>Call this on the actor's thread. The operation itself runs on the pool.</summary>
-    public Task<HostResultData> PerformAsync(StepEffect.CallHost call, CancellationToken stopped)
+    public Task<HostResultData> PerformAsync(ProgramEffect.CallHost call, CancellationToken stopped)
     {
         if (call.Request is HostCallRequest.Start { Name.Length: > 0 } && activation.Grants.DenyName() is { } denial)
             return Task.FromResult(HostResultData.Error("ValueError", denial));
@@ -48,7 +48,7 @@ internal sealed class ProgramOperations(
     public void Release() => _ = _hold?.ReleaseAsync();
 
     private async Task<HostResultData> RepeatAsync(
-        StepEffect.CallHost call,
+        ProgramEffect.CallHost call,
         StoredVersion code,
         CancellationToken stopped
     )
@@ -99,7 +99,7 @@ internal sealed class ProgramOperations(
 
     private async Task<HostResultData> StartAsync(
         HostCallRequest.Start start,
-        StepEffect.CallHost call,
+        ProgramEffect.CallHost call,
         StoredVersion code,
         CancellationToken stopped
     )
@@ -157,7 +157,7 @@ internal sealed class ProgramOperations(
             : HostResultData.None;
     }
 
-    private async Task<HostResultData> WatchAsync(HostCallRequest.Watch watch, StepEffect.CallHost call)
+    private async Task<HostResultData> WatchAsync(HostCallRequest.Watch watch, ProgramEffect.CallHost call)
     {
         Names.ValidateNonEmpty(watch.Function, null!, "function's name");
         ProgramId target = ProgramId.Parse(Id.Tenant, watch.Program ?? Id.Name);
@@ -181,7 +181,7 @@ internal sealed class ProgramOperations(
 
     private async Task<HostResultData> EndAsync(
         HostCallRequest.End end,
-        StepEffect.CallHost call,
+        ProgramEffect.CallHost call,
         CancellationToken stopped
     )
     {

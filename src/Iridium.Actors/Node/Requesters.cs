@@ -2,6 +2,9 @@ using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Node;
 
+/// <summary>A request and the address for its reply.</summary>
+internal sealed record Requester(Request Request, object Address);
+
 /// <summary>
 /// The requests that one program's worker has been given and has not finally answered. The worker knows each only by a
 /// number, so it cannot address anyone else.
@@ -35,7 +38,7 @@ internal sealed class Requesters
     public long Add(Requester requester)
     {
         Request request = requester.Request;
-        (object, long) key = (requester.Address!, request.Correlation);
+        (object, long) key = (requester.Address, request.Correlation);
         if (!_numbers.TryGetValue(key, out long number))
         {
             _lastNumber++;
@@ -44,7 +47,7 @@ internal sealed class Requesters
         }
         bool waits = request.Body is Invoke { Mode: CallMode.Call } or GetResult { Waits: true };
         _byNumber[number] = new Entry(
-            requester.Address!,
+            requester.Address,
             request.Correlation,
             request.Attempt,
             waits,
@@ -59,7 +62,7 @@ internal sealed class Requesters
 
     /// <summary>Returns who a response is for, and forgets the request if no further response is due.</summary>
     /// <returns>Null if the request has had its final response or too many others, or never existed.</returns>
-    public Entry? Resolve(StepEffect.Respond respond)
+    public Entry? Resolve(ProgramEffect.Respond respond)
     {
         if (!_byNumber.TryGetValue(respond.Requester, out Entry entry))
             return null;

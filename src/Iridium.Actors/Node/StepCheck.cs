@@ -137,7 +137,7 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
             (long)(text?.Length ?? 0)
         );
 
-    private static bool IsPlain(StepEffect.Send send) =>
+    private static bool IsPlain(ProgramEffect.Send send) =>
         send.Invoke is { Mode: CallMode.Call or CallMode.OneWay, IdempotencyKey: null, DelayMilliseconds: 0 }
         && IsProgram(send.Program)
         && IsText(send.Invoke.Function)
@@ -195,8 +195,8 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
         if (result.Commit is null && step.Commit > CommitRule.IfNeeded && state.IsLive)
             return "it does not commit";
         long resultBytes = 0;
-        foreach (StepEffect effect in result.Effects)
-            resultBytes += effect is StepEffect.Respond respond ? ResultSize.Of(respond.Response) : 0;
+        foreach (ProgramEffect effect in result.Effects)
+            resultBytes += effect is ProgramEffect.Respond respond ? ResultSize.Of(respond.Response) : 0;
         if (resultBytes - ResultSize.Large > step.Room)
             return "it sends results for which it has no room";
         if (!state.IsLive && _hasCommitted)
@@ -222,14 +222,14 @@ internal sealed class StepCheck(bool isDurable, long sequenceNr, long outputEnd,
         return isStatusPossible ? null : "it reports a status that only a node can give";
     }
 
-    private string? Check(StepEffect effect) =>
+    private string? Check(ProgramEffect effect) =>
         effect switch
         {
-            StepEffect.CallHost or StepEffect.Send or StepEffect.Respond when !_hasCommitted =>
+            ProgramEffect.CallHost or ProgramEffect.Send or ProgramEffect.Respond when !_hasCommitted =>
                 "it acts before its first commit",
-            StepEffect.Print print => Check(print.Chunk),
-            StepEffect.Send send when !IsPlain(send) => "it sends an invalid call",
-            StepEffect.CallHost { Request: HostCallRequest.Start, Module: null } => "it starts an unknown module",
+            ProgramEffect.Print print => Check(print.Chunk),
+            ProgramEffect.Send send when !IsPlain(send) => "it sends an invalid call",
+            ProgramEffect.CallHost { Request: HostCallRequest.Start, Module: null } => "it starts an unknown module",
             _ => null,
         };
 }

@@ -27,7 +27,7 @@ internal sealed class Subscriptions(long start, Updates template)
     private const long LeaseMilliseconds = 10_000;
 
     private readonly List<OutputChunk> _chunks = [];
-    private readonly List<(StepEffect.Exited Exited, long Offset)> _exits = [];
+    private readonly List<(ProgramEffect.Exited Exited, long Offset)> _exits = [];
     private readonly Dictionary<long, Subscriber> _subscribers = [];
     private long _end = start;
     private long _inputRequest;
@@ -66,7 +66,7 @@ internal sealed class Subscriptions(long start, Updates template)
     }
 
     /// <param name="replaces">Whether it takes the place of an existing final exit.</param>
-    public void Add(StepEffect.Exited exited, bool replaces = true)
+    public void Add(ProgramEffect.Exited exited, bool replaces = true)
     {
         if (!replaces && _exits is [.., { Exited.IsFinal: true }])
             return;
@@ -155,7 +155,7 @@ internal sealed class Subscriptions(long start, Updates template)
             size += _chunks[index].Text.Length + ChunkOverhead;
         }
         bool isCaughtUp = index == _chunks.Count || _chunks[index].Offset >= limit;
-        StepEffect.Exited? exited = isCaughtUp && next >= 0 ? _exits[next].Exited : null;
+        ProgramEffect.Exited? exited = isCaughtUp && next >= 0 ? _exits[next].Exited : null;
         return template with
         {
             Start = Start,

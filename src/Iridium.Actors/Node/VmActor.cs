@@ -273,7 +273,7 @@ internal sealed class VmActor : UntypedActor, IWithTimers, IActivationHost
 
     void IActivationHost.Tell(object address, object message) => ((IActorRef)address).Tell(message, _self);
 
-    void IActivationHost.Perform(StepEffect effect)
+    void IActivationHost.Perform(ProgramEffect effect)
     {
         _rest.NoteAction();
         _parts.Effects.Perform(effect);

@@ -11,7 +11,7 @@ namespace Iridium.Runtime.Programs;
 /// The variables are compared around each turn of the call and of its tasks. Comparing them at its start and its end
 /// would blame it for the calls that have run while it waited.
 /// </remarks>
-internal sealed class CallFootprint(CallKey call, RetryBudget budget)
+internal sealed class CallFootprint(CallKey call, CopyRunner copies)
 {
     private readonly OrderedDictionary<string, string> _changes = [];
 
@@ -86,7 +86,7 @@ internal sealed class CallFootprint(CallKey call, RetryBudget budget)
     private string[] ListTasks(ProgramRuntime program)
     {
         ProgramLoop loop = program.Execution.Current!.Calls!.Loop;
-        budget.Spend(loop.TaskCount);
+        copies.Spend(loop.TaskCount);
         return loop.ListFunctions();
     }
 
@@ -94,7 +94,7 @@ internal sealed class CallFootprint(CallKey call, RetryBudget budget)
     {
         var variables = new VariableTree(program.Execution.Current!.Python.Values, depth: 0);
         Dictionary<string, (long, string)> all = variables.FingerprintAll(out long cost);
-        budget.Spend(cost);
+        copies.Spend(cost);
         return all;
     }
 }

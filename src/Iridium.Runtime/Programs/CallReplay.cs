@@ -12,6 +12,11 @@ namespace Iridium.Runtime.Programs;
 internal sealed class CallReplay
 {
     /// <summary>
+    /// The most events of one instance that are replayed. A long workflow has one for each host call.
+    /// </summary>
+    public const int MaxEvents = 5_000;
+
+    /// <summary>
     /// A replay takes no further event once it has used this much fuel. A call that is running still gets all of its
     /// own, so that an endless loop in the new code shows as a failure.
     /// </summary>
@@ -19,7 +24,7 @@ internal sealed class CallReplay
 
     private readonly ProgramEvent[] _events;
     private readonly CallReplay? _baseline;
-    private readonly Action<ProgramRuntime, DateTimeOffset> _drain;
+    private readonly CopyRunner _copies;
     private readonly List<Input> _inputs = [];
     private readonly List<Exchange> _exchanges = [];
 
@@ -38,18 +43,12 @@ internal sealed class CallReplay
     /// The finished replay on the old code; null if this is it. Only the latest replay that was given it can be
     /// compared.
     /// </param>
-    /// <param name="drain">Runs the copy until it waits.</param>
-    public CallReplay(
-        ProgramRuntime runtime,
-        ProgramEvent[] events,
-        CallReplay? baseline,
-        Action<ProgramRuntime, DateTimeOffset> drain
-    )
+    public CallReplay(ProgramRuntime runtime, ProgramEvent[] events, CallReplay? baseline, CopyRunner copies)
     {
         Runtime = runtime;
         _events = events;
         _baseline = baseline;
-        _drain = drain;
+        _copies = copies;
         foreach (Exchange exchange in baseline?._exchanges ?? [])
         {
             exchange.Match = null;
@@ -84,17 +83,15 @@ internal sealed class CallReplay
 
     /// <summary>A call to a host function or another program.</summary>
     /// <param name="Input">The index of the input that caused it.</param>
-    /// <param name="Number">Its number among the host calls.</param>
-    private sealed record Exchange(
-        int Input,
-        string Name,
-        string Text,
-        byte[] Arguments,
-        uint Checksum,
-        long Number,
-        ProgramEffect Effect
-    )
+    private sealed record Exchange(int Input, OutgoingCall Call, ProgramEffect Effect)
     {
+        public string Name => Call.Name;
+
+        /// <summary>A host function is shown without its module.</summary>
+        public string Text => (Effect is ProgramEffect.Send ? Name : Name.Split('.')[^1]) + Call.Preview;
+
+        public uint Checksum { get; } = System.IO.Hashing.Crc32.HashToUInt32(Call.Arguments);
+
         public Exchange? Match { get; set; }
 
         public HostResult? Result { get; set; }
@@ -260,7 +257,8 @@ internal sealed class CallReplay
                 continue;
             return made.Text != made.Match.Text
                 ? $"calls {made.Text}, was {made.Match.Text}"
-                : $"calls {made.Name}() differently: {Difference.OfArguments(made.Match.Arguments, made.Arguments)}";
+                : $"calls {made.Name}() differently: "
+                    + Difference.OfArguments(made.Match.Call.Arguments, made.Call.Arguments);
         }
         return _baseline!._exchanges.Find(exchange => exchange.Input == index && exchange.Match is null) is { } dropped
             ? $"no longer calls {dropped.Text}"
@@ -323,23 +321,12 @@ internal sealed class CallReplay
             Cause = Causes.Of(call),
             DelayMilliseconds = call.Due > 0 ? Math.Max(1, call.Due / 1000 - call.At) : 0,
         };
-        Runtime.Handle(
-            new Requester(
-                new Request(new ProgramId("", ""), invoke)
-                {
-                    Sender = long.MinValue,
-                    Number = _inputs.Count,
-                    Creation = Creation.FromDeployment,
-                },
-                _inputs[^1]
-            ),
-            Now
-        );
+        CopyRunner.Call(Runtime, invoke, _inputs.Count, Now);
     }
 
     private void Record(HostResult result)
     {
-        if (_pending.Find(exchange => exchange.Number == result.Number && exchange.Result is null) is { } made)
+        if (_pending.Find(exchange => exchange.Call.Number == result.Number && exchange.Result is null) is { } made)
         {
             made.Result = result;
             made.CompletedAt = _position;
@@ -354,7 +341,7 @@ internal sealed class CallReplay
         do
         {
             Runtime.Tick(Now);
-            _drain(Runtime, Now);
+            _copies.Drain(Runtime, Now);
             while (Runtime.TryTakeEffect(out ProgramEffect? effect))
                 Observe(effect);
             foreach ((_, ProgramFailure failure) in Runtime.TakeFailures())
@@ -394,7 +381,7 @@ internal sealed class CallReplay
             );
         }
         else
-            Runtime.CompleteHostCall(made.Number, result!.ToData(), Now);
+            Runtime.CompleteHostCall(made.Call.Number, result!.ToData(), Now);
         return true;
     }
 
@@ -417,32 +404,15 @@ internal sealed class CallReplay
     {
         switch (effect)
         {
-            case ProgramEffect.Respond { To.Address: Input input, Response: Returned or Failed } respond:
+            case ProgramEffect.Respond { Response: Returned or Failed } respond:
+                Input input = _inputs[(int)respond.Requester - 1];
                 Respond(input, respond.Response);
                 bool isCurrent = _current >= 0 && ReferenceEquals(_inputs[_current], input);
                 if (isCurrent && _current + 1 < _inputs.Count && Runtime.Execution.Current!.IsRunning)
                     _current++;
                 break;
-            case ProgramEffect.CallHost { Number: > 0 } call:
-                (string name, byte[] arguments) = Runtime.Describe(call);
-                string tuple = Preview.Value(arguments);
-                Add(
-                    name,
-                    name.Split('.')[^1] + (tuple.EndsWith(",)", StringComparison.Ordinal) ? $"{tuple[..^2]})" : tuple),
-                    arguments,
-                    call.Number,
-                    effect
-                );
-                break;
-            case ProgramEffect.Send { Invoke.Cancels: 0 } send:
-                string function = $"{send.Program}.{send.Invoke.Function}";
-                Add(
-                    function,
-                    $"{function}({Preview.Arguments(send.Invoke.Arguments)})",
-                    send.Invoke.Arguments,
-                    Runtime.HostCallOf(send),
-                    effect
-                );
+            case ProgramEffect.CallHost or ProgramEffect.Send when Runtime.Describe(effect) is { } call:
+                Add(new Exchange(_current, call, effect));
                 break;
             case ProgramEffect.Send { Invoke.Cancels: var message }:
                 _pending.Find(made => (made.Effect as ProgramEffect.Send)?.Number == message)?.IsCancelled = true;
@@ -457,17 +427,8 @@ internal sealed class CallReplay
         input.HasDoubtfulFailure = response is Failed failure && IsDoubtful(failure);
     }
 
-    private void Add(string name, string text, byte[] arguments, long number, ProgramEffect effect)
+    private void Add(Exchange made)
     {
-        var made = new Exchange(
-            _current,
-            name,
-            text,
-            arguments,
-            System.IO.Hashing.Crc32.HashToUInt32(arguments),
-            number,
-            effect
-        );
         _exchanges.Add(made);
         _pending.Add(made);
         made.Match = KeysOf(made).Select(TakeCandidate).FirstOrDefault(match => match is not null);

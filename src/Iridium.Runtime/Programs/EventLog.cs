@@ -99,8 +99,7 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
                         or { HostCallCompleted: not null }
                         or { HasProgramAddressed: true }
                         or { Exited: not null }
-                        or { Upgraded: not null }
-                        or { Restored: not null }
+                        or { ReplacesState: true }
                     )
             );
         recorded = isDue ? _replay.Dequeue() : null;

@@ -20,7 +20,7 @@ internal sealed class HistoryRecording : IRequestTracker
     private static readonly HashSet<string> NoTasks = [];
 
     private readonly IReadOnlyList<HistorySegment> _segments;
-    private readonly RetryBudget _budget;
+    private readonly CopyRunner _copies;
     private readonly CallFootprint? _footprint;
     private readonly Dictionary<(string Call, string Function), int> _resumedOn = [];
     private readonly Dictionary<Guid, RecordedStep> _byCause = [];
@@ -39,11 +39,11 @@ internal sealed class HistoryRecording : IRequestTracker
     /// <param name="segments">Consecutive ones that no restore separates. A retry needs them up to the present.</param>
     /// <param name="footprint">Is told what its call does.</param>
     /// <exception cref="ReplayDivergenceException">This engine cannot replay them.</exception>
-    public HistoryRecording(IReadOnlyList<HistorySegment> segments, RetryBudget budget, CallFootprint? footprint = null)
+    public HistoryRecording(IReadOnlyList<HistorySegment> segments, CopyRunner copies, CallFootprint? footprint = null)
     {
         _footprint = footprint;
         _segments = segments;
-        _budget = budget;
+        _copies = copies;
         for (_segment = 0; _segment < segments.Count; _segment++)
             Record(segments[_segment]);
     }
@@ -75,7 +75,7 @@ internal sealed class HistoryRecording : IRequestTracker
         var rewinder = new Rewinder(copy, start.Ordinal);
         copy.Observer = rewinder;
         while (rewinder.Found is null && TryAdvance(copy, entries, end: long.MaxValue))
-            DiscardEffects(copy);
+            copy.TakeEffects();
         return rewinder.Found ?? throw new InvalidOperationException("A replay has not repeated the previous one.");
     }
 
@@ -155,7 +155,7 @@ internal sealed class HistoryRecording : IRequestTracker
         HashSet<string> tasks = Present.Execution.Current!.Calls!.Loop is { TaskCount: > 0 } loop
             ? [.. loop.ListFunctions()]
             : NoTasks;
-        _budget.Spend(Present.Execution.Current.Calls.Loop.TaskCount);
+        _copies.Spend(Present.Execution.Current.Calls.Loop.TaskCount);
         Items.Add(new Happening.Started(call, _segment, _started, tasks) { Version = Present.Version });
         _started++;
         _footprint?.BeginTurn(Present, call.Key);
@@ -184,10 +184,6 @@ internal sealed class HistoryRecording : IRequestTracker
                 or { ResultRetained: not null }
                 or { HasCancellationRequested: true };
 
-    private static bool IsRunning(ProgramRuntime copy) => copy.Execution.Current!.IsRunning;
-
-    private static bool IsChange(ProgramEvent happened) => happened is { Upgraded: not null } or { Restored: not null };
-
     private static RecordedStep? StepOf(Happening item) =>
         item switch
         {
@@ -197,18 +193,12 @@ internal sealed class HistoryRecording : IRequestTracker
             _ => null,
         };
 
-    private static void DiscardEffects(ProgramRuntime copy)
-    {
-        while (copy.TryTakeEffect(out _))
-            continue;
-    }
-
     /// <param name="entries">Those that have yet to be loaded.</param>
     /// <param name="rest">The upgrade or retry that ends the segment, and what follows it in its entry.</param>
     private static ProgramRuntime Open(HistorySegment segment, out Queue<JournalEntry> entries, out ProgramEvent[] rest)
     {
         JournalEntry[] parsed = [.. segment.Entries.Select(entry => JournalEntry.Parser.ParseFrom(entry.Data.Span))];
-        rest = [.. parsed.LastOrDefault()?.Events.SkipWhile(happened => !IsChange(happened)) ?? []];
+        rest = [.. parsed.LastOrDefault()?.Events.SkipWhile(happened => !happened.ReplacesState) ?? []];
         if (rest.Length > 0)
             Restoration.Replace(parsed[^1].Events, parsed[^1].Events.SkipLast(rest.Length));
         entries = new Queue<JournalEntry>(parsed);
@@ -230,11 +220,11 @@ internal sealed class HistoryRecording : IRequestTracker
     private bool TryAdvance(ProgramRuntime copy, Queue<JournalEntry> entries, long end)
     {
         // No entry proves that a background task has ended, so its step is finished.
-        bool isInTask = copy is { Pending: 0, Execution.Current: { IsRunning: true, Function: not null } };
-        if ((copy.IsRecovering || isInTask) && _budget.Replay(copy))
+        bool isInTask = copy is { Pending: 0, IsInCall: true };
+        if ((copy.IsRecovering || isInTask) && _copies.ReplaySlice(copy))
             return true;
         if (!entries.TryDequeue(out JournalEntry? entry))
-            return copy.Execution.Fuel <= end && _budget.Replay(copy);
+            return copy.Execution.Fuel <= end && _copies.ReplaySlice(copy);
         copy.Load(entry);
         return true;
     }
@@ -271,7 +261,7 @@ internal sealed class HistoryRecording : IRequestTracker
         }
     }
 
-    private bool TryRunOn() => IsRunning(Present) && _budget.Replay(Present);
+    private bool TryRunOn() => Present.Execution.Current!.IsRunning && _copies.ReplaySlice(Present);
 
     private void Answer(RecordedStep step, HostResult result)
     {
@@ -318,10 +308,8 @@ internal sealed class HistoryRecording : IRequestTracker
 
     private void KeepOutput()
     {
-        while (Present.TryTakeEffect(out ProgramEffect? effect))
+        foreach (ProgramEffect.Print print in Present.TakeEffects().OfType<ProgramEffect.Print>())
         {
-            if (effect is not ProgramEffect.Print print)
-                continue;
             OutputChunk chunk = print.Chunk with { Offset = print.Chunk.Offset + _outputShifts[_segment] };
             if (chunk.End <= _outputEnd)
                 continue;

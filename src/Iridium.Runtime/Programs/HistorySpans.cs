@@ -8,9 +8,13 @@ internal sealed class HistorySpans(StoredHistory stored)
         ReadOnlyMemory<byte>? Snapshot,
         long SequenceNr,
         IReadOnlyList<ReadOnlyMemory<byte>> Entries
-    );
-
-    public StoredHistory Stored => stored;
+    )
+    {
+        /// <summary>Returns a copy of the program at its start, which has yet to replay the entries.</summary>
+        /// <param name="keepsOutput">Whether the copy reports what it prints, and does not take it for stored.</param>
+        public ProgramRuntime Open(ProgramContext context, bool keepsOutput = false) =>
+            ProgramRuntime.Recover(context, Snapshot, SequenceNr, Entries, keepsOutput ? 0 : long.MaxValue / 2);
+    }
 
     /// <summary>What recovery would read; null if the program has been deleted.</summary>
     public Span? Latest => UpTo(long.MaxValue);
@@ -57,13 +61,13 @@ internal sealed class HistorySpans(StoredHistory stored)
         int events = 0;
         while (true)
         {
-            found += added.Count(UpgradeTrial.IsCall);
+            found += added.Count(happened => happened.IsCall);
             events += added.Length;
-            bool isEnough = found >= calls || (found > 0 && events > UpgradeTrial.MaxEvents);
+            bool isEnough = found >= calls || (found > 0 && events > CallReplay.MaxEvents);
             if (isEnough || recent.Snapshot is null || UpTo(end, recent.SequenceNr - 1) is not { } longer)
                 return recent;
             added = [.. longer.Entries.Take(longer.Entries.Count - recent.Entries.Count).SelectMany(EventsOf)];
-            if (added.Any(happened => happened is { Upgraded: not null } or { Restored: not null }))
+            if (added.Any(happened => happened.ReplacesState))
                 return recent;
             recent = longer;
         }
@@ -83,7 +87,7 @@ internal sealed class HistorySpans(StoredHistory stored)
                 return null;
             if (events.Any(happened => happened.Upgraded is not null))
                 upgrade = entry.SequenceNr;
-            else if (events.Any(UpgradeTrial.IsCall))
+            else if (events.Any(happened => happened.IsCall))
                 return upgrade is null ? null : Recent(calls, upgrade.Value - 1);
         }
         return null;

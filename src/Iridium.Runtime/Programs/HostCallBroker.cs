@@ -176,7 +176,7 @@ internal sealed class HostCallBroker(
         ];
         effects.AddRange(
             Operations.PythonCalls.Select(call =>
-                (call.Message, (Action)(() => Operations.Emit(call, machine!, Acknowledged, isRepeated: true)))
+                (call.Message, (Action)(() => Operations.Emit(call, Acknowledged, isRepeated: true)))
             )
         );
         if (Pending is not null)
@@ -187,8 +187,7 @@ internal sealed class HostCallBroker(
             );
         foreach ((_, Action emit) in effects.OrderBy(effect => effect.Number))
             emit();
-        if (machine is not null)
-            Operations.ResumeFunctions(machine);
+        Operations.ResumeFunctions();
     }
 
     /// <summary>
@@ -199,7 +198,7 @@ internal sealed class HostCallBroker(
     {
         if (machine is null)
             return null;
-        Operations.RetryDue(machine);
+        Operations.RetryDue();
         if (Pending is null)
             return null;
         if (!Pending.IsCancelling && IsCancelled(machine))
@@ -249,9 +248,9 @@ internal sealed class HostCallBroker(
             Pending.Deadline = 0;
             EmitPending(machine!);
         }
-        else if (machine is not null)
+        else
         {
-            Operations.Check(number, machine);
+            Operations.Check(number);
         }
     }
 
@@ -888,16 +887,20 @@ internal sealed class HostCallBroker(
             Skip(machine);
         else if (IsCallingHost)
             gate.Emit(
-                new ProgramEffect.CallHost(machine.HostCalls + 1, ForNode(machine, _request!), machine.Machine.Image)
-                {
-                    Key = Causes.KeyOf(CauseOfPending(machine), machine.Calls!.HashHostCall(), Pending!.Kept),
-                    IsDeferred = Pending.Deferred > 0,
-                    MayHaveStarted = Pending.MayHaveStarted,
-                    Addressee = AddressPending(isRepeated),
-                    CallKey = CallKeyOf(machine),
-                    TraceParent = TraceParentOf(machine) ?? "",
-                }
+                PendingCallHost(machine, isRepeated).WithCode(machine.Machine.Image, context.Template.ProgramKind)
             );
+    }
+
+    private ProgramEffect.CallHost PendingCallHost(RuntimeMachine machine, bool isRepeated)
+    {
+        Guid key = Causes.KeyOf(CauseOfPending(machine), machine.Calls!.HashHostCall(), Pending!.Kept);
+        return new(machine.HostCalls + 1, ForNode(machine, _request!), key, TraceParentOf(machine) ?? "")
+        {
+            IsDeferred = Pending.Deferred > 0,
+            MayHaveStarted = Pending.MayHaveStarted,
+            Addressee = AddressPending(isRepeated),
+            CallKey = CallKeyOf(machine),
+        };
     }
 
     private void Skip(RuntimeMachine machine)

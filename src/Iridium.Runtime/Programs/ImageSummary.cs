@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Linkage;
 using Iridium.Vm.Image;
@@ -15,8 +17,14 @@ internal sealed record ImageSummary(
     ImmutableArray<string> Migrations
 )
 {
+    /// <summary>Each <c>start()</c> needs a summary, and making one reads the whole image.</summary>
+    private static readonly ConditionalWeakTable<VerifiedImage, ConcurrentDictionary<string, ImageSummary>> Known = [];
+
     /// <param name="module">Empty for the first module.</param>
-    public static ImageSummary Of(VerifiedImage image, string module = "")
+    public static ImageSummary Of(VerifiedImage image, string module = "") =>
+        Known.GetOrCreateValue(image).GetOrAdd(module, Read, image);
+
+    private static ImageSummary Read(string module, VerifiedImage image)
     {
         bool isPython = image.Version == InstructionSet.ValueVersion;
         // A started module is identified by its own source alone, because its image also contains the module that

@@ -17,7 +17,7 @@ internal sealed class Inbox
     private readonly Dictionary<long, Call> _queuedByTimer = [];
     private readonly Dictionary<CallKey, PendingCall> _pending = [];
     private readonly Dictionary<CallKey, CallResult> _unstored = [];
-    private readonly List<(Requester Requester, PendingCall Call)> _unconfirmed = [];
+    private readonly List<(DeliveredRequest Waiter, PendingCall Call)> _unconfirmed = [];
     private readonly Dictionary<long, Call> _tasks = [];
     private readonly List<CallKey> _cancellations = [];
     private List<(CallKey Key, CallResult Result)> _untaken = [];
@@ -62,7 +62,7 @@ internal sealed class Inbox
         /// <summary>Its number among the tasks; 0 until it is one.</summary>
         public long Number { get; set; }
 
-        public Requester[] Waiters { get; set; } = [];
+        public DeliveredRequest[] Waiters { get; set; } = [];
 
         public bool IsCompleted { get; set; }
 
@@ -114,8 +114,6 @@ internal sealed class Inbox
 
     /// <summary>The part of <see cref="Bytes"/> that the program's own timers take.</summary>
     public long OwnBytes { get; private set; }
-
-    public IEnumerable<Requester> Waiters => _pending.Values.SelectMany(pending => pending.Waiters);
 
     public bool HasUntakenResults => _untaken.Count > 0;
 
@@ -279,20 +277,14 @@ internal sealed class Inbox
     public void ClearCancellation(Call call) => _cancellations.Remove(call.Key);
 
     /// <summary>Has the requester told the result of a pending call.</summary>
-    public void Await(CallKey key, Requester requester)
+    public void Await(CallKey key, DeliveredRequest delivery)
     {
         PendingCall pending = _pending[key];
-        pending.Waiters = pending.Waiters.Length == 0 ? [requester] : Replace(pending.Waiters, requester);
-        _unconfirmed.Add((requester, pending));
+        pending.Waiters = pending.Waiters.Length == 0 ? [delivery] : Replace(pending.Waiters, delivery);
+        _unconfirmed.Add((delivery, pending));
 
-        static Requester[] Replace(Requester[] waiters, Requester repeated) =>
-            [
-                .. waiters.Where(waiter =>
-                    waiter.Request.Correlation != repeated.Request.Correlation
-                    || !Equals(waiter.Address, repeated.Address)
-                ),
-                repeated,
-            ];
+        static DeliveredRequest[] Replace(DeliveredRequest[] waiters, DeliveredRequest repeated) =>
+            [.. waiters.Where(waiter => waiter.Requester != repeated.Requester), repeated];
     }
 
     /// <summary>
@@ -322,10 +314,10 @@ internal sealed class Inbox
     /// </summary>
     public void ConfirmAccepted()
     {
-        foreach ((Requester requester, PendingCall call) in _unconfirmed)
+        foreach ((DeliveredRequest waiter, PendingCall call) in _unconfirmed)
         {
             if (!call.IsCompleted)
-                _gate.Emit(new ProgramEffect.Respond(requester, new Accepted { WakesCaller = call.IsWatched }));
+                _gate.Emit(waiter.RespondWith(new Accepted { WakesCaller = call.IsWatched }));
         }
         _unconfirmed.Clear();
     }
@@ -359,8 +351,8 @@ internal sealed class Inbox
             Store(call.Key, result);
         else
             Deduplication.Keep(call.Sender, result, now);
-        foreach (Requester waiter in pending.Waiters)
-            _gate.Emit(new ProgramEffect.Respond(waiter, result.ToResponse()));
+        foreach (DeliveredRequest waiter in pending.Waiters)
+            _gate.Emit(waiter.RespondWith(result.ToResponse()));
     }
 
     /// <summary>Adds a result to the next commit.</summary>

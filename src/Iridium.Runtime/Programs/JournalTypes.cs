@@ -297,4 +297,10 @@ internal sealed partial class ProgramEvent
 {
     /// <summary>The result of a host call, if that is what the event records.</summary>
     public HostResult? HostResult => HostCallCompleted ?? OperationCompleted;
+
+    /// <summary>Whether it leads to a call of one of the program's functions.</summary>
+    public bool IsCall => CallAccepted is { Function.Length: > 0 } || HasTimerFired;
+
+    /// <summary>Whether it is an upgrade, a restore or a retry, which no replay can cross.</summary>
+    public bool ReplacesState => Upgraded is not null || Restored is not null;
 }

@@ -143,7 +143,7 @@ internal sealed class Operations
         Add(operation);
         machine.Calls!.Effects.Add(operation.Function, operation.Program);
         _log.Observer?.OperationStarted(operation);
-        Emit(operation, machine, acknowledged);
+        Emit(operation, acknowledged);
         return HostResultData.OfNumber(operation.Number);
     }
 
@@ -158,34 +158,34 @@ internal sealed class Operations
     }
 
     /// <summary>Has the node look for the decision of a host function, if that is pending.</summary>
-    public void Check(long number, RuntimeMachine machine)
+    public void Check(long number)
     {
         if (Find(number) is not { IsDeferred: true, RetryDue: > 0 } operation)
             return;
         SetRetry(operation, 0);
-        Emit(operation, machine, 0);
+        Emit(operation);
     }
 
     /// <summary>Repeats the host functions that an earlier activation had in flight, or pending.</summary>
-    public void ResumeFunctions(RuntimeMachine machine)
+    public void ResumeFunctions()
     {
         foreach (Operation deferred in _inFlight.Values.Where(operation => operation.IsDeferred))
             SetRetry(deferred, 0);
         foreach (Operation operation in Functions)
-            Emit(operation, machine, 0);
+            Emit(operation);
     }
 
     /// <summary>
     /// Repeats the host functions whose delay has elapsed. No event records that, because a new activation repeats them
     /// anyway.
     /// </summary>
-    public void RetryDue(RuntimeMachine machine)
+    public void RetryDue()
     {
         while (NextRetry <= _log.Clock.Monotonic)
         {
             Operation operation = _inFlight[_retries.Min.Number];
             SetRetry(operation, 0);
-            Emit(operation, machine, 0);
+            Emit(operation);
         }
     }
 
@@ -197,7 +197,7 @@ internal sealed class Operations
                 .OrderBy(operation => operation.Number),
         ];
 
-    public void Emit(Operation operation, RuntimeMachine machine, long acknowledged, bool isRepeated = false)
+    public void Emit(Operation operation, long acknowledged = 0, bool isRepeated = false)
     {
         if (!_log.IsLive)
             return;
@@ -207,11 +207,10 @@ internal sealed class Operations
             {
                 Signature = operation.HasSignature ? operation.Signature : null,
             };
+            Guid key = Causes.KeyOf(Causes.FromBytes(operation.Cause), operation.Checksum, operation.Kept);
             _gate.Emit(
-                new ProgramEffect.CallHost(operation.Number, request, machine.Machine.Image)
+                new ProgramEffect.CallHost(operation.Number, request, key, operation.TraceParent)
                 {
-                    TraceParent = operation.TraceParent,
-                    Key = Causes.KeyOf(Causes.FromBytes(operation.Cause), operation.Checksum, operation.Kept),
                     IsDeferred = operation.IsDeferred,
                     MayHaveStarted = operation.MayHaveStarted,
                     CallKey = operation.CallKey,

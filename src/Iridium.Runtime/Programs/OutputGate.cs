@@ -5,7 +5,8 @@ using Iridium.Runtime.Protocol;
 namespace Iridium.Runtime.Programs;
 
 /// <summary>
-/// Collects events for the next commit, and holds back each effect until all events before it are committed.
+/// Collects events for the next commit, and holds back each effect until a commit has taken all events before it.
+/// Whoever has taken the commit then holds the effect until the store has confirmed that.
 /// </summary>
 /// <param name="isDurable">If not, events are dropped, and only <see cref="RequireCommit"/> closes the gate.</param>
 internal sealed class OutputGate(bool isDurable)
@@ -22,8 +23,6 @@ internal sealed class OutputGate(bool isDurable)
 
     /// <summary>The size of the results, arguments and records in the effects that are held back.</summary>
     public long Bytes { get; private set; }
-
-    public bool IsEmpty => _effects.Count == 0 && !NeedsCommit && _taken == _committed;
 
     /// <summary>The number of the commit that covers everything so far.</summary>
     public long Barrier => NeedsCommit ? _taken + 1 : _taken;
@@ -58,25 +57,9 @@ internal sealed class OutputGate(bool isDurable)
 
     public void Committed() => _committed++;
 
-    /// <summary>Drops the effects that are held back, and returns the recipients of the responses among them.</summary>
-    public List<Requester> TakeRequesters()
+    public bool TryRelease([NotNullWhen(true)] out ProgramEffect? effect)
     {
-        List<Requester> requesters =
-        [
-            .. _effects.Select(held => held.Effect).OfType<ProgramEffect.Respond>().Select(respond => respond.To),
-        ];
-        _effects.Clear();
-        Bytes = 0;
-        return requesters;
-    }
-
-    /// <param name="includesInFlight">
-    /// Whether to release what waits only for the commit in flight, to a caller that then holds it.
-    /// </param>
-    public bool TryRelease([NotNullWhen(true)] out ProgramEffect? effect, bool includesInFlight = false)
-    {
-        long covered = includesInFlight ? _taken : _committed;
-        bool isDue = _effects.TryPeek(out (long Commit, ProgramEffect Effect) first) && first.Commit <= covered;
+        bool isDue = _effects.TryPeek(out (long Commit, ProgramEffect Effect) first) && first.Commit <= _taken;
         effect = isDue ? _effects.Dequeue().Effect : null;
         Bytes -= SizeOf(effect);
         return effect is not null;
@@ -88,7 +71,7 @@ internal sealed class OutputGate(bool isDurable)
             ProgramEffect.Respond respond => ResultSize.Of(respond.Response),
             ProgramEffect.Send send => send.Invoke.Arguments.Length,
             ProgramEffect.CallHost { Request: HostCallRequest.HostFunction function } => function.Arguments.Length,
-            ProgramEffect.Log log => log.Record.Message.Length,
+            ProgramEffect.Log log => log.Message.Length,
             _ => 0,
         };
 }

@@ -5,16 +5,20 @@ using Iridium.Vm.Image;
 namespace Iridium.Runtime.Programs;
 
 /// <summary>
-/// Something that a program does to the outside. The runtime releases it only after its causes are committed.
+/// Something that a program does to the outside. It is plain data, which passes from a worker to its node unchanged.
+/// The <see cref="OutputGate"/> says when it may be performed.
 /// </summary>
 internal abstract record ProgramEffect
 {
-    public sealed record Respond(Requester To, IResponse Response) : ProgramEffect;
+    /// <param name="Requester">As in <see cref="DeliveredRequest"/>.</param>
+    /// <param name="Attempt">The transmission of the request that this answers.</param>
+    public sealed record Respond(long Requester, int Attempt, IResponse Response) : ProgramEffect;
 
     public sealed record Print(OutputChunk Chunk) : ProgramEffect;
 
+    /// <param name="Level">As in Python's <c>logging</c>.</param>
     /// <param name="TraceParent">Of the call that the program is in; empty if that is not traced.</param>
-    public sealed record Log(Vm.Execution.VmEffect.Log Record, string TraceParent) : ProgramEffect;
+    public sealed record Log(int Level, string Logger, string Message, string TraceParent) : ProgramEffect;
 
     /// <summary>
     /// Performs a host function, or a request of the module <c>iridium</c> that needs the store or another program.
@@ -23,15 +27,21 @@ internal abstract record ProgramEffect
     /// Identifies the host call in <see cref="ProgramRuntime.CompleteHostCall(long, HostResultData, DateTimeOffset)"/>.
     /// It is the same after a replay.
     /// </param>
-    /// <param name="Image">The image of the requesting machine, from which <c>start()</c> creates programs.</param>
-    public sealed record CallHost(long Number, HostCallRequest Request, VerifiedImage Image) : ProgramEffect
+    /// <param name="Cause">
+    /// What the node derives the call's idempotency key from; empty for a request that an upgrade has deferred.
+    /// </param>
+    /// <param name="TraceParent">As in <see cref="Log"/>.</param>
+    /// <param name="Module">For <c>start()</c>, the module to start.</param>
+    /// <param name="Image">For <c>start()</c> at a prompt, the image, which the node does not have.</param>
+    public sealed record CallHost(
+        long Number,
+        HostCallRequest Request,
+        Guid Cause,
+        string TraceParent,
+        ImageSummary? Module = null,
+        byte[]? Image = null
+    ) : ProgramEffect
     {
-        /// <summary>Of the call that the program is in; empty if that is not traced.</summary>
-        public string TraceParent { get; init; } = "";
-
-        /// <summary>The call's idempotency key; empty for a request that an upgrade has deferred.</summary>
-        public Guid Key { get; init; }
-
         /// <summary>Whether an earlier attempt has left the call pending, so that it only needs its decision.</summary>
         public bool IsDeferred { get; init; }
 
@@ -45,6 +55,16 @@ internal abstract record ProgramEffect
 
         /// <summary>For <c>start()</c> and <c>end()</c>; null if an upgrade has deferred the request.</summary>
         public Addressee? Addressee { get; init; }
+
+        /// <summary>Adds what the node needs for <c>start()</c> from the image of the requesting machine.</summary>
+        public CallHost WithCode(VerifiedImage image, ProgramKind kind) =>
+            Request is HostCallRequest.Start start
+                ? this with
+                {
+                    Module = ImageSummary.Of(image, start.Module),
+                    Image = kind == ProgramKind.Interactive ? image.ToBytes() : null,
+                }
+                : this;
     }
 
     /// <summary>
@@ -55,7 +75,7 @@ internal abstract record ProgramEffect
     /// </param>
     public sealed record Send(long Number, string Program, Invoke Invoke, long Acknowledged) : ProgramEffect
     {
-        public required Addressee Addressee { get; init; }
+        public Addressee Addressee { get; init; } = new(0, IsRepeated: false);
     }
 
     /// <summary>The program no longer waits for the result of a <see cref="Send"/>.</summary>
@@ -73,14 +93,33 @@ internal abstract record ProgramEffect
     public sealed record Exited(ProgramExit Exit, bool IsFinal) : ProgramEffect;
 }
 
+/// <summary>The call to a host function or another program that an effect makes.</summary>
+/// <param name="Preview">The arguments as Python would print them, in parentheses.</param>
+/// <param name="Number">That of the host call that waits for the result; 0 if none does.</param>
+internal sealed record OutgoingCall(string Name, byte[] Arguments, string Preview, long Number);
+
 /// <summary>Says which of the programs that have had a name may run a request.</summary>
 /// <param name="LatestDeletion">As in <see cref="Request.LatestDeletion"/>.</param>
 /// <param name="IsRepeated">Whether an earlier activation may have sent the request.</param>
 /// <param name="Instance">As in <see cref="Request.Instance"/>.</param>
 internal sealed record Addressee(long LatestDeletion, bool IsRepeated, long Instance = 0);
 
-/// <summary>A request and the address for its reply, which the runtime does not interpret.</summary>
-internal sealed record Requester(Request Request, object? Address);
+/// <summary>A request as a program gets it. The program never learns the address of its sender.</summary>
+/// <param name="Requester">The node's number for the sender and its request. All transmissions have the same.</param>
+/// <param name="IsLookedUp">Whether the node has looked for a stored result of the request.</param>
+/// <param name="Stored">That result, if there is one; see <see cref="RequestHandler.KeyToLookUp"/>.</param>
+internal sealed record DeliveredRequest(
+    long Requester,
+    Request Request,
+    bool IsLookedUp = false,
+    CallResult? Stored = null
+)
+{
+    /// <summary>Whether the request is older than the deletion of the program's predecessor.</summary>
+    public bool IsOutdated { get; init; }
+
+    public ProgramEffect.Respond RespondWith(IResponse response) => new(Requester, Request.Attempt, response);
+}
 
 /// <summary>What must be written in one transaction before <see cref="ProgramRuntime.Committed"/> is called.</summary>
 /// <param name="SequenceNr">Of <paramref name="Entry"/>, or of the latest entry if there is none.</param>

@@ -37,7 +37,7 @@ internal sealed class ProgramOutput(OutputGate gate, bool isDurable, long end, l
             // A record follows its own text, so one at or before the stored offset was reported by an earlier
             // activation.
             if (effect is VmEffect.Log record && End + text.Length > storedEnd && LiveTraceParent is { } trace)
-                gate.Emit(new ProgramEffect.Log(record, trace));
+                gate.Emit(new ProgramEffect.Log(record.Level, record.Logger, record.Message, trace));
             if (effect is not VmEffect.Print print)
                 continue;
             if (print.IsError != isError)

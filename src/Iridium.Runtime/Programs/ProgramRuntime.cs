@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
+using Iridium.Palladium.Debugging;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
 using Iridium.Runtime.Protocol;
@@ -16,7 +17,7 @@ namespace Iridium.Runtime.Programs;
 /// <code>
 /// Create, or Recover and RunSlice while IsRecovering; then Activate
 ///
-/// Handle, Tick, RunSlice, Complete…  --events-->  TakeCommit  --store-->  Committed  --output gate-->  TryTakeEffect
+/// Handle, Tick, RunSlice, Complete…  --events-->  TakeCommit  --output gate-->  TryTakeEffect
 /// </code>
 /// An exception from any method is a failure of the host or of the replay, never the program's result. The runtime must
 /// then be discarded.
@@ -107,9 +108,6 @@ internal sealed class ProgramRuntime
     /// </summary>
     public long UnstoredOutput => _output.UntakenCharacters;
 
-    /// <summary>Whether every event is committed and every effect has been taken.</summary>
-    public bool IsSettled => _gate.IsEmpty && !_inbox.HasUntakenResults;
-
     /// <summary>
     /// Whether only a request, a timer or an awaited call to another program can give the program something to do.
     /// </summary>
@@ -174,6 +172,9 @@ internal sealed class ProgramRuntime
     /// </summary>
     public bool IsBetweenSteps =>
         !Upgrades.IsDue && (_context.Template.ProgramKind != ProgramKind.Service || !_executor.Current!.IsRunning);
+
+    /// <summary>Whether a plain call or a step of the event loop has begun, and has not ended.</summary>
+    public bool IsInCall => _executor.Current is { IsRunning: true, Function: not null };
 
     /// <summary>The results that the commit in flight stores. <see cref="Committed"/> drops them from memory.</summary>
     public IReadOnlyList<(CallKey Key, CallResult Result)> ResultsInFlight => _inFlight?.Results ?? [];
@@ -419,14 +420,13 @@ internal sealed class ProgramRuntime
     /// Handles an <see cref="Invoke"/>, <see cref="WriteLine"/>, <see cref="GetResult"/>, <see cref="CancelCall"/> or
     /// <see cref="Terminate"/>.
     /// </summary>
-    /// <param name="stored">The stored result for <see cref="KeyToLookUp"/>, if there is one.</param>
-    public void Handle(Requester requester, DateTimeOffset now, CallResult? stored = null)
+    public void Handle(DeliveredRequest delivery, DateTimeOffset now)
     {
         _log.Advance(now);
-        Request request = requester.Request;
-        if (_executor.IsNameFree && TryStartAgain(request, stored) is { } notYet)
+        Request request = delivery.Request;
+        if (_executor.IsNameFree && TryStartAgain(request, delivery.Stored) is { } notYet)
         {
-            Respond(requester, notYet);
+            Respond(delivery, notYet);
             return;
         }
         IResponse? ended = _executor.EndedResponse;
@@ -434,10 +434,10 @@ internal sealed class ProgramRuntime
         {
             _ when ended is null && _requests.IsOutOfOrder(request) => new(null, new Resend()),
             Invoke { Cancels: not 0 } cancellation => new(null, CancelForCaller(request, cancellation, ended is null)),
-            Invoke invoke => _requests.OnInvoke(requester, invoke, stored, ended),
+            Invoke invoke => _requests.OnInvoke(delivery, invoke, ended),
             WriteLine line => _requests.OnLine(request, line, _input, ended),
-            GetResult get => _requests.OnGetResult(requester, get, stored),
-            CancelCall cancel => _requests.OnCancel(cancel, stored, _executor),
+            GetResult get => _requests.OnGetResult(delivery, get),
+            CancelCall cancel => _requests.OnCancel(CallKey.Parse(cancel.Key), delivery.Stored, _executor),
             Terminate { Graceful: { } end } when _context.Template.ProgramKind == ProgramKind.Service => new(
                 null,
                 _executor.End(end)
@@ -445,7 +445,7 @@ internal sealed class ProgramRuntime
             Terminate => new(null, _executor.Terminate() || request.Attempt > 1 ? new Done() : ended),
             _ => throw new ArgumentException(
                 $"The runtime does not handle {request.Body.GetType().Name}.",
-                nameof(requester)
+                nameof(delivery)
             ),
         };
         if (decision.Event is { CallAccepted.Due: > 0 })
@@ -454,9 +454,9 @@ internal sealed class ProgramRuntime
         if (decision.Event is { } accepted)
             Record(accepted);
         if (decision.Response is { } response)
-            Respond(requester, response);
+            Respond(delivery, response);
         else if (decision.Event?.CallAccepted is { } call)
-            _inbox.Await(call.Key, requester);
+            _inbox.Await(call.Key, delivery);
         if (_inbox.HasCancellations || _executor.EndingDeadline is not null)
             Tick(now);
         SendProbes();
@@ -472,10 +472,10 @@ internal sealed class ProgramRuntime
     }
 
     /// <summary>Turns a call away in its turn, because its sender's earlier calls may not have arrived.</summary>
-    public void Refuse(Requester requester, Failed failure) =>
+    public void Refuse(DeliveredRequest delivery, Failed failure) =>
         Respond(
-            requester,
-            _executor.EndedResponse is null && _requests.IsOutOfOrder(requester.Request) ? new Resend() : failure
+            delivery,
+            _executor.EndedResponse is null && _requests.IsOutOfOrder(delivery.Request) ? new Resend() : failure
         );
 
     /// <summary>Performs the action of a batch on a program that has not ended.</summary>
@@ -508,8 +508,7 @@ internal sealed class ProgramRuntime
     }
 
     /// <summary>Sends a response once everything that has happened so far is committed.</summary>
-    public void Respond(Requester requester, IResponse response) =>
-        _gate.Emit(new ProgramEffect.Respond(requester, response));
+    public void Respond(DeliveredRequest delivery, IResponse response) => _gate.Emit(delivery.RespondWith(response));
 
     /// <inheritdoc cref="HostCallBroker.ResultWithoutEffect"/>
     public HostResultData? ResultWithoutEffect(HostCallRequest request) => _host.ResultWithoutEffect(request);
@@ -638,6 +637,9 @@ internal sealed class ProgramRuntime
     /// <summary>Returns a snapshot that is not committed, together with the events that it has yet to apply.</summary>
     public (byte[] Snapshot, byte[] Entry) Fork() => (TakeSnapshot(), _log.Remaining().ToByteArray());
 
+    /// <summary>Returns such a snapshot, for a copy to change.</summary>
+    public ProgramSnapshot ForkState() => ProgramSnapshot.Parser.ParseFrom(TakeSnapshot());
+
     /// <summary>Runs a copy beyond the end of its journal, as far as it gets without new events.</summary>
     /// <returns>False if it is blocked.</returns>
     public bool RunCopy(IEngine engine, long fuel)
@@ -761,7 +763,7 @@ internal sealed class ProgramRuntime
     {
         // The copy chooses the call again, for which it may need the time once more.
         int choice = _executor.Service.HasChoice(_executor.Current!.Calls!.Loop) ? 1 : 0;
-        return (ProgramSnapshot.Parser.ParseFrom(TakeSnapshot()), _log.ReadsLeft + choice);
+        return (ForkState(), _log.ReadsLeft + choice);
     }
 
     /// <summary>Sets a live copy's clock to a recorded time, and fires what is due then.</summary>
@@ -808,26 +810,41 @@ internal sealed class ProgramRuntime
         Committed();
     }
 
-    /// <summary>
-    /// Returns the name and the serialized tuple of arguments of a host call that has just been started.
-    /// </summary>
-    public (string Name, byte[] Arguments) Describe(ProgramEffect.CallHost call) =>
-        _host.Operations.Find(call.Number) is { } operation ? (operation.Function, operation.Arguments.ToByteArray())
-        : _host.IsCallingHost
-        && _executor.Current!.Python.PendingCall is { } request
-        && call.Number == _executor.Current.HostCalls + 1
-            ? (request[0].String!, DataWriter.TryToBytes(request[1]) ?? [])
-        : ((call.Request as HostCallRequest.HostFunction)?.Name ?? "", []);
+    /// <summary>Describes a call that a copy has just made; null for any other effect.</summary>
+    public OutgoingCall? Describe(ProgramEffect effect)
+    {
+        RuntimeMachine current = _executor.Current!;
+        var preview = new CallPreview(current.Machine);
+        if (effect is ProgramEffect.Send { Invoke: { Cancels: 0 } invoke } send)
+        {
+            long number = _host.IsWaitingForReply(send.Number)
+                ? current.HostCalls + 1
+                : _host.Operations.FindByMessage(send.Number)?.Number ?? 0;
+            return new(
+                $"{send.Program}.{invoke.Function}",
+                invoke.Arguments,
+                $"({preview.Arguments(invoke.Arguments)})",
+                number
+            );
+        }
+        if (effect is not ProgramEffect.CallHost { Number: > 0 } call)
+            return null;
+        bool isBlocking = _host.IsCallingHost && call.Number == current.HostCalls + 1;
+        (string name, byte[] arguments) =
+            _host.Operations.Find(call.Number) is { } awaited ? (awaited.Function, awaited.Arguments.ToByteArray())
+            : isBlocking && current.Python.PendingCall is { } request
+                ? (request[0].String!, DataWriter.TryToBytes(request[1]) ?? [])
+            : ((call.Request as HostCallRequest.HostFunction)?.Name ?? "", []);
+        string tuple = preview.Value(arguments);
+        return new(
+            name,
+            arguments,
+            tuple.EndsWith(",)", StringComparison.Ordinal) ? $"{tuple[..^2]})" : tuple,
+            call.Number
+        );
+    }
 
-    /// <summary>
-    /// Returns the number of the host call that waits for the result of a call to another program; 0 if none does.
-    /// </summary>
-    public long HostCallOf(ProgramEffect.Send send) =>
-        _host.IsWaitingForReply(send.Number)
-            ? _executor.Current!.HostCalls + 1
-            : _host.Operations.FindByMessage(send.Number)?.Number ?? 0;
-
-    /// <summary>Opens the output gate for everything before the commit in flight.</summary>
+    /// <summary>Notes that the store has confirmed the commit in flight.</summary>
     public void Committed()
     {
         _gate.Committed();
@@ -835,15 +852,21 @@ internal sealed class ProgramRuntime
         _inFlight = null;
     }
 
-    /// <inheritdoc cref="OutputGate.TryRelease"/>
-    public bool TryTakeEffect([NotNullWhen(true)] out ProgramEffect? effect, bool includesInFlight = false)
+    /// <summary>Takes the next effect whose causes are in a commit that has been taken.</summary>
+    public bool TryTakeEffect([NotNullWhen(true)] out ProgramEffect? effect)
     {
         _inbox.ConfirmAccepted();
-        return _gate.TryRelease(out effect, includesInFlight);
+        return _gate.TryRelease(out effect);
     }
 
-    /// <summary>Returns everyone who has not had a response, because the program will never commit again.</summary>
-    public List<Requester> TakeRequesters() => [.. _gate.TakeRequesters(), .. _inbox.Waiters];
+    /// <summary>Takes all those effects.</summary>
+    public List<ProgramEffect> TakeEffects()
+    {
+        List<ProgramEffect> effects = [];
+        while (TryTakeEffect(out ProgramEffect? effect))
+            effects.Add(effect);
+        return effects;
+    }
 
     /// <inheritdoc cref="FailureLog.Take"/>
     public IReadOnlyList<ReportedFailure> TakeFailures() => _executor.Failures.Take();
@@ -904,12 +927,17 @@ internal sealed class ProgramRuntime
         }
         else if (isNew && !cancellation.IsInquiry)
         {
-            if (_requests.OnCancel(new CancelCall(key.ToString()), stored: null, _executor).Event is { } withdrawn)
-                Record(withdrawn);
+            Cancel(key);
         }
         if (isNew && isInOrder)
             Record(_requests.EventForMessage(request));
         return cancellation.IsInquiry && !OutlastsCancellation(key) ? new Done() : new Accepted();
+    }
+
+    private void Cancel(CallKey key)
+    {
+        if (_requests.OnCancel(key, stored: null, _executor).Event is { } withdrawn)
+            Record(withdrawn);
     }
 
     private void ExtendChain(CallKey key, string[] chain)
@@ -995,7 +1023,7 @@ internal sealed class ProgramRuntime
     {
         var invoke = new Invoke(batch.Function, batch.Arguments, CallMode.Send);
         var request = new Request(_context.Id, invoke) { Sender = batch.Job, Number = BatchRequest.CallNumber };
-        RequestHandler.Decision decision = _requests.OnInvoke(new Requester(request, null), invoke, null, null);
+        RequestHandler.Decision decision = _requests.OnInvoke(new DeliveredRequest(0, request), invoke, ended: null);
         decision.Event?.CallAccepted?.AwaitsVersion = Upgrades.AwaitedVersion;
         if (decision.Event is { } accepted)
             Record(accepted);
@@ -1013,10 +1041,7 @@ internal sealed class ProgramRuntime
         if (calls.Length == 0)
             return new BatchReceipt(BatchVerdict.NothingToDo, "It had no call in flight.");
         foreach (CallKey call in calls)
-        {
-            if (_requests.OnCancel(new CancelCall(call.ToString()), stored: null, _executor).Event is { } withdrawn)
-                Record(withdrawn);
-        }
+            Cancel(call);
         Tick(now);
         return new BatchReceipt(BatchVerdict.Done, calls.Length == 1 ? "1 call" : $"{calls.Length} calls");
     }
@@ -1132,7 +1157,7 @@ internal sealed class ProgramRuntime
             case { HasDeferredCompleted: true }:
                 Upgrades.Complete(happened.DeferredCompleted);
                 break;
-            case { Upgraded: not null } or { Restored: not null }:
+            case { ReplacesState: true }:
                 throw _log.Diverged("the snapshot of an upgrade or restore is missing");
             case { Restarted: true }:
                 _executor.Restart();

@@ -278,19 +278,18 @@ internal sealed class ProgramUpgrades(
         IsUntaken = true;
     }
 
-    private void Emit(DeferredRequest deferred) =>
-        gate.Emit(
-            new ProgramEffect.CallHost(
-                deferred.Number,
-                deferred.Module.Length > 0
-                    ? new HostCallRequest.Start(deferred.Module, deferred.Program, deferred.Node)
-                    : new HostCallRequest.Watch(
-                        deferred.Watched,
-                        deferred.Program is "" ? null : deferred.Program,
-                        deferred.Call.Function,
-                        deferred.Call.Arguments.ToByteArray()
-                    ),
-                context.Image!
-            )
-        );
+    private void Emit(DeferredRequest deferred)
+    {
+        HostCallRequest request =
+            deferred.Module.Length > 0
+                ? new HostCallRequest.Start(deferred.Module, deferred.Program, deferred.Node)
+                : new HostCallRequest.Watch(
+                    deferred.Watched,
+                    deferred.Program is "" ? null : deferred.Program,
+                    deferred.Call.Function,
+                    deferred.Call.Arguments.ToByteArray()
+                );
+        var call = new ProgramEffect.CallHost(deferred.Number, request, Cause: Guid.Empty, TraceParent: "");
+        gate.Emit(call.WithCode(context.Image!, context.Template.ProgramKind));
+    }
 }

@@ -73,14 +73,13 @@ internal sealed class RequestHandler(
             },
         };
 
-    /// <param name="stored">The stored result for <see cref="KeyToLookUp"/>, if there is one.</param>
     /// <param name="ended">The response to new calls if the program has ended.</param>
-    public Decision OnInvoke(Requester requester, Invoke invoke, CallResult? stored, IResponse? ended)
+    public Decision OnInvoke(DeliveredRequest delivery, Invoke invoke, IResponse? ended)
     {
-        Request request = requester.Request;
+        Request request = delivery.Request;
         var key = CallKey.Of(request.Sender, request.Number, invoke.IdempotencyKey);
-        if (!IsNew(request, invoke, stored))
-            return OnDuplicate(requester, invoke, key, stored);
+        if (!IsNew(request, invoke, delivery.Stored))
+            return OnDuplicate(delivery, invoke, key);
         bool isOfOtherSource =
             request.Creation?.SourceHash is { } source
             && !context.Template.HasSource(source)
@@ -186,25 +185,24 @@ internal sealed class RequestHandler(
         return new Decision(new ProgramEvent { LineAccepted = line }, new Accepted());
     }
 
-    public Decision OnGetResult(Requester requester, GetResult get, CallResult? stored)
+    public Decision OnGetResult(DeliveredRequest delivery, GetResult get)
     {
         var key = CallKey.Parse(get.Key);
         if (inbox.FindPending(key) is null)
-            return Respond((inbox.FindResult(key) ?? stored)?.ToResponse() ?? NotFound());
+            return Respond((inbox.FindResult(key) ?? delivery.Stored)?.ToResponse() ?? NotFound());
         if (!get.Waits)
         {
             CallKey? first = inbox.First?.Key;
             return Respond(new Accepted { BlockedBy = first == key ? null : first?.IdempotencyKey });
         }
-        if (requester.Request.Sender == key.Sender)
+        if (delivery.Request.Sender == key.Sender)
             inbox.Watch(key);
-        inbox.Await(key, requester);
+        inbox.Await(key, delivery);
         return default;
     }
 
-    public Decision OnCancel(CancelCall cancel, CallResult? stored, RuntimeExecutor executor)
+    public Decision OnCancel(CallKey key, CallResult? stored, RuntimeExecutor executor)
     {
-        var key = CallKey.Parse(cancel.Key);
         if (inbox.FindPending(key) is not { } call)
             return Respond((inbox.FindResult(key) ?? stored)?.ToResponse() ?? NotFound());
         if (executor.Service.HasStarted(call, executor.Current!))
@@ -212,7 +210,7 @@ internal sealed class RequestHandler(
         return new Decision(
             new ProgramEvent
             {
-                CallWithdrawn = new Withdrawal { Key = cancel.Key, At = clock.Now.ToUnixTimeMilliseconds() },
+                CallWithdrawn = new Withdrawal { Key = key.ToString(), At = clock.Now.ToUnixTimeMilliseconds() },
             },
             new Accepted()
         );
@@ -234,12 +232,12 @@ internal sealed class RequestHandler(
 
     private bool IsDuplicate(Request request) => request.Number <= inbox.Deduplication.Latest(request.Sender);
 
-    private Decision OnDuplicate(Requester requester, Invoke invoke, CallKey key, CallResult? stored)
+    private Decision OnDuplicate(DeliveredRequest delivery, Invoke invoke, CallKey key)
     {
         Call? pending = inbox.FindPending(key);
-        CallResult? result = inbox.FindResult(key) ?? stored;
+        CallResult? result = inbox.FindResult(key) ?? delivery.Stored;
         if (key.IdempotencyKey is not null)
-            NoteRetry(requester.Request);
+            NoteRetry(delivery.Request);
         bool reusesKey =
             key.IdempotencyKey is not null
             && result is not { IsCorrupt: true }
@@ -255,7 +253,7 @@ internal sealed class RequestHandler(
             );
         }
         if (invoke.Mode == CallMode.Call)
-            return OnGetResult(requester, new GetResult(key.ToString(), Waits: true), stored);
+            return OnGetResult(delivery, new GetResult(key.ToString(), Waits: true));
         // A call that is repeated as a send has timed out, and its caller holds the call id.
         bool retains =
             invoke.Mode == CallMode.Send

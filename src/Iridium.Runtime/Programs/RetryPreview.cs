@@ -1,4 +1,3 @@
-using System.Text;
 using Iridium.Palladium.Debugging;
 
 namespace Iridium.Runtime.Programs;
@@ -11,19 +10,18 @@ internal sealed class RetryPreview : IRequestTracker
 
     private readonly ProgramRuntime _copy;
     private readonly Happening.Ended _failure;
-    private readonly StringBuilder _output = new();
+    private readonly string _output;
 
-    public RetryPreview(ProgramRuntime copy, Happening.Ended failure, DateTimeOffset now, RetryBudget budget)
+    public RetryPreview(ProgramRuntime copy, Happening.Ended failure, DateTimeOffset now, CopyRunner copies)
     {
         _copy = copy;
         _failure = failure;
         copy.Track(this, includesMessages: false);
         copy.Activate(now);
         copy.Tick(now);
-        for (long limit = budget.Fuel + MaxFuel; copy.CanRun && budget.Fuel < limit; )
-            budget.Run(copy);
-        while (copy.TryTakeEffect(out ProgramEffect? effect))
-            _output.Append((effect as ProgramEffect.Print)?.Chunk.Text);
+        for (long limit = copies.Fuel + MaxFuel; copy.CanRun && copies.Fuel < limit; )
+            copies.RunSlice(copy, copy.Now);
+        _output = string.Concat(copy.TakeEffects().OfType<ProgramEffect.Print>().Select(print => print.Chunk.Text));
     }
 
     public List<string> Requests { get; } = [];
@@ -58,6 +56,6 @@ internal sealed class RetryPreview : IRequestTracker
         string traceback = _failure.Result.Traceback;
         int end = traceback.Length == 0 ? -1 : printed.IndexOf(traceback, StringComparison.Ordinal);
         ReadOnlySpan<char> before = end < 0 ? printed : printed.AsSpan(0, end);
-        return before[..before.CommonPrefixLength(_output.ToString())].LastIndexOf('\n') + 1;
+        return before[..before.CommonPrefixLength(_output)].LastIndexOf('\n') + 1;
     }
 }

@@ -19,7 +19,7 @@ internal sealed class RetryReplay : IRequestTracker
 
     private readonly ProgramRuntime _copy;
     private readonly FailedAttempt _attempt;
-    private readonly RetryBudget _budget;
+    private readonly CopyRunner _copies;
     private readonly IReadOnlySet<long> _inFlight;
     private readonly Dictionary<object, Queue<RecordedStep>> _candidates = [];
     private readonly Dictionary<Guid, RecordedStep> _earlier = [];
@@ -53,7 +53,7 @@ internal sealed class RetryReplay : IRequestTracker
         FailedAttempt attempt,
         IReadOnlySet<long> inFlight,
         int turn,
-        RetryBudget budget
+        CopyRunner copies
     )
     {
         _turn = turn;
@@ -61,7 +61,7 @@ internal sealed class RetryReplay : IRequestTracker
         _copy = copy;
         _attempt = attempt;
         _inFlight = inFlight;
-        _budget = budget;
+        _copies = copies;
         foreach (RecordedStep step in attempt.EarlierSteps)
             _earlier[step.Request.Cause] = step;
         foreach (Happening.Requested made in attempt.Items.OfType<Happening.Requested>())
@@ -311,10 +311,9 @@ internal sealed class RetryReplay : IRequestTracker
             }
             if (IsPaused || _isOutOfReads || !_copy.CanRun)
                 return;
-            _budget.Run(_copy);
+            _copies.RunSlice(_copy, _copy.Now);
             RanUntil = _copy.Monotonic;
-            while (_copy.TryTakeEffect(out _))
-                continue;
+            _copy.TakeEffects();
         }
     }
 

@@ -20,8 +20,6 @@ internal sealed class Timeline(
     long instance
 )
 {
-    private const int Slice = 1_000_000;
-
     /// <summary>The search for the start of an entry ends after earlier segments with this many commits.</summary>
     private const int MaxLookBack = 1000;
 
@@ -181,7 +179,7 @@ internal sealed class Timeline(
             var recorder = new Recorder(segment, last, steps);
             if (index > 0 && segments[index - 1].FinalRestore?.Retry is { } retry)
                 recorder.Resume(retry);
-            recorder.Run(engine, cancellationToken);
+            recorder.Run(new CopyRunner(engine, cancellationToken));
             return recorder.Marks;
         });
     }
@@ -277,18 +275,15 @@ internal sealed class Timeline(
             }
         }
 
-        public void Run(IEngine engine, CancellationToken cancellationToken)
+        public void Run(CopyRunner copies)
         {
             try
             {
-                while (_runtime.Execution.Fuel <= _limit.Position || _runtime.IsRecovering)
-                {
-                    cancellationToken.ThrowIfCancellationRequested();
-                    if (!_runtime.RunCopy(engine, Slice))
-                        break;
-                    while (_runtime.TryTakeEffect(out _))
-                        continue;
-                }
+                while (
+                    (_runtime.Execution.Fuel <= _limit.Position || _runtime.IsRecovering)
+                    && copies.ReplaySlice(_runtime)
+                )
+                    _runtime.TakeEffects();
             }
             catch (ReplayDivergenceException)
             {

@@ -44,6 +44,9 @@ internal sealed class VirtualCluster(
     /// </summary>
     private readonly List<Action> _retries = [];
 
+    /// <summary>The requests without a final response, by their numbers.</summary>
+    private readonly Dictionary<long, (Request Request, Action<IResponse> Done)> _unanswered = [];
+
     private readonly PriorityQueue<Action, DateTimeOffset> _alarms = new();
 
     private long _requests;
@@ -217,14 +220,13 @@ internal sealed class VirtualCluster(
             Creation = creation,
         };
         if (program is null)
-            done(
-                new Failed(
-                    FailureKind.NotFound,
-                    $"there is no program '{name}'; import the module {deployment} in the test to deploy it"
-                )
-            );
-        else
-            program.Handle(new Requester(request, done), Now);
+        {
+            string message = $"there is no program '{name}'; import the module {deployment} in the test to deploy it";
+            done(new Failed(FailureKind.NotFound, message));
+            return;
+        }
+        _unanswered.Add(request.Correlation, (request, done));
+        program.Handle(new DeliveredRequest(request.Correlation, request), Now);
     }
 
     private void RunAt(DateTimeOffset time)
@@ -290,10 +292,7 @@ internal sealed class VirtualCluster(
             );
         program.TakeFailures();
         if (program.NeedsCommit)
-        {
-            program.TakeCommit(withSnapshot: false);
-            program.Committed();
-        }
+            program.DiscardCommit();
         for (; program.TryTakeEffect(out ProgramEffect? effect); isBusy = true)
             Perform(name, program, _senders[program], effect);
         return isBusy;
@@ -303,9 +302,13 @@ internal sealed class VirtualCluster(
     {
         switch (effect)
         {
-            case ProgramEffect.Respond respond
-                when respond is not { Response: Accepted, To.Request.Body: Invoke { Mode: CallMode.Call } }:
-                ((Action<IResponse>)respond.To.Address!)(respond.Response);
+            // The result follows.
+            case ProgramEffect.Respond { Response: Accepted } respond
+                when _unanswered[respond.Requester].Request.Body is Invoke { Mode: CallMode.Call }:
+                break;
+            case ProgramEffect.Respond respond:
+                _unanswered.Remove(respond.Requester, out (Request, Action<IResponse> Done) answered);
+                answered.Done(respond.Response);
                 break;
             case ProgramEffect.Print print:
                 output(print.Chunk.Text);

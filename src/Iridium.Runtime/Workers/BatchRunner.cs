@@ -11,8 +11,10 @@ namespace Iridium.Runtime.Workers;
 /// </summary>
 internal sealed class BatchRunner(ProgramRuntime runtime, ProgramKind kind, ImageCache images, IEngine engine)
 {
+    private readonly CopyRunner _copies = new(engine, CancellationToken.None);
+
     /// <summary>The fuel that the filter has used.</summary>
-    public long Fuel { get; private set; }
+    public long Fuel => _copies.Fuel;
 
     /// <summary>Returns whether the check must see the outcome of the calls that the program has accepted.</summary>
     public static bool ReadsState(BatchRequest batch) =>
@@ -62,9 +64,7 @@ internal sealed class BatchRunner(ProgramRuntime runtime, ProgramKind kind, Imag
     private BatchReceipt? Evaluate(string filter, DateTimeOffset now)
     {
         var search = new Search(filter, [], MaxFuel: long.MaxValue, now);
-        Searched searched = new FilterRunner(search, images, engine, CancellationToken.None).RunOn(runtime);
-        Fuel = searched.Fuel;
-        SearchOutcome outcome = searched.Outcomes[0];
+        SearchOutcome outcome = new FilterRunner(search, images, _copies).RunOn(runtime);
         return outcome.Verdict switch
         {
             SearchVerdict.Match => null,

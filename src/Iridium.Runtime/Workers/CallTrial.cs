@@ -1,99 +1,130 @@
+using System.Collections.Immutable;
+using System.Text;
 using Iridium.Palladium.Debugging;
+using Iridium.Palladium.Errors;
 using Iridium.Runtime.Programs;
 using Iridium.Runtime.Protocol;
-using Iridium.Vm.Execution;
 
 namespace Iridium.Runtime.Workers;
 
-/// <summary>
-/// Makes a call on a copy of a program, up to its first request to the outside. Nothing that the copy does leaves it.
-/// </summary>
-internal sealed class CallTrial(TryCall request, ImageCache images, IEngine engine, CancellationToken cancellationToken)
+/// <summary>Makes a call on a copy of a program, until it returns or needs an answer from outside.</summary>
+internal sealed class CallTrial(TryCall request, ImageCache images, CopyRunner copies)
 {
-    private const int SliceFuel = 1_000_000;
+    /// <summary>A draft is one call, for which its author waits a few seconds.</summary>
+    private const long DraftFuel = 1_000_000_000;
 
-    /// <summary>The fuel for the call, and as much for the work that the program has accepted before.</summary>
-    private const long MaxFuel = 100_000_000;
+    /// <summary>A dry run makes its call on many programs.</summary>
+    private const long DryRunFuel = 100_000_000;
 
-    private long _fuel;
+    // These bound the answer, which a person reads.
+    private const int MaxText = 10_000;
+    private const int MaxRequests = 20;
+
+    private readonly StringBuilder _output = new();
+    private readonly List<string> _requests = [];
+    private IResponse? _response;
+    private long _fuelLeft = request.IsDraft ? DraftFuel : DryRunFuel;
 
     public CallTried Run()
     {
-        if (new HistorySpans(request.History.Stored).Latest is not { } latest)
-            return Outcome("Its state is not in the store.", hasFailed: true);
-        ProgramContext context = images.ContextOf(request.History);
-        var copy = ProgramRuntime.Recover(context, latest.Snapshot, 0, latest.Entries, long.MaxValue / 2);
-        try
+        UpgradeOffer? offer = request.Offer is null ? null : images.Load(request.Offer);
+        if (request.History is not { } history)
         {
-            while (copy.IsRecovering)
-                RunSlice(copy);
+            var created = new ProgramContext(request.Id, offer!.Target.Template, offer.Target.Image, request.Options);
+            return Call(Settle(CopyRunner.Create(created, request.Limits, request.Now)));
+        }
+        if (new HistorySpans(history.Stored).Latest is not { } latest)
+            return Fail("The instance's state is not in the store.");
+        ProgramContext context = images.ContextOf(history);
+        ProgramRuntime copy = latest.Open(context, keepsOutput: request.IsDraft);
+        copies.Replay(copy);
+        if (request.IsDraft)
+        {
+            copies.CatchUp(copy, copy.Limits.CallFuel);
+            copy = CopyRunner.ActivateBetweenCalls(copy, context, request.Now);
+            UpgradeOutcome? outcome = copies.Upgrade(copy, offer!, request.Now, copy.Limits.CallFuel);
+            if (outcome is null)
+                return Fail("The instance is not waiting at a point where it can be upgraded.");
+            if (outcome.Rejection is { } reason)
+                return Fail("The instance rejects this code.", reason);
+        }
+        else
+        {
             copy.Activate(request.Now);
-            if (request.Offer is { } offer)
-                copy.Upgrades.Offer(images.Load(offer));
-            Drain(copy);
-            var call = new Request(context.Id, new Invoke(request.Function, request.Arguments, CallMode.Call))
-            {
-                Sender = long.MinValue,
-                Number = 1,
-            };
-            copy.Handle(new Requester(call, this), request.Now);
-            return Describe(copy, Drain(copy));
+            if (offer is not null)
+                copy.Upgrades.Offer(offer);
         }
-        catch (OperationCanceledException)
-        {
-            // The node discards the outcome, and bills the fuel.
-            return Outcome("", hasFailed: true);
-        }
+        Settle(copy);
+        // What the instance had in flight is not the work of this call.
+        _output.Clear();
+        _requests.Clear();
+        return Call(copy);
     }
 
-    private CallTried Describe(ProgramRuntime copy, List<ProgramEffect> effects)
+    private static string Shorten(string text) => Excerpt.Of(text, MaxText);
+
+    private static CallTried Fail(string error, string traceback = "") =>
+        new(new DraftResult { Error = error, Traceback = Shorten(traceback) });
+
+    private static ImmutableArray<ProgramVariable> VariablesOf(ProgramRuntime copy) =>
+        VariableReader.Read(copy.Execution.Current!.Machine, 0, new VariableQuery()).Variables;
+
+    private CallTried Call(ProgramRuntime copy)
     {
-        IResponse? response = effects
-            .OfType<ProgramEffect.Respond>()
-            .LastOrDefault(respond => respond.To.Address == this)
-            ?.Response;
-        if (response is Failed failed)
-            return Outcome(failed.Message, hasFailed: true);
+        ImmutableArray<ProgramVariable> before = VariablesOf(copy);
+        CopyRunner.Call(copy, new Invoke(request.Function, request.Arguments, CallMode.Call), number: 1, request.Now);
+        Settle(copy);
+        var failure = _response as Failed;
         var preview = new CallPreview(copy.Execution.Current!.Machine);
-        if (response is Returned returned)
-            return Outcome($"It would return {preview.Value(returned.Value)}.");
-        if (effects.OfType<ProgramEffect.CallHost>().FirstOrDefault() is { } host)
+        IEnumerable<DraftVariable> variables =
+            from now in VariablesOf(copy)
+            select new DraftVariable(now.Name, before.FirstOrDefault(was => was.Name == now.Name)?.Value, now.Value);
+        var result = new DraftResult
         {
-            (string name, byte[] arguments) = copy.Describe(host);
-            return Outcome($"It would call {name}({preview.Arguments(arguments)}). The trial ends there.");
-        }
-        if (effects.OfType<ProgramEffect.Send>().FirstOrDefault() is { } send)
-            return Outcome($"It would call {send.Invoke.Function}() of '{send.Program}'. The trial ends there.");
-        return Outcome(copy.CanRun ? "It computes for longer than a trial lasts." : "It would wait.");
+            Result = _response is Returned returned ? preview.Value(returned.Value) : null,
+            Error = failure is null ? null : Shorten(failure.Message),
+            Traceback = Shorten(failure?.Traceback ?? ""),
+            Output = Shorten(_output.ToString()),
+            Requests = [.. _requests],
+            Variables = [.. variables],
+        };
+        return new CallTried(result, IsOutOfFuel: copy.CanRun);
     }
 
-    private CallTried Outcome(string detail, bool hasFailed = false) =>
-        new(_fuel, hasFailed, detail[..Math.Min(detail.Length, SearchOutcome.MaxReasonLength)]);
-
-    /// <summary>Runs a live copy until it waits, and returns its requests and responses.</summary>
-    private List<ProgramEffect> Drain(ProgramRuntime copy)
+    /// <summary>Runs the copy until it waits, or the trial's fuel is used up.</summary>
+    private ProgramRuntime Settle(ProgramRuntime copy)
     {
-        List<ProgramEffect> effects = [];
-        long limit = _fuel + MaxFuel;
         do
         {
-            RunSlice(copy);
-            _fuel += copy.Upgrades.TakeOutcome()?.Fuel ?? 0;
-            copy.DiscardCommit();
+            long before = copies.Fuel;
+            copies.RunSlice(copy, request.Now);
+            _fuelLeft -= copies.Fuel - before;
+            copies.Spend(copy.Upgrades.TakeOutcome()?.Fuel ?? 0);
             while (copy.TryTakeEffect(out ProgramEffect? effect))
-            {
-                if (effect is ProgramEffect.Respond or ProgramEffect.CallHost or ProgramEffect.Send)
-                    effects.Add(effect);
-            }
-        } while (copy.CanRun && _fuel < limit);
-        return effects;
+                Observe(copy, effect);
+        } while (copy.CanRun && _fuelLeft > 0);
+        return copy;
     }
 
-    private void RunSlice(ProgramRuntime copy)
+    private void Observe(ProgramRuntime copy, ProgramEffect effect)
     {
-        cancellationToken.ThrowIfCancellationRequested();
-        long before = copy.Execution.Fuel;
-        copy.RunSlice(engine, SliceFuel, request.Now);
-        _fuel += Math.Max(1, copy.Execution.Fuel - before);
+        if (_requests.Count < MaxRequests && copy.Describe(effect) is { } call)
+            _requests.Add(
+                effect is ProgramEffect.Send other && !request.IsDraft
+                    ? $"{other.Invoke.Function}() of '{other.Program}'"
+                    : call.Name + call.Preview
+            );
+        switch (effect)
+        {
+            case ProgramEffect.Respond { Response: Returned or Failed } respond:
+                _response = respond.Response;
+                break;
+            case ProgramEffect.Print print when _output.Length <= MaxText:
+                _output.Append(print.Chunk.Text);
+                break;
+            case ProgramEffect.Send { Invoke: { Cancels: 0, Mode: CallMode.OneWay } } send when request.IsDraft:
+                copy.CompleteMessage(send.Number, new Accepted(), request.Now);
+                break;
+        }
     }
 }

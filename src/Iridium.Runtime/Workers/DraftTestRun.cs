@@ -1,7 +1,7 @@
 using Iridium.Palladium;
 using Iridium.Palladium.Code;
 using Iridium.Palladium.Errors;
-using Iridium.Vm.Execution;
+using Iridium.Runtime.Programs;
 using Iridium.Vm.Image;
 
 namespace Iridium.Runtime.Workers;
@@ -33,16 +33,15 @@ internal sealed class DraftTestRun
         _modules[Path.GetFileNameWithoutExtension(source.Main.File)] = source.Main;
     }
 
-    public TestsRun Run(IEngine engine, CancellationToken cancellationToken)
+    public TestsRun Run(CopyRunner copies)
     {
-        using var meter = new MeteredEngine(engine, MaxFuel, cancellationToken);
+        copies.Limit(MaxFuel, () => new OperationCanceledException());
         IEnumerable<string> paths = _modules.Values.Select(module => module.File).Union(_files.Paths);
         foreach (string path in paths.Where(IsOwnTestFile).Order(StringComparer.Ordinal))
         {
             try
             {
-                meter.Stopped.ThrowIfCancellationRequested();
-                Run(path, meter);
+                Run(path, copies);
             }
             catch (PythonException failed)
             {
@@ -55,7 +54,7 @@ internal sealed class DraftTestRun
                 break;
             }
         }
-        return new TestsRun(meter.Fuel, [.. _outcomes]);
+        return new TestsRun([.. _outcomes]);
     }
 
     /// <summary>The tests that come with a package are not the program's.</summary>
@@ -64,13 +63,13 @@ internal sealed class DraftTestRun
 
     private static string? Shorten(string? text) => text is null ? null : Excerpt.Of(text, MaxText);
 
-    private void Run(string path, MeteredEngine meter)
+    private void Run(string path, CopyRunner copies)
     {
         PythonModule? module = _modules.Values.FirstOrDefault(one => one.File == path)
             ?? Find(path[..^".py".Length].Replace('/', '.'));
         if (module is null)
             return;
-        meter.Charge(FuelPerFile);
+        copies.Spend(FuelPerFile);
         var tests = PythonTests.Compile(module.Text, path, Find, _request.Host.WithoutFunctions(), _files);
         if (!tests.Errors.IsEmpty)
         {
@@ -84,11 +83,11 @@ internal sealed class DraftTestRun
             Output = MaxOutputBytes,
         };
         // A test that slept in real time would hold up the tenant's other tools.
-        PythonHost host = new PythonHost { Engine = meter, IsAlwaysSimulated = true }.WithVirtualTime();
-        foreach (TestOutcome outcome in tests.Run(limits, host, meter.Stopped))
+        PythonHost host = new PythonHost { Engine = copies, IsAlwaysSimulated = true }.WithVirtualTime();
+        foreach (TestOutcome outcome in tests.Run(limits, host, copies.Cancellation))
         {
             Add(outcome with { Name = $"{path}::{outcome.Name}" });
-            meter.Charge(FuelPerTest);
+            copies.Spend(FuelPerTest);
         }
     }
 

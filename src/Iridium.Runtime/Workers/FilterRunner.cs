@@ -6,16 +6,9 @@ using Iridium.Vm.Execution;
 
 namespace Iridium.Runtime.Workers;
 
-/// <summary>Evaluates the filter of a search on copies of programs. Nothing that the copies do leaves them.</summary>
-internal sealed class FilterRunner(
-    Search request,
-    ImageCache images,
-    IEngine engine,
-    CancellationToken cancellationToken
-)
+/// <summary>Evaluates the filter of a search on copies of programs.</summary>
+internal sealed class FilterRunner(Search request, ImageCache images, CopyRunner copies)
 {
-    private const int SliceFuel = 1_000_000;
-
     /// <summary>
     /// A request begins no further program after this, so that the tenant's other tools get their turn.
     /// </summary>
@@ -29,14 +22,14 @@ internal sealed class FilterRunner(
 
     private const int MaxPreviews = 1000;
 
-    private long _fuel;
+    private long FuelLeft => request.MaxFuel - copies.Fuel;
 
     public Searched Run()
     {
         List<SearchOutcome> outcomes = [];
         try
         {
-            foreach (RecordedHistory program in request.Programs.TakeWhile(_ => _fuel < FuelPerRequest))
+            foreach (RecordedHistory program in request.Programs.TakeWhile(_ => copies.Fuel < FuelPerRequest))
             {
                 outcomes.Add(Try(() => Examine(program)));
                 if (outcomes[^1].Verdict == SearchVerdict.OutOfFuel)
@@ -45,28 +38,22 @@ internal sealed class FilterRunner(
         }
         catch (InvalidScriptException invalid)
         {
-            return new Searched(_fuel, []) { Errors = invalid.Errors };
+            return new Searched([]) { Errors = invalid.Errors };
         }
-        catch (OperationCanceledException)
-        {
-            // The node discards the outcomes, and bills the fuel.
-        }
-        return new Searched(_fuel, [.. outcomes]);
+        return new Searched([.. outcomes]);
     }
 
-    /// <summary>Evaluates the filter on a copy of an active program. The answer has exactly one outcome.</summary>
-    public Searched RunOn(ProgramRuntime program)
+    /// <summary>Evaluates the filter on a copy of an active program.</summary>
+    public SearchOutcome RunOn(ProgramRuntime program)
     {
-        SearchOutcome outcome;
         try
         {
-            outcome = Try(() => Evaluate(program));
+            return Try(() => Evaluate(program));
         }
         catch (InvalidScriptException invalid)
         {
-            outcome = Outcome(SearchVerdict.Error, invalid.Errors[0].Message);
+            return Outcome(SearchVerdict.Error, invalid.Errors[0].Message);
         }
-        return new Searched(_fuel, [outcome]);
     }
 
     private static SearchOutcome Outcome(SearchVerdict verdict, string reason) =>
@@ -76,9 +63,12 @@ internal sealed class FilterRunner(
     {
         if (new HistorySpans(program.Stored).Latest is not { } latest)
             return Outcome(SearchVerdict.Error, "Its state is not in the store.");
-        ProgramContext context = images.ContextOf(program);
-        var copy = ProgramRuntime.Recover(context, latest.Snapshot, 0, latest.Entries, long.MaxValue / 2);
-        return TryCatchUp(copy) ? Evaluate(copy) : Outcome(SearchVerdict.OutOfFuel, "");
+        ProgramRuntime copy = latest.Open(images.ContextOf(program));
+        while (copy.IsRecovering && FuelLeft > 0)
+            copies.ReplaySlice(copy);
+        // A copy that still computes after this is searched as it is.
+        copies.CatchUp(copy, Math.Min(FuelLeft, Search.MaxFuelPerProgram));
+        return FuelLeft > 0 ? Evaluate(copy) : Outcome(SearchVerdict.OutOfFuel, "");
     }
 
     private static SearchOutcome Try(Func<SearchOutcome> examine)
@@ -104,30 +94,6 @@ internal sealed class FilterRunner(
         }
     }
 
-    /// <summary>
-    /// Replays a copy, and lets it finish what it has accepted. One that then still computes is searched as it is.
-    /// </summary>
-    /// <returns>False if the search has no fuel left.</returns>
-    private bool TryCatchUp(ProgramRuntime copy)
-    {
-        while (copy.IsRecovering && _fuel < request.MaxFuel)
-            RunSlice(copy);
-        long limit = Math.Min(request.MaxFuel, _fuel + Search.MaxFuelPerProgram);
-        bool hasProgressed = true;
-        while (hasProgressed && _fuel < limit)
-            hasProgressed = RunSlice(copy);
-        return _fuel < request.MaxFuel;
-    }
-
-    private bool RunSlice(ProgramRuntime copy)
-    {
-        cancellationToken.ThrowIfCancellationRequested();
-        long before = copy.Execution.Fuel;
-        bool hasProgressed = copy.RunCopy(engine, SliceFuel);
-        _fuel += Math.Max(1, copy.Execution.Fuel - before);
-        return hasProgressed;
-    }
-
     private SearchOutcome Evaluate(ProgramRuntime copy)
     {
         if (copy.Execution.Current is not { Calls: not null } current)
@@ -135,21 +101,15 @@ internal sealed class FilterRunner(
         // The filter is compiled as it was written first, so that its errors have its own positions.
         Compile(current, request.Filter);
         CompiledQuery query = Compile(current, $"not not ({request.Filter}\n)");
-        long limit = Math.Min(request.MaxFuel - _fuel, Math.Min(copy.Limits.CallFuel, Search.MaxFuelPerProgram));
-        var host = new QueryHost(
-            copy.ResultWithoutEffect,
-            asked => QueryRunner.Reply(copy, asked, request.Now),
-            limit,
-            copy.Limits.PayloadBytes
-        );
-        var evaluation = new QueryEvaluation(query, current.Python, host);
+        long limit = Math.Min(FuelLeft, Math.Min(copy.Limits.CallFuel, Search.MaxFuelPerProgram));
+        QueryEvaluation evaluation = QueryRunner.Begin(query, copy, () => request.Now, limit);
         try
         {
             byte[]? result = null;
             while (result is null)
             {
-                cancellationToken.ThrowIfCancellationRequested();
-                result = evaluation.Run(engine, SliceFuel);
+                copies.Cancellation.ThrowIfCancellationRequested();
+                result = evaluation.Run(copies.Engine, CopyRunner.SliceFuel);
             }
             return DataReader.ToHostValue(result).Bits != 0
                 ? Match(current.Machine)
@@ -157,7 +117,7 @@ internal sealed class FilterRunner(
         }
         finally
         {
-            _fuel += evaluation.Fuel;
+            copies.Spend(evaluation.Fuel);
         }
     }
 
@@ -165,7 +125,7 @@ internal sealed class FilterRunner(
     {
         if (request.Variables.IsEmpty)
             return Outcome(SearchVerdict.Match, "");
-        _fuel += PreviewFuel;
+        copies.Spend(PreviewFuel);
         VariablePage page = VariableReader.Read(machine, 0, new VariableQuery(Count: MaxPreviews));
         IEnumerable<string> values = request
             .Variables.Select(name => page.Variables.FirstOrDefault(one => one.Name == name)?.Value ?? "")
@@ -176,7 +136,7 @@ internal sealed class FilterRunner(
     private CompiledQuery Compile(RuntimeMachine program, string expression)
     {
         CompiledQuery query = images.Compile(program.Machine.Image, program.Module, expression, out bool isNew);
-        _fuel += isNew ? CompileFuel : 0;
+        copies.Spend(isNew ? CompileFuel : 0);
         return query;
     }
 }

@@ -1,52 +1,47 @@
 using Google.Protobuf;
 using Iridium.Runtime.Programs;
-using Iridium.Vm.Execution;
 
 namespace Iridium.Runtime.Workers;
 
 /// <summary>Computes a program's state at a point in its history, and the commit that makes it the present.</summary>
-internal sealed class HistoryRestorer(ProgramContext context, StoredHistory stored, IEngine engine)
+internal sealed class HistoryRestorer(RecordedHistory history, ImageCache images, CopyRunner copies)
 {
-    private const int SliceFuel = 1_000_000;
-
-    private readonly HistorySpans _history = new(stored);
+    private readonly ProgramContext _context = images.ContextOf(history);
+    private readonly StoredHistory _stored = history.Stored;
+    private readonly HistorySpans _history = new(history.Stored);
 
     /// <summary>Returns the commit that fails the pending calls, and replaces the state.</summary>
-    /// <param name="started">The host calls that the store marks as started.</param>
-    public PastRestored Restore(byte[] past, long[] started, VersionChange change, DateTimeOffset now)
+    public PastRestored Restore(RestorePast request)
     {
         HistorySpans.Span intact = _history.Latest ?? throw new InvalidDataException("The program has no history.");
         // The present is what the intact entries lead to. The restore's own entry follows the damaged ones.
         ProgramRuntime present = ProgramRuntime.Recover(
-            context,
+            _context,
             intact.Snapshot,
-            stored.LastSequence - intact.Entries.Count,
+            _stored.LastSequence - intact.Entries.Count,
             intact.Entries,
-            stored.OutputEnd
+            _stored.OutputEnd
         );
-        bool hasLostEvents = intact.SequenceNr + intact.Entries.Count < stored.LastSequence;
+        bool hasLostEvents = intact.SequenceNr + intact.Entries.Count < _stored.LastSequence;
         bool knowsPresent = !hasLostEvents;
         try
         {
-            Replay(present, CancellationToken.None);
+            copies.Replay(present);
         }
         catch (ReplayDivergenceException)
         {
             // A restore is a way out of this. The calls that the replay did not reach fail as pending ones do.
             knowsPresent = false;
         }
-        RuntimeCommit commit = present.RestoreTo(
-            ProgramSnapshot.Parser.ParseFrom(past),
-            knowsPresent ? started : null,
-            change,
-            now
-        );
+        ProgramSnapshot past = ProgramSnapshot.Parser.ParseFrom(request.Snapshot);
+        long[]? started = knowsPresent ? request.StartedHostCalls : null;
+        RuntimeCommit commit = present.RestoreTo(past, started, request.Change, request.Now);
         return new PastRestored(commit, hasLostEvents);
     }
 
-    public PastFound FindPast(RestorePoint point, CancellationToken cancellationToken)
+    public PastFound FindPast(RestorePoint point)
     {
-        IReadOnlyList<StoredEntry> entries = stored.Entries;
+        IReadOnlyList<StoredEntry> entries = _stored.Entries;
         bool isBeforeUpgrade = point == RestorePoint.BeforeUpgrade;
         long number = point.EventNumber
             ?? (
@@ -59,17 +54,17 @@ internal sealed class HistoryRestorer(ProgramContext context, StoredHistory stor
                         )
                         .SequenceNr
                     : entries
-                        .Concat(stored.Snapshots)
+                        .Concat(_stored.Snapshots)
                         .Where(entry => entry.Timestamp <= point.Time)
                         .Select(entry => entry.SequenceNr)
                         .DefaultIfEmpty()
                         .Max()
             );
-        long last = entries.Concat(stored.Snapshots).Select(entry => entry.SequenceNr).DefaultIfEmpty().Max();
-        if (stored.Damage is { } damage && !IsIntact(point, number))
+        long last = entries.Concat(_stored.Snapshots).Select(entry => entry.SequenceNr).DefaultIfEmpty().Max();
+        if (_stored.Damage is { } damage && !IsIntact(point, number))
         {
             throw new RequestRejectedException(
-                $"The history of '{context.Id}' is damaged at or before the point {point}, so nothing was "
+                $"The history of '{_context.Id}' is damaged at or before the point {point}, so nothing was "
                     + $"changed. {damage} "
                     + "Give the number of an earlier event."
             );
@@ -79,9 +74,9 @@ internal sealed class HistoryRestorer(ProgramContext context, StoredHistory stor
         {
             StoredEntry first = entries is [{ SequenceNr: 1 } created, ..]
                 ? created
-                : stored.Snapshots.FirstOrDefault();
+                : _stored.Snapshots.FirstOrDefault();
             throw new RequestRejectedException(
-                $"The retained history of '{context.Id}' has no {(isBeforeUpgrade ? "upgrade" : $"point {point}")}. "
+                $"The retained history of '{_context.Id}' has no {(isBeforeUpgrade ? "upgrade" : $"point {point}")}. "
                     + $"It has events from {first.SequenceNr} ({first.Timestamp.UtcDateTime:O}) to {last} "
                     + $"(iridium.store.history-retention, iridium.store.max-history-bytes)."
             );
@@ -96,25 +91,18 @@ internal sealed class HistoryRestorer(ProgramContext context, StoredHistory stor
                 Progress = upgrade.Progress,
             }.ToByteArray();
         }
-        ProgramRuntime copy = ProgramRuntime.Recover(
-            context,
-            span.Snapshot,
-            span.SequenceNr,
-            replayed,
-            storedOutputEnd: long.MaxValue / 2
-        );
-        Replay(copy, cancellationToken);
+        ProgramRuntime copy = (span with { Entries = replayed }).Open(_context);
+        copies.Replay(copy);
         // The calls that an event has accepted belong to it, unless they ran only after the upgrade.
         long start = copy.Execution.Fuel;
         while (copy.Execution.Fuel - start < copy.Limits.CallFuel)
         {
             bool belongsToEvent = !isBeforeUpgrade || copy.Execution.Current!.IsRunning;
-            if (!belongsToEvent || !copy.RunCopy(engine, SliceFuel))
+            if (!belongsToEvent || !copies.ReplaySlice(copy))
                 break;
-            cancellationToken.ThrowIfCancellationRequested();
         }
         if (copy.Execution.HasEnded)
-            throw new RequestRejectedException($"'{context.Id}' had ended at {point}. Choose an earlier point.");
+            throw new RequestRejectedException($"'{_context.Id}' had ended at {point}. Choose an earlier point.");
         byte[] snapshot = copy.Fork().Snapshot;
         return new PastFound(
             snapshot,
@@ -128,21 +116,15 @@ internal sealed class HistoryRestorer(ProgramContext context, StoredHistory stor
     /// </summary>
     private bool IsIntact(RestorePoint point, long number)
     {
-        bool HasEntry(long sequenceNr) => stored.Entries.Any(entry => entry.SequenceNr == sequenceNr);
+        bool HasEntry(long sequenceNr) => _stored.Entries.Any(entry => entry.SequenceNr == sequenceNr);
         if (point == RestorePoint.BeforeUpgrade)
         {
             // A later upgrade could be among the damaged events.
             return number > 0
-                && stored.Entries.Count(entry => entry.SequenceNr > number) == stored.LastSequence - number;
+                && _stored.Entries.Count(entry => entry.SequenceNr > number) == _stored.LastSequence - number;
         }
         if (point.EventNumber is null)
-            return number == stored.LastSequence || HasEntry(number + 1);
-        return HasEntry(number) || stored.Snapshots.Any(snapshot => snapshot.SequenceNr == number);
-    }
-
-    private void Replay(ProgramRuntime copy, CancellationToken cancellationToken)
-    {
-        while (copy.IsRecovering && copy.RunCopy(engine, SliceFuel))
-            cancellationToken.ThrowIfCancellationRequested();
+            return number == _stored.LastSequence || HasEntry(number + 1);
+        return HasEntry(number) || _stored.Snapshots.Any(snapshot => snapshot.SequenceNr == number);
     }
 }

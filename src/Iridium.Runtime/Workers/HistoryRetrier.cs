@@ -1,40 +1,35 @@
 using Iridium.Runtime.Programs;
 using Iridium.Runtime.Protocol;
-using Iridium.Vm.Execution;
 
 namespace Iridium.Runtime.Workers;
 
 /// <summary>Finds a call in a program's history, and decides what becomes of a request to retry it.</summary>
-internal sealed class HistoryRetrier(
-    TryRetry request,
-    ImageCache images,
-    IEngine engine,
-    CancellationToken cancellationToken
-)
+internal sealed class HistoryRetrier(TryRetry request, ImageCache images, CopyRunner copies)
 {
-    private readonly RetryBudget _budget = new(engine, cancellationToken);
+    /// <summary>A retry replays a history several times, and holds up its tenant's other tools meanwhile.</summary>
+    private const long MaxFuel = 4_000_000_000;
 
-    public RetryTried Run()
+    /// <summary>What each slice counts, so that a history without computation is bounded too.</summary>
+    private const int SliceOverhead = 100;
+
+    public RetryVerdict Run()
     {
-        RetryVerdict verdict;
+        copies.Overhead = SliceOverhead;
+        copies.Limit(MaxFuel, () =>
+            new RetryRefusal(RetryRejection.HistoryGone, $"replaying its history takes more than {MaxFuel:N0} fuel")
+        );
         try
         {
-            verdict = Decide();
+            return Decide();
         }
         catch (RetryRefusal refusal)
         {
-            verdict = Reject(refusal.Reason, refusal.Message, refusal.Difference);
+            return Reject(refusal.Reason, refusal.Message, refusal.Difference);
         }
         catch (Exception unreadable) when (unreadable is InvalidDataException or ReplayDivergenceException)
         {
-            verdict = Reject(RetryRejection.HistoryGone, "its history cannot be replayed", unreadable.Message);
+            return Reject(RetryRejection.HistoryGone, "its history cannot be replayed", unreadable.Message);
         }
-        catch (OperationCanceledException)
-        {
-            // The node discards the verdict, and bills the fuel.
-            verdict = new RetryVerdict.Unmatched();
-        }
-        return new RetryTried(_budget.Fuel, verdict);
     }
 
     private static RetryVerdict.Rejected Reject(RetryRejection reason, string message, string? difference) =>
@@ -77,7 +72,7 @@ internal sealed class HistoryRetrier(
         ProgramContext context = images.ContextOf(request.History);
         List<HistorySegment> segments = HistorySegment.Split(context, stored.Snapshots, stored.Entries);
         // A callee only records the key, because its caller has been searched for it.
-        string? key = request.Mode == RetryMode.Resume ? request.IdempotencyKey : null;
+        string? key = request.Order.Mode == RetryMode.Resume ? request.Order.IdempotencyKey : null;
         if (key is not null && FindRetry(segments, key) is { } done)
             return new RetryVerdict.Repeated(new RetrySummary(done.Function, done.Call, done.Failure, false));
         if (!Matches())
@@ -85,13 +80,13 @@ internal sealed class HistoryRetrier(
         int oldest = segments.Count - 1;
         while (oldest > 0 && Leads(segments[oldest - 1], segments[oldest]))
             oldest--;
-        if (request.Mode is RetryMode.ResumeForCaller or RetryMode.Examine)
+        if (request.Order.Mode is RetryMode.ResumeForCaller or RetryMode.Examine)
             return DecideForCaller(context, segments, oldest);
         // Most failures are in the latest call, so the history is replayed in growing parts from there.
-        int first = Math.Max(oldest, segments.FindLastIndex(segment => Has(segment, UpgradeTrial.IsCall)));
+        int first = Math.Max(oldest, segments.FindLastIndex(segment => Has(segment, happened => happened.IsCall)));
         while (true)
         {
-            var recording = new HistoryRecording(segments[first..], _budget);
+            var recording = new HistoryRecording(segments[first..], copies);
             if (Decide(context, recording, out bool hasFailure) is { } verdict)
                 return verdict;
             if (first == oldest)
@@ -105,12 +100,10 @@ internal sealed class HistoryRetrier(
 
     private bool Matches()
     {
-        if (request.Filter is not { } filter)
+        if (request.Order.Filter is not { } filter)
             return true;
-        var search = new Search(filter, [request.History], RetryBudget.MaxFuel, request.Now);
-        Searched searched = new FilterRunner(search, images, engine, cancellationToken).Run();
-        _budget.Spend(searched.Fuel);
-        return searched.Outcomes is [{ Verdict: SearchVerdict.Match }];
+        var search = new Search(filter, [request.History], MaxFuel, request.Now);
+        return new FilterRunner(search, images, copies).Run().Outcomes is [{ Verdict: SearchVerdict.Match }];
     }
 
     private RetryRefusal NotFound(bool isWhole, bool hasFailure) =>
@@ -119,7 +112,7 @@ internal sealed class HistoryRetrier(
             (true, true) => new(RetryRejection.NotRetryable, "its task was not started by a call"),
             (true, false) => new(
                 RetryRejection.NoFailure,
-                request.Call is null ? "none of its calls has failed" : "it has no such call"
+                request.Order.Call is null ? "none of its calls has failed" : "it has no such call"
             ),
             _ => new(
                 RetryRejection.HistoryGone,
@@ -132,8 +125,8 @@ internal sealed class HistoryRetrier(
     private RetryVerdict? Decide(ProgramContext context, HistoryRecording recording, out bool hasFailure)
     {
         hasFailure = false;
-        bool isPending = request.Call is { } key && recording.Present.IsPending(CallKey.Parse(key));
-        if (request.IsWaiting && (isPending || request.Call is null))
+        bool isPending = request.Order.Call is { } key && recording.Present.IsPending(CallKey.Parse(key));
+        if (request.Order.IsWaiting && (isPending || request.Order.Call is null))
         {
             hasFailure = true;
             return FindWaiting(recording) is { } waiting ? Build(context, recording, waiting) : null;
@@ -157,7 +150,7 @@ internal sealed class HistoryRetrier(
     /// <param name="oldest">The first of the segments that lead to the present.</param>
     private RetryVerdict DecideForCaller(ProgramContext context, List<HistorySegment> segments, int oldest)
     {
-        var key = CallKey.Parse(request.Call!);
+        var key = CallKey.Parse(request.Order.Call!);
         int first = segments.FindLastIndex(segment => Has(segment, happened => happened.CallAccepted?.Key == key));
         first = first < 0 ? oldest : first;
         int last = first;
@@ -165,12 +158,16 @@ internal sealed class HistoryRetrier(
             last++;
         for (int end = first + 1; ; end = Math.Min(2 * end - first, last + 1))
         {
-            var footprint = new CallFootprint(key, _budget);
-            var recording = new HistoryRecording(segments[first..end], _budget, footprint);
+            var footprint = new CallFootprint(key, copies);
+            var recording = new HistoryRecording(segments[first..end], copies, footprint);
             bool isPresent = end == segments.Count;
             if (isPresent && recording.Present.IsPending(key))
                 return new RetryVerdict.NotFailed(Result: null);
-            if (recording.Items.OfType<Happening.Input>().Any(input => input.Event.CallWithdrawn?.Key == request.Call))
+            if (
+                recording
+                    .Items.OfType<Happening.Input>()
+                    .Any(input => input.Event.CallWithdrawn?.Key == request.Order.Call)
+            )
                 return new RetryVerdict.MovedOn([], [], []);
             Happening.Ended? outcome = FindOutcome(recording);
             if (outcome is { Result.Failure: 0 })
@@ -189,10 +186,10 @@ internal sealed class HistoryRetrier(
     {
         try
         {
-            return request.Mode == RetryMode.Examine ? null : Build(context, recording, attempt);
+            return request.Order.Mode == RetryMode.Examine ? null : Build(context, recording, attempt);
         }
         catch (RetryRefusal refusal)
-            when (request.RepeatsStep || (attempt.IsShared && refusal.Reason != RetryRejection.ArgumentsChanged))
+            when (request.Order.RepeatsStep || (attempt.IsShared && refusal.Reason != RetryRejection.ArgumentsChanged))
         {
             return null;
         }
@@ -200,13 +197,13 @@ internal sealed class HistoryRetrier(
 
     private RetryVerdict Build(ProgramContext context, HistoryRecording recording, FailedAttempt attempt)
     {
-        var builder = new RetryBuilder(request, context, recording, attempt, _budget);
-        if (request.Mode == RetryMode.Again)
+        var builder = new RetryBuilder(request, context, recording, attempt, copies);
+        if (request.Order.Mode == RetryMode.Again)
             return builder.Describe();
         UpgradeOffer? target = request.Target is null ? null : images.Load(request.Target);
-        if (attempt.IsWaiting && request.IsOfBatch && !(recording.VersionOf(attempt) < target?.Version))
+        if (attempt.IsWaiting && request.Order.IsOfBatch && !(recording.VersionOf(attempt) < target?.Version))
             throw new RetryRefusal(RetryRejection.NoFailure, "it waits on the current version already");
-        return new RetryBuilder(request, context, recording, builder.Diagnose(target), _budget).Build(target);
+        return new RetryBuilder(request, context, recording, builder.Diagnose(target), copies).Build(target);
     }
 
     /// <summary>
@@ -218,11 +215,11 @@ internal sealed class HistoryRetrier(
     {
         ProgramRuntime present = recording.Present;
         Call? call = present.StartedCalls.FirstOrDefault(one =>
-            request.Call is null || one.Key.ToString() == request.Call
+            request.Order.Call is null || one.Key.ToString() == request.Order.Call
         );
         if (call is not null)
             return FailedAttempt.Find(recording.Items, Happening.Ended.NotYet(call, call.Function));
-        if (request.Call is not null)
+        if (request.Order.Call is not null)
             throw new RetryRefusal(RetryRejection.NoFailure, "the call has not started yet");
         HashSet<string> tasks = [.. present.Execution.Current!.Calls!.Loop.ListFunctions()];
         return tasks.Count == 0
@@ -236,13 +233,13 @@ internal sealed class HistoryRetrier(
     private Happening.Ended? FindOutcome(HistoryRecording recording)
     {
         IEnumerable<Happening.Ended> outcomes = recording.Items.OfType<Happening.Ended>();
-        if (request.Call is { } text)
+        if (request.Order.Call is { } text)
         {
             var key = CallKey.Parse(text);
             return outcomes.LastOrDefault(ended => ended.Call is { Sender: not 0 } call && call.Key == key);
         }
         // An open failure can be older than this recording, and a call that someone has cancelled must not stand in.
-        bool mayBeCancelled = !request.IsOfBatch && !request.PrefersUnobserved;
+        bool mayBeCancelled = !request.Order.IsOfBatch && !request.PrefersUnobserved;
         Happening.Ended[] failures =
         [
             .. outcomes.Where(ended =>
@@ -259,7 +256,7 @@ internal sealed class HistoryRetrier(
     /// </summary>
     private RetryVerdict.HasCaller? FindCaller(Happening.Ended failure)
     {
-        if (request.Mode == RetryMode.Again || failure.IsUnobserved || failure.Call!.Cause.IsEmpty)
+        if (request.Order.Mode == RetryMode.Again || failure.IsUnobserved || failure.Call!.Cause.IsEmpty)
             return null;
         Call call = failure.Call;
         string? caller = call.Caller.Length > 0 ? call.Caller : call.Chain.LastOrDefault();

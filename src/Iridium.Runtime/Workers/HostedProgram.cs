@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
-using Iridium.Palladium.Exchange;
 using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Runtime.Programs;
 using Iridium.Runtime.Prompt;
@@ -35,7 +34,7 @@ internal sealed class HostedProgram
     private readonly IEngine _engine;
     private readonly SnapshotPolicy _snapshots;
     private readonly StepObserver _observer;
-    private readonly List<StepEffect> _effects = [];
+    private readonly List<ProgramEffect> _effects = [];
     private readonly WaitingResults _results = new();
     private QueryRunner? _queries;
     private PromptHandler? _prompt;
@@ -103,7 +102,7 @@ internal sealed class HostedProgram
         RuntimeCommit? commit = _runtime.IsLive ? TakeCommit(step.Commit, step.Now) : null;
         TakeEffects();
         NoteChanges();
-        ImmutableArray<StepEffect> effects = _results.Pass(_effects, step.Room);
+        ImmutableArray<ProgramEffect> effects = _results.Pass(_effects, step.Room);
         _effects.Clear();
         return new StepResult(handled, commit, effects, _observer.TakeNotices(), StateAt(step.Now));
     }
@@ -202,39 +201,40 @@ internal sealed class HostedProgram
             return false;
         if (_runtime.Execution.HasEnded && request.ReplacesEnded(_context.Template.ProgramKind))
             return false;
-        var requester = new Requester(request, delivery.Requester);
+        // The program's own record of a call is newer than the store's.
+        if (!needsResult && delivery.Stored is not null)
+            delivery = delivery with { Stored = null };
         switch (request.Body)
         {
             // A request that this program has accepted is its own, even if a later copy has an earlier deletion.
-            case var _
-                when delivery.IsOutdated && _runtime.WouldTakeEffect(request, needsResult ? delivery.Stored : null):
-                _runtime.Respond(requester, new Outdated());
+            case var _ when delivery.IsOutdated && _runtime.WouldTakeEffect(request, delivery.Stored):
+                _runtime.Respond(delivery, new Outdated());
                 break;
             case Invoke { IsJson: true } call:
-                BindAndHandle(requester, call, bound, now, needsResult ? delivery.Stored : null);
+                BindAndHandle(delivery, call, bound, now);
                 break;
             case Invoke or WriteLine or GetResult or CancelCall or Terminate:
-                _runtime.Handle(requester, now, needsResult ? delivery.Stored : null);
+                _runtime.Handle(delivery, now);
                 break;
             case BatchRequest batch:
-                _runtime.Respond(requester, RunBatch(batch, needsResult ? delivery.Stored : null, step));
+                _runtime.Respond(delivery, RunBatch(batch, delivery.Stored, step));
                 break;
             case Query when _runtime.Execution.IsNameFree:
                 _runtime.Respond(
-                    requester,
+                    delivery,
                     new Failed(FailureKind.NotFound, $"The program '{_context.Id}' was deleted.")
                 );
                 break;
             case Query:
                 _queries ??= new QueryRunner(_runtime, _context, _images, _engine);
-                _queries.Add(requester);
+                _queries.Add(delivery);
                 break;
             case Wake:
                 _runtime.Acknowledge(request, now);
-                _runtime.Respond(requester, new Done());
+                _runtime.Respond(delivery, new Done());
                 break;
             default:
-                _runtime.Respond(requester, Answer(request.Body, now));
+                _runtime.Respond(delivery, Answer(request.Body, now));
                 break;
         }
         return true;
@@ -244,23 +244,17 @@ internal sealed class HostedProgram
     /// Only a new call is refused. A copy of an accepted one may no longer bind after an upgrade, and its sender must
     /// not be told that it has had no effect.
     /// </remarks>
-    private void BindAndHandle(
-        Requester requester,
-        Invoke call,
-        ArgumentsBound? bound,
-        DateTimeOffset now,
-        CallResult? stored
-    )
+    private void BindAndHandle(DeliveredRequest delivery, Invoke call, ArgumentsBound? bound, DateTimeOffset now)
     {
-        Request request = requester.Request;
-        bool isNew = _runtime.WouldTakeEffect(request, stored);
+        Request request = delivery.Request;
+        bool isNew = _runtime.WouldTakeEffect(request, delivery.Stored);
         // The arguments of a repetition matter only for the comparison that guards an idempotency key.
         if (isNew || call.IdempotencyKey is not null)
             bound ??= CallBinder.Bind(_images, _runtime.Upgrades.CodeOfNewCalls, call, _runtime.Limits.PayloadBytes);
         _bindingFuel += bound?.Fuel ?? 0;
         if (isNew && bound!.Failure is { } failure)
         {
-            _runtime.Refuse(requester, failure);
+            _runtime.Refuse(delivery, failure);
             return;
         }
         Invoke converted = call with
@@ -269,7 +263,7 @@ internal sealed class HostedProgram
             IsJson = false,
             JsonHash = call.IdempotencyKey is null ? 0 : CallBinder.HashOf(call),
         };
-        _runtime.Handle(new Requester(request with { Body = converted }, requester.Address), now, stored);
+        _runtime.Handle(delivery with { Request = request with { Body = converted } }, now);
     }
 
     private IResponse RunBatch(BatchRequest batch, CallResult? stored, Step step)
@@ -392,58 +386,10 @@ internal sealed class HostedProgram
     private bool IsSnapshotDue(DateTimeOffset now) =>
         _context.IsDurable && _snapshots.IsDue(_runtime.Execution.Fuel, _liveBytes, now);
 
-    /// <summary>
-    /// Takes the effects whose causes are in commits that the node has, because the node holds them from here on.
-    /// </summary>
     private void TakeEffects()
     {
-        while (_runtime.TryTakeEffect(out ProgramEffect? effect, includesInFlight: true))
-            _effects.Add(ToData(effect));
-    }
-
-    private StepEffect ToData(ProgramEffect effect) =>
-        effect switch
-        {
-            ProgramEffect.Respond respond => new StepEffect.Respond(
-                (long)respond.To.Address!,
-                respond.To.Request.Attempt,
-                respond.Response
-            ),
-            ProgramEffect.Print print => new StepEffect.Print(print.Chunk),
-            ProgramEffect.Log log => new StepEffect.Log(
-                log.Record.Level,
-                log.Record.Logger,
-                log.Record.Message,
-                log.TraceParent
-            ),
-            ProgramEffect.CallHost call => ToData(call),
-            ProgramEffect.Send send => new StepEffect.Send(send.Number, send.Program, send.Invoke, send.Acknowledged)
-            {
-                Addressee = send.Addressee,
-            },
-            ProgramEffect.Abandon abandon => new StepEffect.Abandon(abandon.Number, abandon.IsWithdrawn),
-            ProgramEffect.CancelHostCall cancel => new StepEffect.CancelHostCall(cancel.Number),
-            ProgramEffect.Started started => new StepEffect.Started(started.Run),
-            ProgramEffect.Exited exited => new StepEffect.Exited(exited.Exit, exited.IsFinal),
-            _ => throw new UnreachableException(),
-        };
-
-    private StepEffect.CallHost ToData(ProgramEffect.CallHost call)
-    {
-        var data = new StepEffect.CallHost(call.Number, call.Request, call.Key, call.TraceParent)
-        {
-            IsDeferred = call.IsDeferred,
-            MayHaveStarted = call.MayHaveStarted,
-            CallKey = call.CallKey,
-            Addressee = call.Addressee,
-        };
-        if (call.Request is not HostCallRequest.Start start)
-            return data;
-        return data with
-        {
-            Module = _images.Summarize(call.Image, start.Module),
-            Image = _context.Template.ProgramKind == ProgramKind.Interactive ? call.Image.ToBytes() : null,
-        };
+        while (_runtime.TryTakeEffect(out ProgramEffect? effect))
+            _effects.Add(effect);
     }
 
     private void NoteChanges()

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using BitFaster.Caching.Lru;
 using Iridium.Palladium;
@@ -24,8 +23,6 @@ internal sealed class ImageCache
     private readonly Dictionary<string, WeakReference<VerifiedImage>> _inUse = [];
 
     private int _countAfterSweep;
-
-    private readonly ConditionalWeakTable<VerifiedImage, ConcurrentDictionary<string, ImageSummary>> _summaries = [];
 
     private readonly ConditionalWeakTable<VerifiedImage, Lazy<PythonInterface>> _interfaces = [];
 
@@ -65,9 +62,6 @@ internal sealed class ImageCache
             OtherVersions = history.Versions.ToDictionary(version => version.Template.Hash, Load),
         };
     }
-
-    public ImageSummary Summarize(VerifiedImage image, string module) =>
-        _summaries.GetOrCreateValue(image).GetOrAdd(module, name => ImageSummary.Of(image, name));
 
     /// <summary>A deployment's first calls often arrive together, and only one of them parses its source.</summary>
     public PythonInterface InterfaceOf(VerifiedImage image)

@@ -21,8 +21,8 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramContext context
     /// </summary>
     private const int PatientSlices = 100;
 
-    private readonly Queue<(Requester Requester, long Slice)> _queue = [];
-    private readonly HashSet<(long Correlation, object? Address)> _known = [];
+    private readonly Queue<(DeliveredRequest Delivery, long Slice)> _queue = [];
+    private readonly HashSet<long> _known = [];
     private QueryEvaluation? _evaluation;
     private DateTimeOffset _now;
     private long _slices;
@@ -34,26 +34,26 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramContext context
     /// <summary>Whether the program should pause between two calls, because a query has waited long enough.</summary>
     public bool IsStarved =>
         _evaluation is null
-        && _queue.TryPeek(out (Requester, long Slice) first)
+        && _queue.TryPeek(out (DeliveredRequest, long Slice) first)
         && _slices - first.Slice >= PatientSlices;
 
     public bool IsEmpty => _queue.Count == 0;
 
-    public void Add(Requester requester)
+    public void Add(DeliveredRequest delivery)
     {
         if (runtime.Execution.Current?.Calls is null)
             runtime.Respond(
-                requester,
+                delivery,
                 new Failed(
                     FailureKind.Rejected,
                     $"'{context.Id}' is not a Python program, so it has no variables to query."
                 )
             );
         else if (_queue.Count >= MaxQueued)
-            runtime.Respond(requester, new Busy($"{MaxQueued:N0} queries are queued"));
+            runtime.Respond(delivery, new Busy($"{MaxQueued:N0} queries are queued"));
         // A sender repeats a query that takes long.
-        else if (_known.Add(KeyOf(requester)))
-            _queue.Enqueue((requester, _slices));
+        else if (_known.Add(delivery.Requester))
+            _queue.Enqueue((delivery, _slices));
     }
 
     /// <summary>Notes that the program itself has run.</summary>
@@ -68,24 +68,22 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramContext context
         {
             long before = _evaluation?.Fuel ?? 0;
             IResponse? response = TryEvaluate(
-                ((Query)_queue.Peek().Requester.Request.Body).Expression,
+                ((Query)_queue.Peek().Delivery.Request.Body).Expression,
                 out bool hasCompiled
             );
             used += (_evaluation?.Fuel ?? 0) - before;
             if (response is null)
                 break;
-            Requester requester = _queue.Dequeue().Requester;
+            DeliveredRequest delivery = _queue.Dequeue().Delivery;
             _evaluation = null;
-            _known.Remove(KeyOf(requester));
-            runtime.Respond(requester, response);
+            _known.Remove(delivery.Requester);
+            runtime.Respond(delivery, response);
             // Compiling takes as long as a slice, but no fuel.
             if (hasCompiled)
                 break;
         }
         return used;
     }
-
-    private static (long, object?) KeyOf(Requester requester) => (requester.Request.Correlation, requester.Address);
 
     private IResponse? TryEvaluate(string expression, out bool hasCompiled)
     {
@@ -101,13 +99,7 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramContext context
                     expression,
                     out hasCompiled
                 );
-                var host = new QueryHost(
-                    runtime.ResultWithoutEffect,
-                    request => Reply(runtime, request, _now),
-                    runtime.Limits.CallFuel,
-                    runtime.Limits.PayloadBytes
-                );
-                _evaluation = new QueryEvaluation(query, current.Python, host);
+                _evaluation = Begin(query, runtime, () => _now, runtime.Limits.CallFuel);
             }
             return _evaluation.Run(engine, context.Options.SliceFuel) is { } result ? new Returned(result) : null;
         }
@@ -135,8 +127,25 @@ internal sealed class QueryRunner(ProgramRuntime runtime, ProgramContext context
         }
     }
 
+    /// <summary>Begins to evaluate a query on a copy of a program's machine.</summary>
+    public static QueryEvaluation Begin(
+        CompiledQuery query,
+        ProgramRuntime program,
+        Func<DateTimeOffset> now,
+        long fuel
+    )
+    {
+        var host = new QueryHost(
+            program.ResultWithoutEffect,
+            request => Reply(program, request, now()),
+            fuel,
+            program.Limits.PayloadBytes
+        );
+        return new QueryEvaluation(query, program.Execution.Current!.Python, host);
+    }
+
     /// <remarks>The program's own random numbers are not used, because a query must not predict them.</remarks>
-    public static HostReply Reply(ProgramRuntime program, HostRequest request, DateTimeOffset now) =>
+    private static HostReply Reply(ProgramRuntime program, HostRequest request, DateTimeOffset now) =>
         request.Kind switch
         {
             HostRequestKind.Clock => new HostReply.Milliseconds(

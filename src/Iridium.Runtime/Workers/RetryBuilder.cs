@@ -16,7 +16,7 @@ internal sealed class RetryBuilder(
     ProgramContext context,
     HistoryRecording recording,
     FailedAttempt attempt,
-    RetryBudget budget
+    CopyRunner copies
 )
 {
     private const int MaxComparedVariables = 1000;
@@ -40,7 +40,10 @@ internal sealed class RetryBuilder(
         );
         if (wasSent)
             throw new RetryRefusal(RetryRejection.NoFailure, "the call has been sent again already");
-        RetrySummary summary = Summarize(Open(recording.Rewind(attempt.Start).State, context), attempt.Steps);
+        RetrySummary summary = Summarize(
+            CopyRunner.Open(context, recording.Rewind(attempt.Start).State),
+            attempt.Steps
+        );
         return new RetryVerdict.Found(summary, attempt.Start.Call.Arguments.ToByteArray(), Failure.AgainKey);
     }
 
@@ -60,7 +63,7 @@ internal sealed class RetryBuilder(
         if (!hasActed && !hasSuspect)
             return attempt;
         FailedAttempt handled = attempt.With(Blame.None);
-        if (new RetryBuilder(request, context, recording, handled, budget).GetsPastFailure(target))
+        if (new RetryBuilder(request, context, recording, handled, copies).GetsPastFailure(target))
             return handled;
         return hasActed ? attempt : attempt.With(Blame.Last);
     }
@@ -87,7 +90,7 @@ internal sealed class RetryBuilder(
         ProgramContext upgraded = ContextOf(rehearsal);
         replay.Verify(upgraded.Template.HostFunctions);
         RetryRecord record = RecordOf(summary, replay, copy);
-        ProgramSnapshot state = ProgramSnapshot.Parser.ParseFrom(copy.Fork().Snapshot);
+        ProgramSnapshot state = copy.ForkState();
         if (!Failure.IsFailure)
             RequireTimeForNewSteps(replay, copy, state);
         KeepDeferredRequests(state, present, context.For(start).Template.Version, copy.Version);
@@ -101,8 +104,8 @@ internal sealed class RetryBuilder(
             SettledHostCalls = [.. commit.SettledHostCalls, .. inFlight.Except(NumbersInFlight(state))],
         };
 
-        ProgramRuntime next = Open(state, upgraded);
-        var preview = new RetryPreview(next, Failure, request.Now, budget);
+        ProgramRuntime next = CopyRunner.Open(upgraded, state);
+        var preview = new RetryPreview(next, Failure, request.Now, copies);
         // The next activation drops output below the stored offset, so no line is printed twice.
         state.OutputEnd -= preview.CountRepeatedOutput(recording.LastOutput(record.LaterOutput));
         CallResult? outcome = replay.Result ?? preview.Result;
@@ -128,9 +131,6 @@ internal sealed class RetryBuilder(
             Callees = [.. reopened.Where(step => step.Request.Message != 0).Select(ReopenedCall.Of)],
         };
     }
-
-    private static ProgramRuntime Open(ProgramSnapshot state, ProgramContext context) =>
-        ProgramRuntime.Recover(context, state.ToByteArray(), 0, [], storedOutputEnd: 0);
 
     /// <param name="next">A copy of the state, after it has done all that it could.</param>
     /// <returns>Null if it has had anything to do, or has a request to repeat.</returns>
@@ -185,7 +185,7 @@ internal sealed class RetryBuilder(
     private ProgramSnapshot ReadPresent()
     {
         Present.OmitsHeap = true;
-        return ProgramSnapshot.Parser.ParseFrom(Present.Fork().Snapshot);
+        return Present.ForkState();
     }
 
     private ProgramContext ContextOf(Rehearsal rehearsal) =>
@@ -207,8 +207,8 @@ internal sealed class RetryBuilder(
             Rehearsal rehearsal = Rehearse(present, NumbersInFlight(present), target, attempt.Turn);
             ProgramContext upgraded = ContextOf(rehearsal);
             rehearsal.Replay.Verify(upgraded.Template.HostFunctions);
-            ProgramRuntime next = Open(ProgramSnapshot.Parser.ParseFrom(rehearsal.Copy.Fork().Snapshot), upgraded);
-            return new RetryPreview(next, Failure, rehearsal.Copy.Now, budget).Result is not { Failure: not 0 };
+            ProgramRuntime next = CopyRunner.Open(upgraded, rehearsal.Copy.ForkState());
+            return new RetryPreview(next, Failure, rehearsal.Copy.Now, copies).Result is not { Failure: not 0 };
         }
         catch (RetryRefusal)
         {
@@ -220,11 +220,16 @@ internal sealed class RetryBuilder(
     private Rehearsal Rehearse(ProgramSnapshot present, HashSet<long> inFlight, UpgradeOffer? target, int turn)
     {
         (ProgramSnapshot past, int reads) = recording.Rewind(attempt.Start);
-        Resumption.Prepare(past, present, Failure.Call, attempt.IsWaiting || request.Mode == RetryMode.ResumeForCaller);
+        Resumption.Prepare(
+            past,
+            present,
+            Failure.Call,
+            attempt.IsWaiting || request.Order.Mode == RetryMode.ResumeForCaller
+        );
         // A replay applies a cancellation as early as it can, which may be before the start of its call.
         if (Failure is { IsCancelled: true, Call: { } cancelled })
             past.Loop?.Cancellations.Remove(cancelled.Key.ToString());
-        ProgramRuntime copy = Open(past, context);
+        ProgramRuntime copy = CopyRunner.Open(context, past);
         copy.LatestDeletion = request.LatestDeletion;
         RetrySummary summary = Summarize(copy, attempt.Steps.Except(attempt.FailedSteps));
 
@@ -233,7 +238,7 @@ internal sealed class RetryBuilder(
         copy.Activate(arrival > copy.Now && reads == 0 ? arrival : copy.Now);
         UpgradeOutcome? upgrade = target?.Version > copy.Version ? Upgrade(copy, target) : null;
         copy.SetRandomPosition(past.RandomNumbers);
-        var replay = new RetryReplay(copy, attempt, inFlight, turn, budget);
+        var replay = new RetryReplay(copy, attempt, inFlight, turn, copies);
         replay.Run(reads, request.Now);
         return new Rehearsal(copy, replay, summary, past.Identity, upgrade);
     }
@@ -284,11 +289,7 @@ internal sealed class RetryBuilder(
     private UpgradeOutcome Upgrade(ProgramRuntime copy, UpgradeOffer target)
     {
         copy.Upgrades.ClearInheritedCall();
-        copy.Upgrades.Offer(target);
-        if (copy.Upgrades.IsDue)
-            budget.Run(copy);
-        UpgradeOutcome? outcome = copy.Upgrades.TakeOutcome();
-        budget.Spend(outcome?.Fuel ?? 0);
+        UpgradeOutcome? outcome = copies.Upgrade(copy, target, copy.Now, fuel: 0);
         return outcome is { Rejection: null }
             ? outcome
             : throw new RetryRefusal(
@@ -315,7 +316,7 @@ internal sealed class RetryBuilder(
     {
         var record = new RetryRecord
         {
-            IdempotencyKey = request.IdempotencyKey ?? "",
+            IdempotencyKey = request.Order.IdempotencyKey ?? "",
             Function = summary.Function,
             Call = summary.Call,
             Failure = summary.Failure,

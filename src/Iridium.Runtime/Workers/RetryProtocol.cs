@@ -4,18 +4,29 @@ using Iridium.Runtime.Programs;
 namespace Iridium.Runtime.Workers;
 
 /// <summary>
-/// Prepares the retry of a failed call on copies of its program. The answer is <see cref="RetryTried"/>.
+/// Prepares the retry of a failed call on copies of its program. The answer is <see cref="RetryVerdict"/>.
 /// </summary>
 /// <param name="Target">The version to continue on; null for a program without a deployment.</param>
-internal sealed record TryRetry(RecordedHistory History, OfferedVersion? Target, RetryMode Mode, DateTimeOffset Now)
+internal sealed record TryRetry(RecordedHistory History, OfferedVersion? Target, RetryOrder Order, DateTimeOffset Now)
     : WorkerRequest
 {
-    /// <summary>The <see cref="Protocol.CallKey"/> of the call; null for the latest failure.</summary>
-    public string? Call { get; init; }
-
     /// <summary>The latest deletion that the node knows of. The requests that the retry makes come after it.</summary>
     public long? LatestDeletion { get; init; }
 
+    /// <summary>Whether the latest failure is the latest of those that no caller has seen.</summary>
+    public bool PrefersUnobserved { get; init; }
+
+    /// <summary>The results that the callees of failed steps have had since, by the numbers of those calls.</summary>
+    public ImmutableArray<(long Message, CallResult Result)> CalleeResults { get; init; } = [];
+
+    /// <summary>The numbers of the failed steps to make anew, each with its serialized <see cref="KeptKey"/>.</summary>
+    public ImmutableArray<RepeatedCall> RepeatedCalls { get; init; } = [];
+}
+
+/// <summary>Which call of a program to retry, and how.</summary>
+/// <param name="Call">Its <see cref="Protocol.CallKey"/>; null for the latest failure.</param>
+internal sealed record RetryOrder(RetryMode Mode, string? Call = null)
+{
     /// <summary>Whether a call that still waits is wanted, and not one that has failed.</summary>
     public bool IsWaiting { get; init; }
 
@@ -28,20 +39,11 @@ internal sealed record TryRetry(RecordedHistory History, OfferedVersion? Target,
     /// <summary>Whether a callee that cannot be resumed may run its call again, although it is not shared.</summary>
     public bool RepeatsStep { get; init; }
 
-    /// <summary>Whether the latest failure is the latest of those that no caller has seen.</summary>
-    public bool PrefersUnobserved { get; init; }
-
     /// <summary>A retry that has been committed with this key is not repeated.</summary>
     public string? IdempotencyKey { get; init; }
 
     /// <summary>A Python expression that the program's variables must satisfy.</summary>
     public string? Filter { get; init; }
-
-    /// <summary>The results that the callees of failed steps have had since, by the numbers of those calls.</summary>
-    public ImmutableArray<(long Message, CallResult Result)> CalleeResults { get; init; } = [];
-
-    /// <summary>The numbers of the failed steps to make anew, each with its serialized <see cref="KeptKey"/>.</summary>
-    public ImmutableArray<RepeatedCall> RepeatedCalls { get; init; } = [];
 }
 
 /// <param name="Keys">Null if they are unknown.</param>
@@ -60,9 +62,6 @@ internal enum RetryMode
     /// <summary>Only finds the failed call, so that it can be sent again.</summary>
     Again,
 }
-
-/// <param name="Fuel">The fuel that all copies have used.</param>
-internal sealed record RetryTried(long Fuel, RetryVerdict Verdict) : WorkerResponse;
 
 /// <summary>Describes a retry for people. No text is longer than <see cref="MaxText"/>.</summary>
 /// <param name="Call">The <see cref="Protocol.CallKey"/> under which a result can be had; otherwise empty.</param>
@@ -116,7 +115,7 @@ internal sealed record RestingProgram(
     string Labels
 );
 
-internal abstract record RetryVerdict
+internal abstract record RetryVerdict : CopyResponse
 {
     /// <param name="Commit">Replaces the program's state.</param>
     /// <param name="Template">The hash of the template that the failed call began on.</param>

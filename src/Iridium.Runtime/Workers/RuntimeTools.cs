@@ -21,10 +21,23 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
     public WorkerResponse Handle(WorkerRequest request, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return request switch
+        var copies = new CopyRunner(engine, cancellationToken);
+        try
         {
-            Compile compile => Compile(compile, cancellationToken),
-            Examine examine => new Examined(images.Summarize(images.Verify(examine.Image), "")),
+            WorkerResponse response = Handle(request, copies);
+            return response is CopyResponse billed ? billed with { Fuel = copies.Fuel } : response;
+        }
+        catch (OperationCanceledException) when (copies.Fuel > 0)
+        {
+            return new CopiesCancelled { Fuel = copies.Fuel };
+        }
+    }
+
+    private WorkerResponse Handle(WorkerRequest request, CopyRunner copies) =>
+        request switch
+        {
+            Compile compile => Compile(compile, copies.Cancellation),
+            Examine examine => new Examined(ImageSummary.Of(images.Verify(examine.Image))),
             FindUndefinedNames find => FindUndefinedNames(find),
             ReadInterface read => new InterfaceRead(WriterOf(read.Image).Describe()),
             WriteSchemas write => new SchemasWritten(WriterOf(write.Image).WriteSchemas()),
@@ -37,21 +50,18 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
                 bind.MaxBytes
             ),
             ReadSource read => ReadSource(images.Verify(read.Image), read.IncludesFiles),
-            TryUpgrade trial => TryUpgrade(trial, cancellationToken),
-            TryStart trial => TryStart(trial, cancellationToken),
-            TryCall trial => new CallTrial(trial, images, engine, cancellationToken).Run(),
-            Search search => new FilterRunner(search, images, engine, cancellationToken).Run(),
-            FindPast find => RestorerOf(find.History).FindPast(find.Point, cancellationToken),
-            RestorePast restore => RestorerOf(restore.History)
-                .Restore(restore.Snapshot, restore.StartedHostCalls, restore.Change, restore.Now),
-            TryDraft draft => new DraftCall(draft, images, engine).Run(cancellationToken),
-            RunTests tests => new DraftTestRun(tests).Run(engine, cancellationToken),
-            TryRetry retry => new HistoryRetrier(retry, images, engine, cancellationToken).Run(),
+            TryUpgrade trial => new UpgradeTrial(trial, images, copies).Run(),
+            TryStart trial => UpgradeTrial.Start(trial, images, copies),
+            TryCall trial => new CallTrial(trial, images, copies).Run(),
+            TryRetry retry => new HistoryRetrier(retry, images, copies).Run(),
+            Search search => new FilterRunner(search, images, copies).Run(),
+            RunTests tests => new DraftTestRun(tests).Run(copies),
+            FindPast find => new HistoryRestorer(find.History, images, copies).FindPast(find.Point),
+            RestorePast restore => new HistoryRestorer(restore.History, images, copies).Restore(restore),
             OpenHistory open => _histories.Value.Open(open),
-            UseHistory use => _histories.Value.Use(use, cancellationToken),
+            UseHistory use => _histories.Value.Use(use, copies.Cancellation),
             _ => throw new InvalidOperationException($"A worker does not handle {request.GetType().Name}."),
         };
-    }
 
     private static Compiled Compile(Compile request, CancellationToken cancellationToken)
     {
@@ -86,97 +96,11 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
             includesFiles ? [.. image.Files.Bundles.Select(bundle => bundle.Bytes)] : []
         );
 
-    private static ReplayResult ReplayCalls(UpgradeTrial trial, HistorySpans history, int calls)
-    {
-        HistorySpans.Span recent = history.Recent(calls)!;
-        ReplayResult replay = trial.ReplayCalls(recent.Snapshot, recent.Entries, calls);
-        // Without the earlier calls, a deploy that closely follows another would not be checked at all.
-        if (replay.Calls > 0 || history.BeforeUpgrade(calls) is not { } earlier)
-            return replay;
-        try
-        {
-            return trial.ReplayEarlierCalls(earlier.Snapshot, earlier.Entries, calls);
-        }
-        catch (Exception unreadable) when (unreadable is InvalidDataException or ReplayDivergenceException)
-        {
-            // Another release may have written that history. The instance itself has been tried.
-            return ReplayResult.None;
-        }
-    }
-
     private NamesFound FindUndefinedNames(FindUndefinedNames request)
     {
         VerifiedImage? previous = request.Previous is null ? null : images.Verify(request.Previous);
         return new NamesFound([.. UndefinedNames.Find(images.Verify(request.Image), previous).Take(MaxUndefinedNames)]);
     }
 
-    private UpgradeTried TryUpgrade(TryUpgrade request, CancellationToken cancellationToken)
-    {
-        ProgramContext context = images.ContextOf(request.History);
-        var history = new HistorySpans(request.History.Stored);
-        if (history.Latest is not { } latest)
-            return new UpgradeTried(Fuel: 0);
-        var trial = new UpgradeTrial(context, images.Load(request.Offer), engine, request.Now, cancellationToken);
-        try
-        {
-            bool isService = context.Template.ProgramKind == ProgramKind.Service;
-            UpgradeTried tried = Run(trial, history, latest, isService ? request.Calls : 0);
-            return isService && trial.WaitsOnOldCode ? TryMove(request, tried, cancellationToken) : tried;
-        }
-        catch (OperationCanceledException)
-        {
-            // The node discards the outcome, and bills the fuel.
-            return new UpgradeTried(trial.Fuel);
-        }
-    }
-
-    private UpgradeTried TryMove(TryUpgrade request, UpgradeTried tried, CancellationToken cancellationToken)
-    {
-        var retry = new TryRetry(request.History, request.Offer, RetryMode.Resume, request.Now) { IsWaiting = true };
-        (long fuel, RetryVerdict verdict) = new HistoryRetrier(retry, images, engine, cancellationToken).Run();
-        return tried with
-        {
-            Fuel = tried.Fuel + fuel,
-            WaitsOnOldCode = true,
-            Obstacle = verdict is RetryVerdict.Rejected rejected
-                ? $"{rejected.Message}{(rejected.Difference is null ? "" : $": {rejected.Difference}")}"
-                : null,
-        };
-    }
-
-    private static UpgradeTried Run(UpgradeTrial trial, HistorySpans history, HistorySpans.Span latest, int calls)
-    {
-        UpgradeOutcome? outcome = trial.Upgrade(latest.Snapshot, latest.Entries);
-        if (outcome is not { Rejection: null })
-            return new UpgradeTried(trial.Fuel) { Rejection = outcome?.Rejection, UpgradeFuel = outcome?.Fuel ?? 0 };
-        ReplayResult? replay = calls > 0 ? ReplayCalls(trial, history, calls) : null;
-        return new UpgradeTried(trial.Fuel)
-        {
-            Report = outcome.Report,
-            UpgradeFuel = outcome.Fuel,
-            Replay = replay,
-            Warnings = [.. trial.Warnings],
-        };
-    }
-
-    private StartTried TryStart(TryStart request, CancellationToken cancellationToken)
-    {
-        UpgradeOffer offer = images.Load(new OfferedVersion(request.Code, [], Obstacle: null));
-        var context = new ProgramContext(request.Id, offer.Target.Template, offer.Target.Image, request.Options);
-        var trial = new UpgradeTrial(context, offer, engine, request.Now, cancellationToken);
-        try
-        {
-            string? failure = trial.Initialize(request.Limits);
-            return new StartTried(trial.Fuel, failure);
-        }
-        catch (OperationCanceledException)
-        {
-            return new StartTried(trial.Fuel, Failure: null);
-        }
-    }
-
     private InterfaceWriter WriterOf(Blob image) => new(images.InterfaceOf(images.Verify(image)));
-
-    private HistoryRestorer RestorerOf(RecordedHistory history) =>
-        new(images.ContextOf(history), history.Stored, engine);
 }

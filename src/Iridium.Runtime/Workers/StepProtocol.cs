@@ -122,15 +122,6 @@ internal abstract record StepInput
     public sealed record ForgetCallers(IReadOnlyList<SilentCaller> Callers) : StepInput;
 }
 
-/// <param name="Requester">The node's number for the sender and its request.</param>
-/// <param name="IsLookedUp">Whether the node has looked for a stored result of the request.</param>
-/// <param name="Stored">That result, if there is one.</param>
-internal sealed record DeliveredRequest(long Requester, Request Request, bool IsLookedUp, CallResult? Stored)
-{
-    /// <summary>Whether the request is older than the deletion of the program's predecessor.</summary>
-    public bool IsOutdated { get; init; }
-}
-
 /// <param name="Handled">
 /// How many of the step's requests were handled. The others must be delivered again: the program is not live yet, has
 /// ended, or needs a stored result for the first of them.
@@ -143,7 +134,7 @@ internal sealed record DeliveredRequest(long Requester, Request Request, bool Is
 internal sealed record StepResult(
     int Handled,
     RuntimeCommit? Commit,
-    ImmutableArray<StepEffect> Effects,
+    ImmutableArray<ProgramEffect> Effects,
     ImmutableArray<StepNotice> Notices,
     ProgramState State
 ) : WorkerResponse;
@@ -240,61 +231,6 @@ internal sealed record ProgramEnd(int Code, DateTimeOffset At, bool HasFailedToI
 {
     /// <inheritdoc cref="IExecutionState.IsNameFree"/>
     public bool IsNameFree { get; init; }
-}
-
-/// <summary>A <see cref="ProgramEffect"/> as plain data.</summary>
-internal abstract record StepEffect
-{
-    /// <param name="Requester">As in <see cref="DeliveredRequest"/>.</param>
-    /// <param name="Attempt">The transmission of the request that this answers.</param>
-    public sealed record Respond(long Requester, int Attempt, IResponse Response) : StepEffect;
-
-    public sealed record Print(OutputChunk Chunk) : StepEffect;
-
-    /// <param name="Level">As in Python's <c>logging</c>.</param>
-    public sealed record Log(int Level, string Logger, string Message, string TraceParent) : StepEffect;
-
-    /// <param name="Cause">What the node derives the call's idempotency key from.</param>
-    /// <param name="Module">For <c>start()</c>, the module to start.</param>
-    /// <param name="Image">For <c>start()</c> at a prompt, the image, which the node does not have.</param>
-    public sealed record CallHost(
-        long Number,
-        HostCallRequest Request,
-        Guid Cause,
-        string TraceParent,
-        ImageSummary? Module = null,
-        byte[]? Image = null
-    ) : StepEffect
-    {
-        /// <inheritdoc cref="ProgramEffect.CallHost.IsDeferred"/>
-        public bool IsDeferred { get; init; }
-
-        /// <inheritdoc cref="ProgramEffect.CallHost.MayHaveStarted"/>
-        public bool MayHaveStarted { get; init; }
-
-        /// <inheritdoc cref="ProgramEffect.CallHost.CallKey"/>
-        public string CallKey { get; init; } = "";
-
-        /// <inheritdoc cref="ProgramEffect.CallHost.Addressee"/>
-        public Addressee? Addressee { get; init; }
-    }
-
-    /// <inheritdoc cref="ProgramEffect.Send"/>
-    public sealed record Send(long Number, string Program, Invoke Invoke, long Acknowledged) : StepEffect
-    {
-        public Addressee Addressee { get; init; } = new(0, IsRepeated: false);
-    }
-
-    /// <inheritdoc cref="ProgramEffect.Abandon"/>
-    public sealed record Abandon(long Number, bool IsWithdrawn = false) : StepEffect;
-
-    /// <inheritdoc cref="ProgramEffect.CancelHostCall"/>
-    public sealed record CancelHostCall(long Number) : StepEffect;
-
-    public sealed record Started(int Run) : StepEffect;
-
-    /// <param name="IsFinal">Whether the program has ended.</param>
-    public sealed record Exited(ProgramExit Exit, bool IsFinal) : StepEffect;
 }
 
 /// <summary>Something that the node records. It does not leave the node, so it waits for no commit.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Iridium.Runtime.Programs;
 using Iridium.Runtime.Protocol;
 
 namespace Iridium.Runtime.Workers;
@@ -17,7 +18,7 @@ internal sealed class WaitingResults
     /// </summary>
     private const int MaxKeptBytes = 8 << 20;
 
-    private List<StepEffect.Respond> _waiting = [];
+    private List<ProgramEffect.Respond> _waiting = [];
 
     /// <inheritdoc cref="ProgramState.WaitingBytes"/>
     public long Bytes { get; private set; }
@@ -30,7 +31,7 @@ internal sealed class WaitingResults
         _waiting is [var first, ..] ? Math.Max(ResultSize.Of(first.Response), Math.Min(Bytes, MaxBytes)) : 0;
 
     /// <summary>Returns the effects that a step has room for, and keeps the other results.</summary>
-    public ImmutableArray<StepEffect> Pass(List<StepEffect> effects, long room)
+    public ImmutableArray<ProgramEffect> Pass(List<ProgramEffect> effects, long room)
     {
         if (_waiting.Count > 0)
         {
@@ -39,13 +40,13 @@ internal sealed class WaitingResults
             Bytes = 0;
         }
         room += ResultSize.Large;
-        ImmutableArray<StepEffect>.Builder passed = ImmutableArray.CreateBuilder<StepEffect>(effects.Count);
-        foreach (StepEffect effect in effects)
+        ImmutableArray<ProgramEffect>.Builder passed = ImmutableArray.CreateBuilder<ProgramEffect>(effects.Count);
+        foreach (ProgramEffect effect in effects)
         {
-            long size = effect is StepEffect.Respond respond ? ResultSize.Of(respond.Response) : 0;
+            long size = effect is ProgramEffect.Respond respond ? ResultSize.Of(respond.Response) : 0;
             if (size > room)
             {
-                Keep((StepEffect.Respond)effect, size);
+                Keep((ProgramEffect.Respond)effect, size);
                 continue;
             }
             room -= size;
@@ -55,7 +56,7 @@ internal sealed class WaitingResults
     }
 
     /// <remarks>A caller asks again every few seconds while it waits, and needs its result only once.</remarks>
-    private void Keep(StepEffect.Respond respond, long size)
+    private void Keep(ProgramEffect.Respond respond, long size)
     {
         if (Bytes >= MaxKeptBytes || _waiting.Exists(earlier => earlier.Requester == respond.Requester))
             return;

@@ -147,13 +147,22 @@ internal sealed record SourceRead(
     ImmutableArray<ReadOnlyMemory<byte>> Bundles
 ) : WorkerResponse;
 
+/// <summary>The answer to a request that has run copies of programs, for which its tenant pays.</summary>
+internal abstract record CopyResponse : WorkerResponse
+{
+    /// <summary>The fuel that all copies have used.</summary>
+    public long Fuel { get; init; }
+}
+
+/// <summary>Such a request was cancelled. The work until then is paid for too.</summary>
+internal sealed record CopiesCancelled : CopyResponse;
+
 /// <summary>Tries an upgrade on copies of one program. The answer is <see cref="UpgradeTried"/>.</summary>
 /// <param name="Calls">How many of its latest calls to replay.</param>
 internal sealed record TryUpgrade(RecordedHistory History, OfferedVersion Offer, int Calls, DateTimeOffset Now)
     : WorkerRequest;
 
-/// <param name="Fuel">The fuel that all copies have used.</param>
-internal sealed record UpgradeTried(long Fuel) : WorkerResponse
+internal sealed record UpgradeTried : CopyResponse
 {
     /// <summary>Null if the program is not at a point where it can be upgraded, or rejects the upgrade.</summary>
     public UpgradeReport? Report { get; init; }
@@ -172,6 +181,10 @@ internal sealed record UpgradeTried(long Fuel) : WorkerResponse
     /// <summary>Why a retry could not move it to the new code; null if it could.</summary>
     public string? Obstacle { get; init; }
 
+    /// <summary>
+    /// What the replay has left out, and where the upgraded state has another form than the replay on the new code gave
+    /// it.
+    /// </summary>
     public ImmutableArray<string> Warnings { get; init; } = [];
 }
 
@@ -185,20 +198,37 @@ internal sealed record TryStart(
 ) : WorkerRequest;
 
 /// <param name="Failure">Null if the code does not certainly fail.</param>
-internal sealed record StartTried(long Fuel, string? Failure) : WorkerResponse;
+internal sealed record StartTried(string? Failure) : CopyResponse;
 
 /// <summary>Makes a call on a copy of a program. The answer is <see cref="CallTried"/>.</summary>
+/// <param name="History">That of the instance; null to create one from the offer.</param>
 /// <param name="Offer">The version that the copy is upgraded to first; null if it is up to date.</param>
+/// <param name="Limits">Those of a new instance.</param>
 internal sealed record TryCall(
-    RecordedHistory History,
+    ProgramId Id,
+    RecordedHistory? History,
     OfferedVersion? Offer,
+    RecordedLimits Limits,
+    RuntimeOptions Options,
     string Function,
     byte[] Arguments,
     DateTimeOffset Now
-) : WorkerRequest;
+) : WorkerRequest
+{
+    /// <summary>
+    /// Whether the offer is undeployed code. The copy must then take it, and runs on past its sends. Otherwise this is
+    /// a dry run, and the copy does what the program would.
+    /// </summary>
+    public bool IsDraft { get; init; }
+}
 
-/// <param name="Detail">The result, the failure, or where the trial has ended.</param>
-internal sealed record CallTried(long Fuel, bool HasFailed, string Detail) : WorkerResponse;
+internal sealed record CallTried(DraftResult Result, bool IsOutOfFuel = false) : CopyResponse;
+
+/// <summary>Runs the tests among a program's files. The answer is <see cref="TestsRun"/>.</summary>
+/// <param name="Limits">The tenant's limits for a program, which apply to each test.</param>
+internal sealed record RunTests(SourceData Source, HostInterface Host, RecordedLimits Limits) : WorkerRequest;
+
+internal sealed record TestsRun(ImmutableArray<TestOutcome> Outcomes) : CopyResponse;
 
 /// <summary>Evaluates a filter on copies of programs, in order. The answer is <see cref="Searched"/>.</summary>
 /// <param name="MaxFuel">The fuel that the search has left.</param>
@@ -213,7 +243,7 @@ internal sealed record Search(string Filter, ImmutableArray<RecordedHistory> Pro
 }
 
 /// <param name="Outcomes">Those of the first programs, and at least one unless the filter has errors.</param>
-internal sealed record Searched(long Fuel, ImmutableArray<SearchOutcome> Outcomes) : WorkerResponse
+internal sealed record Searched(ImmutableArray<SearchOutcome> Outcomes) : CopyResponse
 {
     public ImmutableArray<SourceError> Errors { get; init; } = [];
 }

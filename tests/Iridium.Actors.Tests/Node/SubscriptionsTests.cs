@@ -16,7 +16,7 @@ public sealed class SubscriptionsTests
         NodeId
     );
 
-    private static readonly Requester Requester = new(new Request(ProgramId.Create("tenant", "script"), Cursor), null);
+    private static readonly Requester Requester = new(new Request(ProgramId.Create("tenant", "script"), Cursor), "");
 
     private readonly Subscriptions _subscriptions = new(
         0,
@@ -109,5 +109,5 @@ public sealed class SubscriptionsTests
     private void Print(string text) => _subscriptions.Add(new OutputChunk(_subscriptions.End, default, text, false));
 
     private void Exit(int run, bool isFinal) =>
-        _subscriptions.Add(new StepEffect.Exited(new ProgramExit(ProgramStatus.Failed, 1, 0, run), isFinal));
+        _subscriptions.Add(new ProgramEffect.Exited(new ProgramExit(ProgramStatus.Failed, 1, 0, run), isFinal));
 }

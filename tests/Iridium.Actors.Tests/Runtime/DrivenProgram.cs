@@ -23,6 +23,9 @@ internal sealed class DrivenProgram
 
     /// <summary>The requests for which the runtime was busy. They wait for its next commit.</summary>
     private readonly Queue<DrivenRequest> _postponed = [];
+
+    /// <summary>All requests so far. The runtime knows each by its index.</summary>
+    private readonly List<DrivenRequest> _received = [];
     private RecordedLimits _limits = new()
     {
         HeapBytes = 1 << 20,
@@ -98,6 +101,7 @@ internal sealed class DrivenProgram
 
     public void Receive(DrivenRequest request)
     {
+        _received.Add(request);
         _open.Add(request);
         Enqueue(request);
     }
@@ -149,7 +153,10 @@ internal sealed class DrivenProgram
         _inputs.Enqueue(() =>
         {
             CallResult? stored = Runtime.KeyToLookUp(request.Request) is { } key ? Journal.FindResult(key) : null;
-            Runtime.Handle(new Requester(request.Request, request), _driver.Now, stored);
+            Runtime.Handle(
+                new DeliveredRequest(_received.IndexOf(request), request.Request, Stored: stored),
+                _driver.Now
+            );
         });
 
     private void Tick()
@@ -184,19 +191,8 @@ internal sealed class DrivenProgram
     {
         switch (effect)
         {
-            case ProgramEffect.Respond { To.Address: DrivenRequest request, Response: Busy }:
-                _postponed.Enqueue(request);
-                break;
-            case ProgramEffect.Respond
-            {
-                To.Request.Body: Invoke { Mode: CallMode.Call } or GetResult,
-                Response: Accepted
-            }:
-                // The result follows.
-                break;
-            case ProgramEffect.Respond { To.Address: DrivenRequest request } respond:
-                _open.Remove(request);
-                request.Complete(respond.Response);
+            case ProgramEffect.Respond respond:
+                Respond(_received[(int)respond.Requester], respond.Response);
                 break;
             case ProgramEffect.CallHost call:
                 _inputs.Enqueue(() => Runtime.CompleteHostCall(call.Number, CallHost(call), _driver.Now));
@@ -207,9 +203,24 @@ internal sealed class DrivenProgram
         }
     }
 
+    private void Respond(DrivenRequest request, IResponse response)
+    {
+        bool resultFollows =
+            response is Accepted && request.Request.Body is Invoke { Mode: CallMode.Call } or GetResult;
+        if (response is Busy)
+        {
+            _postponed.Enqueue(request);
+        }
+        else if (!resultFollows)
+        {
+            _open.Remove(request);
+            request.Complete(response);
+        }
+    }
+
     private HostResultData CallHost(ProgramEffect.CallHost call) =>
         call.Request is HostCallRequest.HostFunction function
-            ? Host.Call(function, new IdempotencyKey(call.Key))
+            ? Host.Call(function, new IdempotencyKey(call.Cause))
             : _driver.Node!(this, call.Request);
 
     private void Send(ProgramEffect.Send send)

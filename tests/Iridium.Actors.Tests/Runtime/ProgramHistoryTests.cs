@@ -112,7 +112,7 @@ public sealed class ProgramHistoryTests
             _driver.Run();
             _driver.Call("program", "spin");
             _driver.Call("program", "charge", "a");
-            _driver.Run(until: () => program.Runtime is { IsCallingHost: true, IsSettled: true });
+            _driver.Run(until: () => program.Runtime is { IsCallingHost: true, NeedsCommit: false });
             program.Restart(skipsCall: fuel == 2001);
             _driver.Call("program", "add", 1);
             _driver.Run();

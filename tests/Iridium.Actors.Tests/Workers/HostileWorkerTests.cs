@@ -27,7 +27,7 @@ public sealed class HostileWorkerTests
             ("does not follow", Change(result => result with { Commit = result.Commit! with { SequenceNr = 99 } })),
             ("impossible counts", Change(result => result with { State = result.State with { Fuel = long.MaxValue } })),
             ("output is out of order", Add(Print(offset: 1000), Print(offset: 0))),
-            ("invalid call", Add(new StepEffect.Send(1, "a\0b", new Invoke("add", One, CallMode.OneWay), 0))),
+            ("invalid call", Add(new ProgramEffect.Send(1, "a\0b", new Invoke("add", One, CallMode.OneWay), 0))),
             (
                 "had not been offered",
                 Change(result => result with { Notices = [new StepNotice.Upgraded(0, default, null, [1], "")] })
@@ -82,30 +82,34 @@ public sealed class HostileWorkerTests
         await node.Tenants.SetGrantsAsync(WorkerNode.Tenant, new Grants { HostModules = ["open"] });
         Task<int> waiting = victim.Call<int>("wait");
         IdempotencyKey stolen = await entered.Task;
-        StepEffect[] lies =
+        ProgramEffect[] lies =
         [
-            new StepEffect.CallHost(
+            new ProgramEffect.CallHost(
                 101,
                 new HostCallRequest.HostFunction("vault.read", One) { Signature = "number" },
                 Guid.NewGuid(),
                 ""
             ),
-            new StepEffect.CallHost(
+            new ProgramEffect.CallHost(
                 102,
                 new HostCallRequest.HostFunction("open.ping", One) { Signature = "number" },
                 stolen.Id,
                 ""
             ),
-            new StepEffect.CallHost(
+            new ProgramEffect.CallHost(
                 103,
                 new HostCallRequest.HostFunction("open.ping", [0xFF, 0xFF]),
                 Guid.NewGuid(),
                 ""
             ),
-            new StepEffect.Send(1, "counter/other", new Invoke("add", One, CallMode.OneWay), 0),
+            new ProgramEffect.Send(1, "counter/other", new Invoke("add", One, CallMode.OneWay), 0),
             .. Enumerable
                 .Range(2, 1000)
-                .Select(number => new StepEffect.Respond(number, 1, new Returned(HostResultData.OfNumber(666).Value!))),
+                .Select(number => new ProgramEffect.Respond(
+                    number,
+                    1,
+                    new Returned(HostResultData.OfNumber(666).Value!)
+                )),
         ];
         int answers = 0;
         node.Tamper(
@@ -152,8 +156,8 @@ public sealed class HostileWorkerTests
         );
         Assert.Empty(sources);
 
-        static StepEffect Swap(StepEffect effect) =>
-            effect is StepEffect.CallHost { IsDeferred: true, Request: HostCallRequest.HostFunction function } call
+        static ProgramEffect Swap(ProgramEffect effect) =>
+            effect is ProgramEffect.CallHost { IsDeferred: true, Request: HostCallRequest.HostFunction function } call
                 ? call with
                 {
                     Request = function with { Signature = "target\nsource" },
@@ -161,12 +165,12 @@ public sealed class HostileWorkerTests
                 : effect;
     }
 
-    private static StepEffect.Print Print(long offset) =>
+    private static ProgramEffect.Print Print(long offset) =>
         new(new OutputChunk(offset, DateTimeOffset.UnixEpoch, "x", false));
 
     private static Func<Answer, byte[]> Change(Func<StepResult, StepResult> change) =>
         answer => WorkerNode.Encode(answer with { Response = change((StepResult)answer.Response) });
 
-    private static Func<Answer, byte[]> Add(params StepEffect[] effects) =>
+    private static Func<Answer, byte[]> Add(params ProgramEffect[] effects) =>
         Change(result => result with { Effects = [.. effects, .. result.Effects] });
 }

@@ -55,7 +55,7 @@ public sealed class SharedResourceTests
         var requesters = new Requesters();
         var call = new Request(ProgramId.Create("tenant", "p"), new Invoke("f", [], CallMode.Call)) { Attempt = 1 };
         long number = requesters.Add(new Requester(call, "caller"));
-        var accepted = new StepEffect.Respond(number, Attempt: 1, new Accepted());
+        var accepted = new ProgramEffect.Respond(number, Attempt: 1, new Accepted());
 
         int passed = Enumerable.Range(0, 1000).Count(_ => requesters.Resolve(accepted) is not null);
 
@@ -77,7 +77,7 @@ public sealed class SharedResourceTests
                 // The step's count of requests would include the confirmations of earlier results.
                 if (answer.Response is StepResult step)
                 {
-                    long passed = step.Effects.OfType<StepEffect.Respond>().Sum(one => ResultSize.Of(one.Response));
+                    long passed = step.Effects.OfType<ProgramEffect.Respond>().Sum(one => ResultSize.Of(one.Response));
                     mostInOneStep = Math.Max(mostInOneStep, (passed + step.State.WaitingBytes - waiting) / 1_500_000);
                     waiting = step.State.WaitingBytes;
                 }
@@ -118,8 +118,8 @@ public sealed class SharedResourceTests
             {
                 byte[] frame = WorkerNode.Encode(answer);
                 largestFrame = Math.Max(largestFrame, frame.Length);
-                foreach (StepEffect effect in (answer.Response as StepResult)?.Effects ?? [])
-                    delivered += effect is StepEffect.Respond respond ? ResultSize.Of(respond.Response) : 0;
+                foreach (ProgramEffect effect in (answer.Response as StepResult)?.Effects ?? [])
+                    delivered += effect is ProgramEffect.Respond respond ? ResultSize.Of(respond.Response) : 0;
                 return frame;
             }
         );
@@ -194,7 +194,7 @@ public sealed class SharedResourceTests
         var result = new Returned(new byte[3 * Megabyte]);
 
         for (int requester = 1; requester <= 100; requester++)
-            Assert.Empty(results.Pass([new StepEffect.Respond(requester, Attempt: 1, result)], room: 0));
+            Assert.Empty(results.Pass([new ProgramEffect.Respond(requester, Attempt: 1, result)], room: 0));
 
         Assert.Equal(3, results.Pass([], room: int.MaxValue).Length);
     }
@@ -217,7 +217,7 @@ public sealed class SharedResourceTests
                 }
                 isFetched |=
                     answer.Response is StepResult step
-                    && step.Effects.Any(effect => effect is StepEffect.Respond { Response: Failed });
+                    && step.Effects.Any(effect => effect is ProgramEffect.Respond { Response: Failed });
                 return WorkerNode.Encode(answer);
             }
         );
@@ -385,7 +385,10 @@ public sealed class SharedResourceTests
             KeptKeys = large == "keys" ? new byte[Megabyte] : null,
             Chain = large == "chain" ? [new string('a', (int)Megabyte / 2)] : null,
         };
-        StepEffect[] flood = [.. Enumerable.Range(1, 80).Select(number => new StepEffect.Send(number, "a", invoke, 0))];
+        ProgramEffect[] flood =
+        [
+            .. Enumerable.Range(1, 80).Select(number => new ProgramEffect.Send(number, "a", invoke, 0)),
+        ];
         int answers = 0;
         node.Tamper(
             (_, answer) =>

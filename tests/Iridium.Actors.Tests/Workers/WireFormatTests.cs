@@ -16,8 +16,8 @@ public sealed class WireFormatTests
                 [new(0, DateTimeOffset.UnixEpoch, "\ud800", true)]
             ),
             [
-                new StepEffect.Respond(1, 1, new Failed(FailureKind.Raised, "no")),
-                new StepEffect.Send(1, "a", new("f", [3], CallMode.Call) { Chain = ["b"] }, 0),
+                new ProgramEffect.Respond(1, 1, new Failed(FailureKind.Raised, "no")),
+                new ProgramEffect.Send(1, "a", new("f", [3], CallMode.Call) { Chain = ["b"] }, 0),
             ],
             [new StepNotice.TimerFired(TimeSpan.FromTicks(-1))],
             new ProgramState { Status = ProgramStatus.Waiting, NextWakeUp = DateTimeOffset.UnixEpoch }
@@ -30,7 +30,7 @@ public sealed class WireFormatTests
         HashSet<Type> answers = WireFormat.TypesIn(typeof(Answer));
 
         Assert.Contains(typeof(Blob), WireFormat.TypesIn(typeof(WorkerMessage)));
-        Assert.Contains(typeof(StepEffect.CallHost), answers);
+        Assert.Contains(typeof(ProgramEffect.CallHost), answers);
         Assert.Empty(
             answers.Intersect([
                 typeof(Blob),
