@@ -1,6 +1,10 @@
 using System.IO.Pipelines;
+using Iridium.Actors.Delivery;
+using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Node;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Iridium.AspNetCore.Tests;
 
@@ -49,6 +53,85 @@ public sealed class ChargingTests
             await client.Reader.CompleteAsync();
             await stalled.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             Assert.Equal(300_002, (await call).Is(200).Text.Length);
+        });
+
+    [Fact]
+    public Task A_client_that_does_not_read_is_cut_off_when_other_results_wait_for_its_room()
+    {
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        return new TestApplication { Services = services => services.AddSingleton<TimeProvider>(time) }.RunAsync(
+            async app =>
+            {
+                RequestAccount account = NodeOf(app).RequestsOf("default");
+                var client = new Pipe(new(null, null, null, 1, 1));
+                Task stalled = RespondAsync(
+                    new IridiumAccess(app.Application.Services),
+                    client,
+                    RequestAccount.MaxResultBytes
+                );
+                using ByteWindow.Claim other = account.Results.Ask(1);
+
+                time.Advance(TimeSpan.FromSeconds(5));
+
+                await other.Granted.WaitAsync(TestApplication.Patience);
+                await Assert.ThrowsAnyAsync<OperationCanceledException>(() => stalled);
+                Assert.Equal(1, account.Usage.Rejected);
+            }
+        );
+    }
+
+    [Fact]
+    public Task Requests_whose_clients_leave_at_once_are_cancelled_in_turns() =>
+        new TestApplication().RunAsync(async app =>
+        {
+            using var left = new CancellationTokenSource();
+            var context = new DefaultHttpContext { RequestAborted = left.Token };
+            Task waiting = new IridiumAccess(app.Application.Services).AdmitAsync(context, "default", 1, () =>
+            {
+                RequestMeter.Current!.EndTurn();
+                return Task.Delay(Timeout.Infinite, context.RequestAborted);
+            });
+            using (var busy = new BusyTenant(NodeOf(app)))
+            {
+                await left.CancelAsync();
+
+                Assert.Equal(1, busy.Waiting);
+                Assert.False(waiting.IsCompleted);
+            }
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting.WaitAsync(TestApplication.Patience));
+        });
+
+    [Fact]
+    public Task A_call_that_has_waited_for_its_program_continues_in_a_turn() =>
+        new TestApplication().RunAsync(async app =>
+        {
+            const string Gate = """
+                from iridium import until
+                waiting = is_open = False
+                async def wait():
+                    global waiting
+                    waiting = True
+                    await until(lambda: is_open)
+                async def arrival():
+                    await until(lambda: waiting)
+                def open():
+                    global is_open
+                    is_open = True
+                """;
+            await app.Client.DeployAsync("gate", new ProgramSource(Gate, "gate.py"));
+            RequestAccount account = NodeOf(app).RequestsOf("default");
+            Task<Reply> call = app.SendAsync("POST /call/gate/wait");
+            await UntilAsync(() => account.Usage.Count == 1);
+            await app.Client.GetProgram("gate").CallAsync<object>("arrival", []);
+            await UntilAsync(() => account.Party.Load == 0);
+            using (var busy = new BusyTenant(NodeOf(app)))
+            {
+                await app.Client.GetProgram("gate").CallAsync<object>("open", []);
+
+                await UntilAsync(() => busy.Waiting == 1);
+                Assert.False(call.IsCompleted);
+            }
+            (await call).Is(200);
         });
 
     [Fact]
@@ -115,6 +198,7 @@ public sealed class ChargingTests
     private static Task RespondAsync(IridiumAccess access, Pipe client, int bytes = 100)
     {
         var context = new DefaultHttpContext { Response = { Body = client.Writer.AsStream() } };
+        context.Features.Set<IHttpRequestLifetimeFeature>(new Connection(client));
         return access.AdmitAsync(
             context,
             "default",
@@ -122,5 +206,45 @@ public sealed class ChargingTests
             () => context.Response.Body.WriteAsync(new byte[bytes]).AsTask(),
             isCostly: true
         );
+    }
+
+    private sealed class Connection(Pipe client) : IHttpRequestLifetimeFeature
+    {
+        public CancellationToken RequestAborted { get; set; }
+
+        public void Abort() => client.Reader.Complete();
+    }
+
+    private sealed class Computing : RequestMeter
+    {
+        public Computing() => IsOnThread = true;
+
+        public override Task<T> ReadAsync<T>(Func<Task<T>> read, int readers, TimeSpan timeout) => read();
+
+        public override Task TakeTurnAsync() => Task.CompletedTask;
+
+        public override void EndTurn() { }
+
+        protected override void Charge(TimeSpan used) { }
+    }
+
+    /// <summary>Takes all turns of the default tenant, as requests that are computing do.</summary>
+    private sealed class BusyTenant : IDisposable
+    {
+        private readonly ClientContext _node;
+        private readonly List<RequestTurns.Turn> _turns = [];
+
+        public BusyTenant(ClientContext node)
+        {
+            _node = node;
+            var computing = new Computing();
+            do _turns.Add(new RequestTurns.Turn(node.RequestsOf("default").Party, computing));
+            while (node.Requests.Turns.StartAsync(_turns[^1]).IsCompleted);
+        }
+
+        /// <summary>The requests that wait, apart from its own last one.</summary>
+        public int Waiting => _node.RequestsOf("default").Party.Waiting.Count - 1;
+
+        public void Dispose() => _turns.ForEach(_node.Requests.Turns.End);
     }
 }

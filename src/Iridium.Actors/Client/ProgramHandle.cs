@@ -489,7 +489,11 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
                 timeout == Timeout.InfiniteTimeSpan
                     ? timeout
                     : TimeSpan.FromTicks(Math.Max(0, (timeout - context.Time.GetElapsedTime(began)).Ticks));
-            return await request.Response.WaitAsync(left, context.Time, cancellationToken).ConfigureAwait(false);
+            IResponse response = await request
+                .Response.WaitAsync(left, context.Time, cancellationToken)
+                .ConfigureAwait(false);
+            await request.ResumeAsync().ConfigureAwait(false);
+            return response;
         }
         catch (Exception ended) when (ended is TimeoutException or OperationCanceledException)
         {

@@ -50,8 +50,13 @@ internal sealed class IridiumSerializer(ExtendedActorSystem system) : Akka.Seria
             return bytes;
         return obj switch
         {
-            Request request => ToBinary(request with { Body = LargeBodies.Of(system).Offer(bytes) }),
-            Reply reply => ToBinary(reply with { Body = LargeBodies.Of(system).Offer(bytes) }),
+            Request request => ToBinary(
+                request with
+                {
+                    Body = LargeBodies.Of(system).Offer(request.Program.Tenant, bytes),
+                }
+            ),
+            Reply reply => ToBinary(reply with { Body = LargeBodies.Of(system).Offer(reply.Tenant, bytes) }),
             _ => bytes,
         };
     }

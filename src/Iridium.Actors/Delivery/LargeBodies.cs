@@ -8,7 +8,7 @@ namespace Iridium.Actors.Delivery;
 /// <summary>
 /// Transfers messages that exceed Akka.Remote's frame. The sender keeps the bytes for a while and the recipient fetches
 /// them in pieces, so heartbeats are never stuck behind them and no store is needed. An offer that is lost is made
-/// again when the request is repeated.
+/// again when the request is repeated. A tenant whose offers are not fetched displaces only its own.
 /// </summary>
 internal sealed class LargeBodies(ExtendedActorSystem system)
 {
@@ -29,54 +29,33 @@ internal sealed class LargeBodies(ExtendedActorSystem system)
 
     private static readonly ConditionalWeakTable<ActorSystem, LargeBodies> Instances = [];
 
-    private readonly OrderedDictionary<Guid, (byte[] Bytes, long Expires)> _offers = [];
-    private long _bytes;
+    private readonly FairCache<byte[]> _offers = new(MaxOfferedBytes, bytes => bytes.Length)
+    {
+        MaxIdle = OfferLifetime,
+    };
 
     public static LargeBodies Of(ActorSystem system) =>
         Instances.GetValue(system, static key => new LargeBodies((ExtendedActorSystem)key));
 
-    public LargeBody Offer(byte[] message)
+    public LargeBody Offer(string tenant, byte[] message)
     {
         var id = Guid.NewGuid();
-        lock (_offers)
-        {
-            _bytes += message.Length;
-            Expire();
-            _offers.Add(id, (message, Environment.TickCount64 + (long)OfferLifetime.TotalMilliseconds));
-        }
+        _offers.Set(tenant, id.ToString(), message);
         return new LargeBody(system.Provider.DefaultAddress.ToString(), id, message.Length);
     }
 
     public Piece Read(FetchPiece fetch)
     {
-        lock (_offers)
-        {
-            if (
-                !_offers.TryGetValue(fetch.Id, out (byte[] Bytes, long) offer)
-                || (uint)fetch.Offset >= offer.Bytes.Length
-            )
-                return new Piece([]);
-            int end = Math.Min(offer.Bytes.Length, fetch.Offset + MaxInlineBytes);
-            if (end == offer.Bytes.Length)
-                Remove(fetch.Id);
-            return new Piece(offer.Bytes[fetch.Offset..end]);
-        }
+        string key = fetch.Id.ToString();
+        if (_offers.Find(key) is not { } offer || (uint)fetch.Offset >= offer.Length)
+            return new Piece([]);
+        int end = Math.Min(offer.Length, fetch.Offset + MaxInlineBytes);
+        if (end == offer.Length)
+            _offers.Remove(key);
+        return new Piece(offer[fetch.Offset..end]);
     }
 
-    public void Expire()
-    {
-        lock (_offers)
-        {
-            while (_offers.Count > 0)
-            {
-                var oldest = _offers.GetAt(0);
-                bool mustGo = _bytes > MaxOfferedBytes || oldest.Value.Expires < Environment.TickCount64;
-                if (!mustGo)
-                    break;
-                Remove(oldest.Key);
-            }
-        }
-    }
+    public void Expire() => _offers.DropIdle();
 
     /// <returns>The original message; null if it could not be fetched.</returns>
     public async Task<T?> FetchAsync<T>(LargeBody body)
@@ -109,12 +88,6 @@ internal sealed class LargeBodies(ExtendedActorSystem system)
             // remedy.
             return null;
         }
-    }
-
-    private void Remove(Guid id)
-    {
-        if (_offers.Remove(id, out (byte[] Bytes, long) offer))
-            _bytes -= offer.Bytes.Length;
     }
 }
 

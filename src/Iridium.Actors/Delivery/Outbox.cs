@@ -78,9 +78,11 @@ internal sealed class Outbox(long node, int actors, NodeEnvironment environment)
         cancellationToken.ThrowIfCancellationRequested();
         try
         {
-            return await Submit(request)
+            IResponse response = await Submit(request)
                 .Response.WaitAsync(timeout, environment.Time, cancellationToken)
                 .ConfigureAwait(false);
+            await request.ResumeAsync().ConfigureAwait(false);
+            return response;
         }
         catch (TimeoutException)
         {

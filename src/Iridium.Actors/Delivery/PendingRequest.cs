@@ -177,6 +177,12 @@ internal sealed class PendingRequest(ProgramId program, IRequest body)
         && first.Arguments.AsSpan().SequenceEqual(second.Arguments)
         && Creation == retry.Creation;
 
+    /// <summary>
+    /// Completes when the client's request that has waited for this one may continue. A program can answer thousands at
+    /// once, and they must not all run ahead of other tenants.
+    /// </summary>
+    public Task ResumeAsync() => Meter?.TakeTurnAsync() ?? Task.CompletedTask;
+
     public void Merge(PendingRequest retry)
     {
         retry.Original = this;

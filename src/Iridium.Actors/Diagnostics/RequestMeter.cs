@@ -32,7 +32,7 @@ internal abstract class RequestMeter
     public static RequestMeter? Current => Ambient.Value is { _hasEnded: false } meter ? meter : null;
 
     /// <summary>Whether the request is running on a thread. It is approximate if the request uses several.</summary>
-    public bool IsOnThread { get; private set; }
+    public bool IsOnThread { get; protected set; }
 
     protected bool HasEnded => _hasEnded;
 
@@ -46,6 +46,9 @@ internal abstract class RequestMeter
     /// <param name="readers">The number of reads that the store runs at once.</param>
     /// <exception cref="OperationCanceledException">The read did not start within the timeout.</exception>
     public abstract Task<T> ReadAsync<T>(Func<Task<T>> read, int readers, TimeSpan timeout);
+
+    /// <summary>Completes when the request has a turn, which lasts until it ends or waits.</summary>
+    public abstract Task TakeTurnAsync();
 
     /// <summary>Lets another request have its turn, because this one now waits for a program or its client.</summary>
     public abstract void EndTurn();

@@ -39,6 +39,7 @@ internal sealed class OAuthTokens(TimeProvider time)
         "invalid_scope",
     ];
 
+    private readonly Lock _lock = new();
     private readonly ConcurrentDictionary<(string Tenant, string Name), Entry> _entries = [];
 
     /// <summary>Returns the <see cref="SecretScan.BlocksOf"/> of a secret's tokens that may be valid.</summary>
@@ -56,11 +57,7 @@ internal sealed class OAuthTokens(TimeProvider time)
         CancellationToken cancellationToken
     )
     {
-        if (!_entries.TryGetValue((secret.Tenant, secret.Name), out Entry? entry))
-        {
-            RequireRoom(secret);
-            entry = _entries.GetOrAdd((secret.Tenant, secret.Name), new Entry { AskedAt = time.GetTimestamp() });
-        }
+        Entry entry = EntryOf(secret);
         await entry.Turn.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
@@ -70,7 +67,8 @@ internal sealed class OAuthTokens(TimeProvider time)
                 return (entry.Token, false);
             entry.Use = TimeSpan.Zero;
             entry.AskedAt = time.GetTimestamp();
-            RequireRoom(secret);
+            lock (_lock)
+                RequireRoom(secret);
             (entry.Token, TimeSpan lifetime) = Read(await AskAsync(secret, send).ConfigureAwait(false), secret.Name);
             // A token must not expire on its way.
             entry.Use = 0.9 * (lifetime < MaxUse ? lifetime : MaxUse);
@@ -156,6 +154,19 @@ internal sealed class OAuthTokens(TimeProvider time)
         return fields;
     }
 
+    /// <remarks>If an entry in use were dropped, no response would be searched for its next token.</remarks>
+    private Entry EntryOf(OpenSecret secret)
+    {
+        lock (_lock)
+        {
+            if (!_entries.ContainsKey((secret.Tenant, secret.Name)))
+                RequireRoom(secret);
+            Entry entry = _entries.GetOrAdd((secret.Tenant, secret.Name), _ => new Entry());
+            entry.UsedAt = time.GetTimestamp();
+            return entry;
+        }
+    }
+
     private bool IsValid(KnownToken token) => time.GetElapsedTime(token.At) < token.Lifetime;
 
     /// <summary>Drops the entries that are no longer needed. It never forgets a valid token to make room.</summary>
@@ -164,7 +175,7 @@ internal sealed class OAuthTokens(TimeProvider time)
         long bytes = 0;
         foreach (((string Tenant, string Name) key, Entry entry) in _entries)
         {
-            if (time.GetElapsedTime(entry.AskedAt) > 2 * MaxUse && !entry.Issued.Any(IsValid))
+            if (time.GetElapsedTime(entry.UsedAt) > 2 * MaxUse && !entry.Issued.Any(IsValid))
                 _entries.TryRemove(key, out _);
             else if (key.Tenant == secret.Tenant)
                 bytes += entry.Bytes;
@@ -188,6 +199,8 @@ internal sealed class OAuthTokens(TimeProvider time)
         public string Token { get; set; } = "";
 
         public long AskedAt { get; set; }
+
+        public long UsedAt { get; set; }
 
         /// <summary>How long after <see cref="AskedAt"/> the token is used.</summary>
         public TimeSpan Use { get; set; }

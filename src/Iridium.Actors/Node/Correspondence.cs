@@ -113,6 +113,10 @@ internal sealed class Correspondence(Activation activation, IActivationHost host
     private void Reply(object address, long correlation, int attempt, IResponse response) =>
         host.Tell(
             address,
-            new Reply(correlation, attempt, response, activation.Record.Sender) { LatestDeletion = host.LatestDeletion }
+            new Reply(correlation, attempt, response, activation.Record.Sender)
+            {
+                LatestDeletion = host.LatestDeletion,
+                Tenant = activation.Id.Tenant,
+            }
         );
 }

@@ -25,8 +25,7 @@ internal sealed class RequestTicket(RequestBudget budget, RequestAccount account
 
     private RequestTurns.Turn Turn => field ??= new(account.Party, this);
 
-    /// <summary>Completes when the request has a turn, which lasts until it ends or waits.</summary>
-    public Task TakeTurnAsync() => budget.Turns.StartAsync(Turn);
+    public override Task TakeTurnAsync() => HasEnded ? Task.CompletedTask : budget.Turns.StartAsync(Turn);
 
     public override void EndTurn() => budget.Turns.End(Turn);
 

@@ -15,6 +15,8 @@ namespace Iridium.AspNetCore.Http;
 /// </remarks>
 internal sealed class Admission(IServiceProvider services)
 {
+    private readonly TimeProvider _time = services.GetService<TimeProvider>() ?? TimeProvider.System;
+
     public IridiumApiOptions Options { get; } =
         services.GetRequiredService<IOptions<IridiumApiOptions>>().Value.Validate();
 
@@ -49,8 +51,9 @@ internal sealed class Admission(IServiceProvider services)
             using RateLimitLease? place = isCostly ? await TakePlaceAsync(account, aborted) : null;
             if (ticket.TakeTurnAsync() is { IsCompleted: false } turn)
                 await WaitAsync("NodeTime", turn.WaitAsync, aborted);
+            using var abort = new ThrottledAbort(context, () => ThrottleAsync(account.Party, CancellationToken.None));
             ticket.Measure();
-            context.Response.Body = new ChargedResponse(context, response, ticket);
+            context.Response.Body = new ChargedResponse(context, response, ticket, _time);
             await serve(ticket);
         }
         catch (ApiProblem rejected) when (rejected.Limit is { } limit)
@@ -69,7 +72,7 @@ internal sealed class Admission(IServiceProvider services)
     public Task RejectAsync(HttpContext context, RequestAccount account, string limit)
     {
         account.CountRejection(limit);
-        return ThrottleAsync(context, account.Party);
+        return ThrottleAsync(account.Party, context.RequestAborted);
     }
 
     /// <summary>
@@ -78,15 +81,18 @@ internal sealed class Admission(IServiceProvider services)
     /// </summary>
     /// <param name="tenant">Null if the sender has no identity.</param>
     public async Task ThrottleAsync(HttpContext context, string? tenant) =>
-        await ThrottleAsync(context, tenant is null ? Node.Requests.Anonymous : Node.RequestsOf(tenant).Party);
+        await ThrottleAsync(
+            tenant is null ? Node.Requests.Anonymous : Node.RequestsOf(tenant).Party,
+            context.RequestAborted
+        );
 
-    private async Task ThrottleAsync(HttpContext context, RequestTurns.Party party)
+    private async Task ThrottleAsync(RequestTurns.Party party, CancellationToken aborted)
     {
         RequestTurns turns = Node.Requests.Turns;
         var turn = new RequestTurns.Turn(party, meter: null);
         turns.NotePresence(party);
         Task started = turns.StartAsync(turn);
-        await started.WaitAsync(context.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await started.WaitAsync(aborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!started.IsCompleted)
             turns.End(turn);
     }

@@ -8,7 +8,8 @@ namespace Iridium.AspNetCore.Http;
 /// The body of an admitted request's response. What is written to it stays in memory for as long as the client takes to
 /// read it, and counts against the tenant meanwhile.
 /// </summary>
-internal sealed class ChargedResponse(HttpContext context, Stream inner, RequestTicket ticket) : Stream
+internal sealed class ChargedResponse(HttpContext context, Stream inner, RequestTicket ticket, TimeProvider time)
+    : Stream
 {
     /// <summary>The server copies all that it is given, and only then waits for the client.</summary>
     private const int SliceBytes = 64 << 10;
@@ -21,6 +22,12 @@ internal sealed class ChargedResponse(HttpContext context, Stream inner, Request
 
     /// <summary>How long a response for which there is no room may wait. A client that reads needs less.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>
+    /// How long a slice of a large response may take while other results wait for its room. A client that reads 13 KB a
+    /// second needs less, and the calls that wait are still far from their default timeout.
+    /// </summary>
+    private static readonly TimeSpan StallTime = TimeSpan.FromSeconds(5);
 
     public override bool CanRead => false;
 
@@ -63,7 +70,12 @@ internal sealed class ChargedResponse(HttpContext context, Stream inner, Request
                 if (!write.IsCompleted)
                     ticket.EndTurn();
                 bool isCovered = write.IsCompleted || ticket.Bytes >= WaitingBytes || ticket.TryResize(WaitingBytes);
-                await (isCovered ? write : WaitBrieflyAsync(write.AsTask()));
+                if (!isCovered)
+                    await WaitBrieflyAsync(write.AsTask());
+                else if (unread is not null && !write.IsCompleted)
+                    await WaitUnlessBlockingAsync(write.AsTask());
+                else
+                    await write;
             }
         }
         finally
@@ -87,15 +99,22 @@ internal sealed class ChargedResponse(HttpContext context, Stream inner, Request
 
     public override void SetLength(long value) => throw new NotSupportedException();
 
-    private async ValueTask WaitBrieflyAsync(Task write)
+    private async Task WaitBrieflyAsync(Task write)
     {
         ticket.NoteFull();
         await write.WaitAsync(Grace).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (write.IsCompleted)
-        {
-            await write;
-            return;
-        }
+        await (write.IsCompleted ? write : CutOffAsync(write));
+    }
+
+    private async Task WaitUnlessBlockingAsync(Task write)
+    {
+        do await write.WaitAsync(StallTime, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        while (!write.IsCompleted && !ticket.Account.Results.HasWaiting);
+        await (write.IsCompleted ? write : CutOffAsync(write));
+    }
+
+    private async Task CutOffAsync(Task write)
+    {
         ticket.Account.CountRejection(nameof(IridiumApiOptions.MaxBufferedBytes));
         context.Abort();
         await write;

@@ -49,7 +49,7 @@ internal sealed class HttpEndpoint
         var lifetime = application.GetRequiredService<IHostApplicationLifetime>();
         _stopping = lifetime.ApplicationStopping;
         IServiceCollection services = new ServiceCollection()
-            .AddSingleton(application.GetRequiredService<ILoggerFactory>())
+            .AddSingleton<ILoggerFactory>(new SdkLog(application.GetRequiredService<ILoggerFactory>()))
             .AddSingleton(lifetime)
             .AddLogging()
             .AddRoutingCore();

@@ -90,7 +90,8 @@ internal sealed record Request(ProgramId Program, IRequest Body) : IIridiumMessa
     public bool ReplacesEnded(ProgramKind ended) =>
         Body is Invoke && Creation?.Template is not null && ended == ProgramKind.Service;
 
-    public Reply ReplyWith(IResponse body, long instance = 0) => new(Correlation, Attempt, body, instance);
+    public Reply ReplyWith(IResponse body, long instance = 0) =>
+        new(Correlation, Attempt, body, instance) { Tenant = Program.Tenant };
 }
 
 /// <param name="Nodes">The ids of those that cannot serve the version which a program should be on.</param>
@@ -108,6 +109,9 @@ internal sealed record Reply(long Correlation, int Attempt, IResponse Body, long
     /// successor thus also learns of the deletion before it.
     /// </summary>
     public long? LatestDeletion { get; init; }
+
+    /// <summary>Whose memory a large reply uses until the other node has fetched it.</summary>
+    public string Tenant { get; init; } = "";
 }
 
 internal interface IRequest : IIridiumMessage;

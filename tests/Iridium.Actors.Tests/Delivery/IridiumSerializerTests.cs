@@ -28,6 +28,8 @@ public sealed class IridiumSerializerTests(IridiumSerializerTests.Fixture fixtur
 
         internal IridiumSerializer Serializer { get; }
 
+        internal ActorSystem System => _system;
+
         public void Dispose() => _system.Dispose();
     }
 
@@ -229,6 +231,18 @@ public sealed class IridiumSerializerTests(IridiumSerializerTests.Fixture fixtur
 
         Assert.InRange(Assert.IsType<LargeBody>(arrived.Body).Length, 1 << 20, 2 << 20);
         Assert.Equal(request, arrived with { Body = request.Body });
+    }
+
+    [Fact]
+    public void Large_replies_that_are_not_fetched_displace_only_those_of_their_own_tenant()
+    {
+        var reply = new Reply(1, 1, new Returned(new byte[4 << 20]), Instance: 1);
+        var offer = (LargeBody)((Reply)RoundTrip(reply with { Tenant = "modest" })).Body;
+
+        for (int sent = 0; sent < 20; sent++)
+            RoundTrip(reply with { Tenant = "greedy" });
+
+        Assert.NotEmpty(LargeBodies.Of(fixture.System).Read(new FetchPiece(offer.Id, Offset: 0)).Bytes);
     }
 
     private static string FrozenFile([CallerFilePath] string caller = "") =>

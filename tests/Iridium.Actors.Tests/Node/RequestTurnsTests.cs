@@ -91,6 +91,8 @@ public sealed class RequestTurnsTests
     {
         public override Task<T> ReadAsync<T>(Func<Task<T>> read, int readers, TimeSpan timeout) => read();
 
+        public override Task TakeTurnAsync() => Task.CompletedTask;
+
         public override void EndTurn() { }
 
         protected override void Charge(TimeSpan used) { }

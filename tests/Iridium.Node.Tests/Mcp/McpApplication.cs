@@ -20,7 +20,7 @@ namespace Iridium.Node.Tests.Mcp;
 /// An application with Iridium's MCP server, and with an MCP server of its own. Its notebooks have the tool
 /// <c>refund</c>, which needs an approval. It is a fixture.
 /// </summary>
-public sealed class McpApplication : IAsyncLifetime, INotebookToolProvider
+public sealed class McpApplication : IAsyncLifetime, INotebookToolProvider, ILoggerProvider, ILogger
 {
     private const string Cart = """"
         import host
@@ -50,6 +50,9 @@ public sealed class McpApplication : IAsyncLifetime, INotebookToolProvider
 
     /// <summary>The calls of the tool <c>hold</c>. Each waits until a test completes it, or it is cancelled.</summary>
     public Channel<TaskCompletionSource> Held { get; } = Channel.CreateUnbounded<TaskCompletionSource>();
+
+    /// <summary>What the SDK has logged as a warning or worse.</summary>
+    public ConcurrentQueue<string> Warnings { get; } = [];
 
     public IServiceProvider Services => _application.Services;
 
@@ -107,6 +110,22 @@ public sealed class McpApplication : IAsyncLifetime, INotebookToolProvider
             new NotebookTool("hold", HoldAsync),
         ]);
 
+    ILogger ILoggerProvider.CreateLogger(string categoryName) => this;
+
+    void IDisposable.Dispose() { }
+
+    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
+
+    bool ILogger.IsEnabled(LogLevel logLevel) => true;
+
+    void ILogger.Log<TState>(
+        LogLevel logLevel,
+        EventId eventId,
+        TState state,
+        Exception? exception,
+        Func<TState, Exception?, string> formatter
+    ) => Warnings.Enqueue(formatter(state, exception));
+
     private async Task<JsonElement> HoldAsync(JsonElement arguments, HostCallContext call, CancellationToken stop)
     {
         var held = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -126,6 +145,10 @@ public sealed class McpApplication : IAsyncLifetime, INotebookToolProvider
     {
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
         builder.Logging.SetMinimumLevel(LogLevel.Error);
+        builder
+            .Logging.AddProvider(this)
+            .AddFilter<McpApplication>(null, LogLevel.None)
+            .AddFilter<McpApplication>("ModelContextProtocol", LogLevel.Warning);
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder
             .Services.AddIridium(options => options.Isolation.Default = TestIsolation.Default)

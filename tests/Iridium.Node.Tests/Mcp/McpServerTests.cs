@@ -41,6 +41,17 @@ public sealed class McpServerTests(McpApplication app) : IClassFixture<McpApplic
     }
 
     [Fact]
+    public async Task A_clients_mistakes_do_not_reach_the_log()
+    {
+        await using McpClient client = await app.ConnectAsync(await app.CreateTokenAsync(IridiumRoles.Call));
+
+        await Assert.ThrowsAsync<McpProtocolException>(() => client.CallAsync("missing", new { }));
+        await Assert.ThrowsAsync<McpProtocolException>(() => client.GetTaskAsync("missing").AsTask());
+
+        Assert.Empty(app.Warnings);
+    }
+
+    [Fact]
     public async Task A_published_deployment_has_a_tool_for_each_function()
     {
         await using McpClient client = await app.ConnectAsync(await app.CreateTokenAsync(IridiumRoles.Call));

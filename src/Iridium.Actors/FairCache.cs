@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace Iridium.Actors.Node;
+namespace Iridium.Actors;
 
 /// <summary>A cache that tenants share, and that is bounded in bytes. It is thread-safe.</summary>
 /// <remarks>
@@ -12,14 +12,15 @@ namespace Iridium.Actors.Node;
 internal sealed class FairCache<TValue>(long maxBytes, Func<TValue, long> sizeOf, TimeProvider? time = null)
     where TValue : class
 {
-    private static readonly TimeSpan MaxIdle = TimeSpan.FromMinutes(5);
-
     private readonly TimeProvider _time = time ?? TimeProvider.System;
     private readonly Dictionary<string, LinkedListNode<Entry>> _entries = [];
     private readonly Dictionary<string, Share> _shares = [];
     private readonly ConcurrentDictionary<string, Lazy<Task<TValue>>> _loading = [];
     private long _bytes;
     private long _checkedAt;
+
+    /// <summary>An entry that nobody asks for stays at least this long, unless it is displaced.</summary>
+    public TimeSpan MaxIdle { get; init; } = TimeSpan.FromMinutes(5);
 
     private sealed record Entry(string Key, TValue Value, long Bytes, Share Share)
     {
@@ -98,16 +99,19 @@ internal sealed class FairCache<TValue>(long maxBytes, Func<TValue, long> sizeOf
         }
     }
 
-    private void DropIdle()
+    public void DropIdle()
     {
-        if (_time.GetElapsedTime(_checkedAt) < MaxIdle)
-            return;
-        _checkedAt = _time.GetTimestamp();
-        foreach (LinkedListNode<Entry> node in _entries.Values)
+        lock (_entries)
         {
-            if (node.Value.IsIdle)
-                Remove(node);
-            node.Value.IsIdle = true;
+            if (_time.GetElapsedTime(_checkedAt) < MaxIdle)
+                return;
+            _checkedAt = _time.GetTimestamp();
+            foreach (LinkedListNode<Entry> node in _entries.Values)
+            {
+                if (node.Value.IsIdle)
+                    Remove(node);
+                node.Value.IsIdle = true;
+            }
         }
     }
 

@@ -1,7 +1,6 @@
-using Iridium.Actors.Node;
 using Microsoft.Extensions.Time.Testing;
 
-namespace Iridium.Actors.Tests.Node;
+namespace Iridium.Actors.Tests;
 
 public sealed class FairCacheTests
 {
