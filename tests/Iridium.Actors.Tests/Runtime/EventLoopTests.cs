@@ -7,10 +7,14 @@ public sealed class EventLoopTests
     private readonly RuntimeDriver _driver = new() { IsTimeFrozen = true };
 
     /// <summary>The loop's clock is a float of seconds, which cannot hold every microsecond of our time.</summary>
-    [Fact]
-    public void A_sleep_is_due_after_exactly_its_length_whenever_it_begins()
+    [Theory]
+    [InlineData("await asyncio.sleep(86400)", 86_400_000)]
+    [InlineData("await asyncio.sleep(0.7)", 700)]
+    [InlineData("await asyncio.wait_for(asyncio.Event().wait(), 0.7)", 700)]
+    [InlineData("async with asyncio.timeout(0.3): await asyncio.Event().wait()", 300)]
+    public void A_sleep_is_due_after_exactly_its_length_whenever_it_begins(string wait, int milliseconds)
     {
-        DrivenProgram sleeper = _driver.Add("sleeper", "import asyncio\nasync def nap(): await asyncio.sleep(86400)");
+        DrivenProgram sleeper = _driver.Add("sleeper", $"import asyncio\nasync def nap():\n  {wait}");
         for (int nap = 0; nap < 100; nap++)
         {
             _driver.Wait(TimeSpan.FromMicroseconds(nap));
@@ -18,7 +22,7 @@ public sealed class EventLoopTests
             DateTimeOffset began = _driver.Now;
             _driver.Run();
 
-            TimeSpan delay = sleeper.Runtime.NextWakeUp!.Value - began - TimeSpan.FromDays(1);
+            TimeSpan delay = sleeper.Runtime.NextWakeUp!.Value - began - TimeSpan.FromMilliseconds(milliseconds);
             Assert.Equal(0, delay.Ticks % RuntimeDriver.StepDuration.Ticks);
             _driver.Wait(TimeSpan.FromDays(1));
             _driver.Run();

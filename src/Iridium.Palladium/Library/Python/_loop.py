@@ -289,7 +289,14 @@ class EventLoop:
     call_soon_threadsafe = call_soon
 
     def call_later(self, delay, callback, *args, context=None):
-        return self.call_at(self.time() + delay, callback, *args, context=context)
+        return self.call_at(self._after(delay), callback, *args, context=context)
+
+    def _after(self, delay):
+        # The sum can exceed the microsecond that it means, and the timer would wait for the next one. A tiny delay stays as it is,
+        # or a loop that sleeps until a deadline would spin.
+        now = self.time()
+        rounded = ((now + delay) * 1e6 + 0.5) // 1 / 1000 / 1000
+        return rounded if self is program and rounded > now else now + delay
 
     def call_at(self, when, callback, *args, context=None):
         count = len(self._timers) - self._dead_timers

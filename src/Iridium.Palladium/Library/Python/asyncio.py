@@ -197,7 +197,7 @@ def _blame_timeout(error):
 
 
 def timeout(delay):
-    return Timeout(None if delay is None else get_running_loop().time() + delay)
+    return Timeout(None if delay is None else get_running_loop()._after(delay))
 
 
 def timeout_at(when):
@@ -213,7 +213,7 @@ async def wait_for(fut, timeout):
                 return fut.result()
             except CancelledError as error:
                 raise TimeoutError from error
-    deadline = Timeout(None if timeout is None else get_running_loop().time() + timeout)
+    deadline = Timeout(None if timeout is None else get_running_loop()._after(timeout))
     async with deadline:
         return await fut
 
@@ -255,7 +255,7 @@ class as_completed:
     def __init__(self, fs, *, timeout=None):
         self._ended = Queue()
         self._left = [ensure_future(item) for item in dict.fromkeys(fs)]
-        self._deadline = None if timeout is None else get_event_loop().time() + timeout
+        self._deadline = None if timeout is None else get_event_loop()._after(timeout)
         for item in self._left:
             item._waiter = item._loop._current
             item.add_done_callback(self._ended.put_nowait)
