@@ -65,16 +65,56 @@ public sealed class HttpClientRetryTests(SecuredApplication node) : IClassFixtur
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task After_a_lost_reply_it_never_says_that_nothing_has_run(bool isBusy)
+    [InlineData(0, "")]
+    [InlineData(401, "unauthorized")]
+    [InlineData(403, "tenant-suspended")]
+    [InlineData(429, "overloaded")]
+    [InlineData(503, "unavailable")]
+    public async Task After_a_lost_reply_it_never_says_that_nothing_has_run(int status, string code)
     {
-        IEnumerable<Fault> later = Enumerable.Repeat(isBusy ? Busy(429, "overloaded", 1) : Refused, 1000);
-        IProgramHandle cart = Connect([ReplyLost, .. later]).GetProgram("cart", $"unknown-{isBusy}");
+        IEnumerable<Fault> later = Enumerable.Repeat(status == 0 ? Refused : Busy(status, code, 1), 1000);
+        IProgramHandle cart = Connect([ReplyLost, .. later]).GetProgram("cart", $"unknown-{status}");
 
         var unknown = await Assert.ThrowsAsync<CallTimeoutException>(() => cart.CallAsync<int>("add", ["tea"]));
 
         Assert.Equal(1, await node.Client.GetResultAsync<int>(unknown.CallId));
+    }
+
+    [Fact]
+    public async Task A_quota_for_which_waiting_does_not_help_is_not_awaited()
+    {
+        Fault full = Answer(429, ProblemTable.ToProblem(new QuotaExceededException("Too many programs."), false)!, 60);
+        var patient = new CallOptions { Timeout = TimeSpan.FromHours(1) };
+
+        await Assert.ThrowsAsync<QuotaExceededException>(() =>
+            Connect([full]).GetProgram("cart", "full").CallAsync<int>("add", ["tea"], patient)
+        );
+    }
+
+    /// <summary>A node cannot say whether a call has completed while its program is stalled.</summary>
+    [Fact]
+    public async Task The_wait_for_a_result_has_no_time_limit()
+    {
+        CallId sent = await Connect([]).GetProgram("cart", "stalled").SendAsync("add", ["tea"]);
+
+        Assert.Equal(1, await Connect(Enumerable.Repeat(Busy(504, "timeout", 10), 10)).GetResultAsync<int>(sent));
+    }
+
+    [Theory]
+    [InlineData(400, """ "cause": "InvalidScript" """)]
+    [InlineData(409, """ "reason": "ofANewerRelease" """)]
+    [InlineData(422, """ "cause": "OfANewerRelease" """)]
+    [InlineData(422, """ "cause": "Limit", "exception": {"type": ""} """)]
+    [InlineData(504, """ "cause": "CallTimeout", "callId": "?" """)]
+    public async Task A_problem_that_cannot_be_read_keeps_its_status_and_its_text(int status, string rest)
+    {
+        string json = $$"""{"type": "{{Problem.TypePrefix}}x", "status": {{status}}, "detail": "Why.", {{rest}}}""";
+        IProgramHandle cart = Connect(Enumerable.Repeat(Answer(status, JsonElement.Parse(json), 40), 2))
+            .GetProgram("cart");
+
+        var failure = await Assert.ThrowsAsync<HttpRequestException>(() => cart.QueryAsync<int>("1"));
+
+        Assert.Equal(((HttpStatusCode)status, "Why."), (failure.StatusCode, failure.Message));
     }
 
     [Fact]
@@ -159,9 +199,12 @@ public sealed class HttpClientRetryTests(SecuredApplication node) : IClassFixtur
     }
 
     private static Fault Busy(int status, string code, int seconds) =>
+        Answer(status, Problem.Of(status, code, "Later.") with { RetryAfter = TimeSpan.FromSeconds(seconds) }, seconds);
+
+    private static Fault Answer(int status, object problem, int seconds) =>
         _ =>
         {
-            string json = JsonSerializer.Serialize(Problem.Of(status, code, "Later."), JsonSerializerOptions.Web);
+            string json = JsonSerializer.Serialize(problem, JsonSerializerOptions.Web);
             var response = new HttpResponseMessage((HttpStatusCode)status)
             {
                 Content = new StringContent(json, Encoding.UTF8, "application/problem+json"),

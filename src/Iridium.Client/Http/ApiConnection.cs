@@ -66,9 +66,10 @@ internal sealed class ApiConnection(
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 var rejection = failure as ApiException;
-                if (rejection is { Status: not (429 or 503 or 504) })
-                    throw ExceptionOf(rejection);
+                bool wasInDoubt = mayHaveRun;
                 mayHaveRun |= !HadNoEffect(failure);
+                if (rejection is not null && !IsTransient(rejection))
+                    throw GiveUp(operation, failure, wasInDoubt);
                 if (rejection is null or { Status: 503 })
                     _node = (node + 1) % options.Value.Addresses.Count;
                 // The pauses double up to 1.6 s, and are spread, so that clients do not return to a node all at once.
@@ -76,7 +77,7 @@ internal sealed class ApiConnection(
                     (rejection?.RetryAfter ?? TimeSpan.Zero)
                     + TimeSpan.FromMilliseconds(Random.Shared.Next(50 << Math.Min(attempt, 5)));
                 if (pause >= Left() || (mayHaveRun && operation.IsDeploy))
-                    throw GiveUp(operation, failure, mayHaveRun);
+                    throw GiveUp(operation, failure, wasInDoubt);
                 await Task.Delay(pause, _time, cancellationToken).ConfigureAwait(false);
             }
         }
@@ -90,6 +91,11 @@ internal sealed class ApiConnection(
         failure is IOException or OperationCanceledException
         || (failure is HttpRequestException http && (int?)http.StatusCode is null or 429 or 502 or 503 or 504);
 
+    /// <summary>A quota for which waiting does not help has a time only in the header, for other clients.</summary>
+    private static bool IsTransient(ApiException rejection) =>
+        rejection.Status is 503 or 504
+        || (rejection.Status == 429 && rejection.Problem.TextOrNull("retryAfter") is not null);
+
     private static bool HadNoEffect(Exception failure) =>
         failure
             is ApiException { Status: 429 }
@@ -100,16 +106,30 @@ internal sealed class ApiConnection(
                         or HttpRequestError.SecureConnectionError
                 };
 
-    private static Exception ExceptionOf(ApiException rejection) =>
-        ProblemTable.ToException(rejection.Problem.Deserialize<Problem>(Json)!);
-
-    /// <remarks>After an attempt that may have run, a later one's 429 must not say that nothing did.</remarks>
-    private static Exception GiveUp(ApiOperation operation, Exception failure, bool mayHaveRun)
+    /// <summary>A newer node can send what this release cannot read, and a proxy anything.</summary>
+    private static Exception ExceptionOf(ApiException rejection)
     {
-        if (failure is ApiException rejection && (rejection.Status != 429 || !mayHaveRun))
+        try
+        {
+            return ProblemTable.ToException(rejection.Problem.Deserialize<Problem>(Json)!);
+        }
+        catch (Exception unreadable) when (unreadable is JsonException or ArgumentException or FormatException)
+        {
+            return new HttpRequestException(rejection.Message, unreadable, (HttpStatusCode)rejection.Status);
+        }
+    }
+
+    /// <param name="wasInDoubt">
+    /// Whether an earlier attempt may have run. That the last one was turned away then says nothing about the call, and
+    /// an application that took it for a rejection would make the call again, with a new key.
+    /// </param>
+    private static Exception GiveUp(ApiOperation operation, Exception failure, bool wasInDoubt)
+    {
+        bool isTurnedAway = failure is ApiException { Status: 401 or 403 or 429 or 503 };
+        if (failure is ApiException rejection && !(wasInDoubt && isTurnedAway && operation.Call is not null))
             return ExceptionOf(rejection);
-        string cause = $"No node has replied: {failure.Message.TrimEnd('.')}.";
-        if (!mayHaveRun)
+        string cause = $"The last attempt has failed: {failure.Message.TrimEnd('.')}.";
+        if (!wasInDoubt && HadNoEffect(failure))
             return new NodeUnavailableException($"{cause} Nothing was changed. Check the addresses, and try again.");
         if (operation.Call is not var (program, key))
             return new IridiumTimeoutException($"{cause} The outcome is unknown.");

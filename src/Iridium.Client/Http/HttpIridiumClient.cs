@@ -52,8 +52,17 @@ internal sealed class HttpIridiumClient : IIridiumClient
         };
         while (true)
         {
-            if (await _api.SendAsync(poll, cancellationToken).ConfigureAwait(false) is (HttpStatusCode.OK, var result))
-                return Read<T>(result);
+            try
+            {
+                if (
+                    await _api.SendAsync(poll, cancellationToken).ConfigureAwait(false) is (HttpStatusCode.OK, var json)
+                )
+                    return Read<T>(json);
+            }
+            catch (IridiumTimeoutException)
+            {
+                // The program is stalled, or its node has failed. A node's own client goes on waiting too.
+            }
         }
     }
 

@@ -31,8 +31,8 @@ internal static class ProblemTable
         Row.Of(409, "rejected", one => new ProgramRejectedException(one.Detail)),
         Row.Of(413, "too-large", one => new PayloadTooLargeException(one.Detail) { Limit = one.Limit ?? "" }),
         Row.Of(422, "function-failed", one => new InvalidResultException(one.Detail)),
-        Row.Of(422, "function-failed", one => ToLimitException(one.Exception!)),
-        Row.Of(422, "function-failed", one => ToUncaughtException(one.Exception!)),
+        Row.Of(422, "function-failed", one => ToLimitException(ErrorOf(one))),
+        Row.Of(422, "function-failed", one => ToUncaughtException(ErrorOf(one))),
         Row.Of(429, "quota-exceeded", one => new QuotaExceededException(one.Detail, one.RetryAfter)
         {
             Limit = one.Limit,
@@ -92,6 +92,9 @@ internal static class ProblemTable
             InvalidResultException => $"The result cannot be converted to JSON. {failure.Message}",
             _ => failure.Message,
         };
+
+    private static ProgramError ErrorOf(Problem problem) =>
+        problem.Exception is { Type: not null } error ? error : throw new JsonException("The exception is missing.");
 
     private static LimitException ToLimitException(ProgramError error) =>
         new(error.Type[..^LimitSuffix.Length], error.Message) { Traceback = error.Traceback ?? "" };
