@@ -43,9 +43,10 @@ public sealed class UpgradeStories(ITestOutputHelper output) : StoreStories(outp
     private static readonly string Baseline = System.Environment.GetEnvironmentVariable("IRIDIUM_BASELINE") ?? Current;
 
     private readonly (NodeProcess Process, NodeApi Api)[] _nodes = new (NodeProcess, NodeApi)[3];
-    private readonly ConcurrentDictionary<string, double> _longestPauses = [];
+    private readonly ConcurrentDictionary<string, (double Seconds, string Story)> _longestPauses = [];
     private readonly Queue<int> _unapproved = [];
     private volatile string _phase = "";
+    private volatile string _step = "";
     private int _orders;
     private int _transfers;
 
@@ -86,8 +87,8 @@ public sealed class UpgradeStories(ITestOutputHelper output) : StoreStories(outp
         Assert.Equal(2, await Api.Call<int>("late", "add", 1));
         await AssertNoneIsQuarantined();
         Output.WriteLine($"{_transfers} transfers, {_orders} waiting orders and {_orders} approvals each ran once.");
-        foreach ((string phase, double seconds) in _longestPauses.Where(one => one.Key != "").OrderBy(one => one.Key))
-            Output.WriteLine($"The longest pause of a call, {phase}: {seconds:0.00} s");
+        foreach ((string phase, var pause) in _longestPauses.Where(one => one.Key != "").OrderBy(one => one.Key))
+            Output.WriteLine($"The longest pause of a call, {phase}: {pause.Seconds:0.00} s ({pause.Story})");
     }
 
     private static string RefundsServer([CallerFilePath] string caller = "") =>
@@ -111,8 +112,10 @@ public sealed class UpgradeStories(ITestOutputHelper output) : StoreStories(outp
     {
         for (int node = 0; node < _nodes.Length; node++)
         {
+            _step = $"node{node + 1} opens an order";
             await OpenOrder(_nodes[node].Api);
             _phase = phase;
+            _step = $"node{node + 1} stops";
             await _nodes[node].Process.Send("TERM");
             Assert.Equal(0, await _nodes[node].Process.Exits());
             await StartAs(node, to);
@@ -137,6 +140,7 @@ public sealed class UpgradeStories(ITestOutputHelper output) : StoreStories(outp
     private async Task StartAs(int node, string tool)
     {
         Tool = tool;
+        _step = $"node{node + 1} starts";
         _nodes[node] = await StartDaemon($"node{node + 1}", Server.Owner);
         int started = _nodes.Count(one => one.Process is not null);
         foreach ((NodeProcess process, NodeApi api) in _nodes[..started])
@@ -214,17 +218,27 @@ public sealed class UpgradeStories(ITestOutputHelper output) : StoreStories(outp
             object[] arguments = [number, $"{number / Bank.Accounts % Bank.Accounts}"];
             string path = $"call/account/{number % Bank.Accounts}/transfer?timeout=10s";
             long began = Stopwatch.GetTimestamp();
+            List<string> story = [$"began while {_step}"];
             Reply reply = await Wait.Until($"transfer {number} has a result", TryTwoNodes, reply => !reply.IsTransient);
-            double seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
-            _longestPauses.AddOrUpdate(_phase, seconds, (_, longest) => Math.Max(longest, seconds));
+            (double Seconds, string) pause = (Stopwatch.GetElapsedTime(began).TotalSeconds, string.Join("; ", story));
+            _longestPauses.AddOrUpdate(_phase, pause, (_, longest) =>
+                pause.Seconds > longest.Seconds ? pause : longest
+            );
             Assert.True(reply.IsSuccess, $"transfer {number}: {reply}");
             Assert.Equal(number % 5 != 0, reply.Json.GetBoolean());
 
             async Task<Reply> TryTwoNodes() =>
                 await Attempt() is { IsTransient: false } first ? first : await Attempt();
 
-            Task<Reply> Attempt() =>
-                _nodes[++attempts % _nodes.Length].Api.Send(HttpMethod.Post, path, arguments, $"{number}");
+            async Task<Reply> Attempt()
+            {
+                int node = ++attempts % _nodes.Length;
+                Reply answer = await _nodes[node].Api.Send(HttpMethod.Post, path, arguments, $"{number}");
+                story.Add(
+                    $"{(int)answer.Status} from node{node + 1} at {Stopwatch.GetElapsedTime(began).TotalSeconds:0.00} s"
+                );
+                return answer;
+            }
         }
     }
 }
