@@ -135,7 +135,7 @@ public sealed class IridiumTestClock
             return (UtcNow, $"A program of tenant {tenant} cannot be told that what it waits for has ended.");
         }
         IReadOnlyList<DueProgram> programs = await store
-            .ListDueProgramsAsync(DateTimeOffset.MaxValue, null, MaxWaking)
+            .ListDueProgramsAsync(DateTimeOffset.MaxValue, DueProgram.Start, MaxWaking)
             .ConfigureAwait(false);
         DueProgram[] due = [.. programs.TakeWhile(program => program.WakeAt <= UtcNow)];
         if (due.Length == 0)

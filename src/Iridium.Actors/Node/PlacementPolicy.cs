@@ -241,20 +241,18 @@ internal static class PlacementPolicy
     }
 
     /// <summary>Returns the row of a program that no node can run; null if it need not change.</summary>
-    public static CatalogState? Stall(
-        Request request,
-        CatalogState state,
-        Needs needs,
-        ClusterView view,
-        DateTimeOffset now
-    )
+    public static CatalogState? Stall(Request request, CatalogState state, Needs needs, ClusterView view)
     {
         string? reason = DescribeOutdated(needs.Level, view) ?? FindStall(request, needs, view);
-        if (reason is null || reason == state.Detail || !state.Status.CanRun)
+        if (reason is null || (reason == state.Detail && state.WakeAt == DueProgram.Stalled) || !state.Status.CanRun)
             return null;
-        // The scheduler keeps trying a program that is due, so it continues after the next release or deploy.
-        DateTimeOffset? wakeAt = state.WakeAt < now ? state.WakeAt : now;
-        return state with { Status = ProgramStatus.Stalled, Detail = reason, Owner = null, WakeAt = wakeAt };
+        return state with
+        {
+            Status = ProgramStatus.Stalled,
+            Detail = reason,
+            Owner = null,
+            WakeAt = DueProgram.Stalled,
+        };
     }
 
     public static Placement Wait(string reason) => new Placement.Refuse(new Busy(reason));

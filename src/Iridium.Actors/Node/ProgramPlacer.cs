@@ -222,7 +222,7 @@ internal sealed class ProgramPlacer(
             needs = needs with { Level = Math.Max(needs.Level, record.State.Crashes?.NeededLevel ?? 0) };
             ClusterView view = membership.View;
             request = Judge(request, needs, view);
-            if (Stall(request, record.State, needs, view, clock.Now) is { } stalled)
+            if (Stall(request, record.State, needs, view) is { } stalled)
                 return new Placement.Overwrite(stalled);
             if (FindOtherNode(request, needs, view) is { } elsewhere)
                 return elsewhere;

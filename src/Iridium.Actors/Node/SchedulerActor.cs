@@ -20,6 +20,8 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
 {
     private const int ReleasePage = 500;
 
+    private const int StalledPage = 100;
+
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly StoreSession _session;
@@ -52,6 +54,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
         Receive<Surveyed>(surveyed => _machine.OnSurveyed(surveyed.Earliest, surveyed.Tenants));
         Receive<PageRead>(page => _machine.OnPage(page.Read, page.Programs));
         Receive<Woken>(woken => _machine.OnWoken(woken.Program, woken.IsActive));
+        Receive<Retried>(retried => _machine.OnRetried(retried.Last, retried.HasResumed));
         Receive<Released>(released => _machine.OnReleased(released.Programs));
         Receive<WorkFound>(found => _machine.OnWorkFound(found.Nodes, found.HasDueWork));
         Receive<Maintained>(_ => _machine.OnMaintained());
@@ -65,6 +68,8 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
     private sealed record PageRead(DueQueue.Read Read, IReadOnlyList<DueProgram> Programs);
 
     private sealed record Woken(DueProgram Program, bool IsActive);
+
+    private sealed record Retried(DueProgram? Last, bool HasResumed);
 
     private sealed record Released(int Programs);
 
@@ -110,6 +115,13 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
     void ISchedulerHost.Wake(DueProgram program) =>
         _outbox.WakeAsync(program.Id).PipeTo(Self, success: response => new Woken(program, response is Done));
 
+    void ISchedulerHost.RetryStalled(DueProgram after) => Run(new Retried(null, false), async store =>
+        {
+            var page = await store.ListDueProgramsAsync(DueProgram.Stalled, after, StalledPage).ConfigureAwait(false);
+            var responses = await Task.WhenAll(page.Select(one => _outbox.WakeAsync(one.Id))).ConfigureAwait(false);
+            return new Retried(page.Count < StalledPage ? null : page[^1], responses.OfType<Done>().Any());
+        });
+
     void ISchedulerHost.Release(NodeRecord node) => Run(new Maintained(), async store =>
         {
             int programs = await store.Leases.ReleaseAsync(node.Id, _clock.Now, ReleasePage).ConfigureAwait(false);
@@ -128,7 +140,7 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
         {
             if (!await _session.PeekAsync().ConfigureAwait(false))
                 return new Maintained();
-            IReadOnlyList<DueProgram> due = await store.ListDueProgramsAsync(Horizon, null, 1).ConfigureAwait(false);
+            var due = await store.ListDueProgramsAsync(Horizon, DueProgram.Start, 1).ConfigureAwait(false);
             IReadOnlyList<JobRecord> jobs = await store.Jobs.ListRunningAsync().ConfigureAwait(false);
             IReadOnlyList<string> watches = await store.ListTenantsWithDueWatchesAsync().ConfigureAwait(false);
             bool hasDueWork = due.Count > 0 || watches.Count > 0 || jobs.Any(job => !job.IsDeletion);

@@ -28,6 +28,9 @@ internal interface ISchedulerHost
     /// <summary>Activates a program, and calls <see cref="SchedulerMachine.OnWoken"/>.</summary>
     void Wake(DueProgram program);
 
+    /// <summary>Tries a page of stalled programs, and calls <see cref="SchedulerMachine.OnRetried"/>.</summary>
+    void RetryStalled(DueProgram after);
+
     /// <summary>Releases a page of a node's programs, and calls <see cref="SchedulerMachine.OnReleased"/>.</summary>
     void Release(NodeRecord node);
 
@@ -70,6 +73,12 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
     private bool _hasMoreToRelease;
     private bool _isSurveying;
     private bool _isSweeping;
+    private bool _isRetrying;
+    private bool _isInFullPass;
+    private DueProgram _retriedUpTo = DueProgram.Start;
+
+    /// <summary>The nodes that every stalled program is tried on, in the latest full pass.</summary>
+    private long[] _triedHosts = [];
 
     private bool IsResponsible => host.View.Coordinator?.Profile.Id == host.View.Self.Profile.Id;
 
@@ -116,6 +125,20 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
             Coverage.Reach(RareBranch.WakeDeferred);
         _due.Woken(program, isActive, host.Milliseconds);
         WakeDue();
+    }
+
+    /// <summary>
+    /// Stalled programs cost one page per sweep, however many there are. The next page follows at once only when there
+    /// is hope: a node has joined, or the last page had a program that can run again.
+    /// </summary>
+    /// <param name="last">Null at the end of the stalled programs.</param>
+    public void OnRetried(DueProgram? last, bool hasResumed)
+    {
+        _retriedUpTo = last ?? DueProgram.Start;
+        _isInFullPass &= last is not null;
+        _isRetrying = last is not null && (hasResumed || _isInFullPass) && IsResponsible;
+        if (_isRetrying)
+            host.RetryStalled(_retriedUpTo);
     }
 
     /// <param name="programs">How many were released.</param>
@@ -176,6 +199,18 @@ internal sealed class SchedulerMachine(ISchedulerHost host)
             _isSweeping = true;
             host.Sweep();
         }
+        if (!_isRetrying)
+            RetryStalled(isSweepDue);
+    }
+
+    private void RetryStalled(bool isSweepDue)
+    {
+        long[] hosts = [.. host.View.Hosts.Select(peer => peer.Profile.Id)];
+        if (hosts.Except(_triedHosts).Any())
+            (_triedHosts, _retriedUpTo, _isInFullPass) = (hosts, DueProgram.Start, true);
+        _isRetrying = isSweepDue || _isInFullPass;
+        if (_isRetrying)
+            host.RetryStalled(_retriedUpTo);
     }
 
     private void ReleaseNodes(IReadOnlyList<NodeRecord> nodes)

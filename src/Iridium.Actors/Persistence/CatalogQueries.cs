@@ -226,8 +226,8 @@ internal static class CatalogQueries
             """,
             row => new DueProgram(new ProgramId(row.Text(), row.Text()), row.Long(), row.Time()),
             until,
-            after?.WakeAt ?? DateTimeOffset.MinValue,
-            after?.Instance ?? long.MinValue,
+            after?.WakeAt ?? DueProgram.Stalled,
+            after?.Instance ?? long.MaxValue,
             limit,
             tenant ?? ""
         );

@@ -162,7 +162,7 @@ public sealed class NextReleaseTests : IDisposable
         var needs = new PlacementPolicy.Needs(Obstacle: null, "node1", DedicatedPrograms: null) { Level = Next };
         var request = new Request(Id, new Wake());
 
-        Assert.Null(PlacementPolicy.Stall(request, new CatalogState(), needs, view, DateTimeOffset.UnixEpoch));
+        Assert.Null(PlacementPolicy.Stall(request, new CatalogState(), needs, view));
         Assert.Equal(new Placement.Redirect(newer, 0), PlacementPolicy.FindOtherNode(request, needs, view));
         Assert.Null(PlacementPolicy.FindOtherNode(request, needs, view with { Self = newer }));
         Assert.Null(PlacementPolicy.FindOtherNode(request, needs with { Level = 0 }, view));
