@@ -9,8 +9,8 @@ using Microsoft.Extensions.AI;
 
 namespace Iridium.AI;
 
-/// <summary>Extension methods that expose <see cref="AIFunction"/> tools to programs as host functions.</summary>
-public static class AIFunctions
+// Extension methods that expose AIFunction tools to programs as host functions.
+public static partial class IridiumAIExtensions
 {
     private static readonly object NotGiven = new();
 

@@ -16,8 +16,8 @@ public sealed record CodeModeOptions
     public int MaxRounds { get; init; } = 40;
 }
 
-/// <summary>Lets a language model write Python that calls the tools of a notebook.</summary>
-public static class CodeModeExtensions
+// Lets a language model write Python that calls the tools of a notebook.
+public static partial class IridiumAIExtensions
 {
     /// <summary>
     /// Gives an agent the tool <c>python</c>, with a notebook for each session. When a cell calls a tool that needs

@@ -1,5 +1,5 @@
-using Akka.Hosting;
 using Iridium.Actors;
+using Iridium.Actors.Hosting;
 using Microsoft.Extensions.AI;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -16,10 +16,9 @@ namespace Iridium.AI;
 /// </remarks>
 public sealed class CodeModeHost : IAsyncDisposable
 {
-    private readonly IHost _host;
-    private bool _isDisposed;
+    private readonly EmbeddedHost _host;
 
-    private CodeModeHost(IHost host) => _host = host;
+    private CodeModeHost(EmbeddedHost host) => _host = host;
 
     /// <summary>The client of the default tenant.</summary>
     public IIridiumAdmin Client => _host.Services.GetRequiredService<IIridiumAdmin>();
@@ -46,7 +45,6 @@ public sealed class CodeModeHost : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(configure);
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddSingleton<IHostLifetime, EmbeddedLifetime>();
         configure(builder.Services.AddIridium());
         if (!builder.Services.Any(service => service.ServiceType == typeof(ILoggerProvider)))
         {
@@ -54,40 +52,13 @@ public sealed class CodeModeHost : IAsyncDisposable
                 .Logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace)
                 .AddFilter((category, level) => level >= LogLevel.Warning && IsOwn(category));
         }
-        builder.Services.AddAkka("iridium", akka =>
-            akka.AddHocon("akka.stdout-loglevel = off", HoconAddMode.Prepend)
-                .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
-                .WithIridium()
+        return new(
+            await EmbeddedHost.StartAsync(builder.Services, builder.Build, cancellationToken).ConfigureAwait(false)
         );
-        IHost host = builder.Build();
-        try
-        {
-            await host.StartAsync(cancellationToken).ConfigureAwait(false);
-            return new CodeModeHost(host);
-        }
-        catch
-        {
-            host.Dispose();
-            throw;
-        }
     }
 
     /// <summary>Stops the node. Its notebooks stay in the store, with the approvals that they wait for.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        if (Interlocked.Exchange(ref _isDisposed, true))
-            return;
-        await _host.StopAsync().ConfigureAwait(false);
-        await ((IAsyncDisposable)_host).DisposeAsync().ConfigureAwait(false);
-    }
+    public ValueTask DisposeAsync() => _host.DisposeAsync();
 
     private static bool IsOwn(string? category) => category?.StartsWith("Iridium", StringComparison.Ordinal) == true;
-
-    /// <summary>The default lifetime would take Ctrl+C and SIGTERM from the application.</summary>
-    private sealed class EmbeddedLifetime : IHostLifetime
-    {
-        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-    }
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Iridium.Actors;
+using Iridium.Actors.HostModules;
 using Iridium.Palladium;
 using Iridium.Palladium.Host;
 using Microsoft.Extensions.AI;
@@ -29,10 +30,10 @@ public sealed record NotebookToolOptions
     public Func<Exception, string?>? DescribeException { get; init; }
 }
 
-/// <summary>Gives notebooks <see cref="AIFunction"/>s as their tools, including those of MCP servers.</summary>
-public static class NotebookToolExtensions
+/// <summary>Gives notebooks and programs <see cref="AIFunction"/>s as their tools, and agents a notebook.</summary>
+public static partial class IridiumAIExtensions
 {
-    /// <summary>Gives the same tools to all notebooks of all tenants.</summary>
+    /// <summary>Gives the same tools to all notebooks of all tenants. They are part of the host's contract.</summary>
     /// <param name="builder">The builder.</param>
     /// <param name="tools">The tools. The collection is read again for each use, so it can change.</param>
     /// <param name="options">Approvals, idempotency and error messages.</param>
@@ -43,8 +44,12 @@ public static class NotebookToolExtensions
         NotebookToolOptions? options = null
     )
     {
+        ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(tools);
-        return builder.AddNotebookTools((_, _, _) => ValueTask.FromResult(tools), options);
+        builder.Services.AddSingleton<INotebookToolProvider>(services => new CommonTools(
+            tools.Select(function => function.AsNotebookTool(options, services))
+        ));
+        return builder;
     }
 
     /// <summary>Gives each notebook the tools that a function returns for its tenant and name.</summary>
@@ -87,8 +92,8 @@ public static class NotebookToolExtensions
         {
             Description = function.Description,
             ParameterSchema = function.JsonSchema,
-            FormerNames = AIFunctions.FormerNamesOf(function),
-            FormerParameterNames = AIFunctions.FormerParameterNamesOf(function),
+            FormerNames = FormerNamesOf(function),
+            FormerParameterNames = FormerParameterNamesOf(function),
             ResultSchema = function.ReturnJsonSchema ?? default,
             RequiresApproval = function.GetService<ApprovalRequiredAIFunction>() is not null,
             RequiresApprovalWhen = options?.RequiresApproval is { } selects
@@ -102,7 +107,7 @@ public static class NotebookToolExtensions
             AsyncServiceScope? scope = services?.CreateAsyncScope();
             try
             {
-                AIFunctionArguments arguments = AIFunctions.ArgumentsFor(call);
+                AIFunctionArguments arguments = ArgumentsFor(call);
                 arguments.Services = scope?.ServiceProvider;
                 foreach (JsonProperty argument in json.EnumerateObject())
                     arguments[argument.Name] = argument.Value;

@@ -8,7 +8,7 @@ public sealed class InvalidArchiveException(string message) : IridiumException(m
 /// A secret cannot be kept safe: the node has no key for it, or its tenant would run in a shared worker.
 /// </summary>
 /// <param name="message">What is missing, and what to change.</param>
-public sealed class SecretRejectedException(string message) : IridiumException(message);
+internal sealed class SecretRejectedException(string message) : IridiumException(message);
 
 /// <summary>The node did not form or join a cluster.</summary>
 /// <param name="reason">Why.</param>
@@ -27,16 +27,11 @@ internal sealed class JoinFailedException(JoinFailure reason, string detail)
 
 /// <summary>No job has this id, or it is no longer kept.</summary>
 /// <param name="message">What was not found.</param>
-public sealed class JobNotFoundException(string message) : IridiumException(message);
+internal sealed class JobNotFoundException(string message) : IridiumException(message);
 
 /// <summary>A job that was waited for did not complete, or a job cannot be cancelled.</summary>
 /// <param name="message">What happened, and what to do next.</param>
-/// <param name="job">The job.</param>
-internal sealed class JobException(string message, JobDescription job) : IridiumException(message)
-{
-    /// <summary>The job, with what it has done.</summary>
-    public JobDescription Job => job;
-}
+internal sealed class JobException(string message) : IridiumException(message);
 
 /// <summary>The tenant has no pending call with this id. Nothing was changed.</summary>
 /// <param name="message">What was not found.</param>

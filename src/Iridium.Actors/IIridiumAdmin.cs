@@ -130,7 +130,7 @@ public interface IIridiumAdmin : IIridiumClient
     /// <param name="cancellationToken">Cancels the export, which leaves an archive that no import accepts.</param>
     /// <exception cref="ProgramNotFoundException">There is no such tenant, deployment or program.</exception>
     /// <exception cref="ProgramRejectedException">A program was resumed during a move.</exception>
-    /// <exception cref="StoreDamagedException">A program is damaged in the store.</exception>
+    /// <exception cref="IridiumException">A program is damaged in the store.</exception>
     Task<ArchiveSummary> ExportAsync(
         Stream destination,
         ExportOptions? options = null,

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace Iridium.Actors;
 
-/// <summary>This node and its cluster: readiness, members and draining.</summary>
+/// <summary>This node and its cluster: readiness and draining.</summary>
 public interface IIridiumCluster
 {
     /// <summary>This node's alias.</summary>
@@ -19,12 +19,6 @@ public interface IIridiumCluster
     Task WaitUntilReadyAsync(CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Lists the members as this node sees them, ordered by address. The list is empty without a cluster.
-    /// </summary>
-    /// <param name="cancellationToken">Cancels the wait.</param>
-    Task<ImmutableArray<ClusterMember>> GetMembersAsync(CancellationToken cancellationToken = default);
-
-    /// <summary>
     /// Moves all durable programs off a node, and keeps named programs from being activated there until it restarts.
     /// </summary>
     /// <param name="node">The node's alias.</param>
@@ -33,15 +27,6 @@ public interface IIridiumCluster
     /// The node is not a reachable member, or no other node can take its programs.
     /// </exception>
     Task DrainAsync(string node, CancellationToken cancellationToken = default);
-
-    /// <summary>Compares the host functions of a release with every version that is in use, in all tenants.</summary>
-    /// <param name="contract">
-    /// The text of the file that <see cref="IridiumHostingExtensions.WriteHostContractAsync"/> writes.
-    /// </param>
-    /// <param name="cancellationToken">Cancels the check, which changes nothing.</param>
-    /// <exception cref="ArgumentException">The text is not a contract.</exception>
-    /// <exception cref="StoreUnavailableException">The store cannot be reached.</exception>
-    Task<HostContractReport> CheckHostContractAsync(string contract, CancellationToken cancellationToken = default);
 }
 
 /// <summary>Whether a node can serve calls, and what it hosts.</summary>
@@ -90,7 +75,7 @@ internal sealed record JoinResult(string Address, bool WasMember)
 }
 
 /// <summary>A member of the cluster.</summary>
-public sealed record ClusterMember
+internal sealed record ClusterMember
 {
     /// <summary>Its alias; <see langword="null"/> if it is not an Iridium node or has not said Hello yet.</summary>
     public required string? Alias { get; init; }

@@ -32,7 +32,7 @@ public interface IIridiumJobs
     /// <param name="status">Only outcomes with this status; <see langword="null"/> for all.</param>
     /// <param name="after">Only programs whose names come after this one; <see langword="null"/> for all.</param>
     /// <param name="cancellationToken">Cancels the enumeration.</param>
-    /// <exception cref="JobNotFoundException">There is no such job.</exception>
+    /// <exception cref="IridiumException">There is no such job.</exception>
     IAsyncEnumerable<JobOutcome> ListOutcomesAsync(
         string id,
         JobOutcomeStatus? status = null,
@@ -53,7 +53,7 @@ public interface IIridiumJobs
     /// <param name="id">The job's id.</param>
     /// <param name="progress">Is told the job's state at first, and whenever it has advanced.</param>
     /// <param name="cancellationToken">Cancels the wait, which has no other time limit. The job continues.</param>
-    /// <exception cref="JobNotFoundException">There is no such job, or it was deleted with its tenant.</exception>
+    /// <exception cref="IridiumException">There is no such job, or it was deleted with its tenant.</exception>
     Task<JobDescription> WaitAsync(
         string id,
         IProgress<JobDescription>? progress = null,
@@ -67,7 +67,7 @@ public interface IIridiumJobs
     /// </param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The job.</returns>
-    /// <exception cref="JobNotFoundException">There is no such job.</exception>
+    /// <exception cref="IridiumException">There is no such job.</exception>
     Task<JobDescription> SetRateAsync(string id, int? programsPerSecond, CancellationToken cancellationToken = default);
 
     /// <summary>
@@ -76,7 +76,7 @@ public interface IIridiumJobs
     /// <param name="id">The job's id.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>False if the job had already completed or failed.</returns>
-    /// <exception cref="JobNotFoundException">There is no such job.</exception>
+    /// <exception cref="IridiumException">There is no such job.</exception>
     /// <exception cref="IridiumException">
     /// The job deletes a deployment or a tenant, which took effect at its start.
     /// </exception>
@@ -125,10 +125,10 @@ public enum JobStatus
     /// <summary>The job has work left.</summary>
     Running = 0,
 
-    /// <summary>The job has reached every program, even if its action failed for some.</summary>
+    /// <summary>The job has reached every program, even if the action of a batch failed for some.</summary>
     Completed = 1,
 
-    /// <summary>The job could not continue; see <see cref="JobDescription.Error"/>.</summary>
+    /// <summary>The job could not continue, or an upgrade failed for some; see its error.</summary>
     Failed = 2,
 
     /// <summary>The job was cancelled, or its deployment was deleted.</summary>
@@ -183,7 +183,7 @@ public sealed record JobDescription
     /// <summary>When it ended; <see langword="null"/> while it is running.</summary>
     public DateTimeOffset? EndedAt { get; init; }
 
-    /// <summary>Why it ended early, unless a caller cancelled it; otherwise <see langword="null"/>.</summary>
+    /// <summary>Why it failed or ended early, unless a caller cancelled it; otherwise <see langword="null"/>.</summary>
     public string? Error { get; init; }
 
     /// <summary>The programs that it has reached, whatever their outcome.</summary>

@@ -16,7 +16,7 @@ public interface IIridiumSecrets
     /// <param name="use">Where it is sent.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="ArgumentException">An argument is invalid.</exception>
-    /// <exception cref="SecretRejectedException">
+    /// <exception cref="IridiumException">
     /// The node has no <see cref="SecretOptions.Keys"/>, or the tenant runs in a shared worker.
     /// </exception>
     /// <exception cref="QuotaExceededException">

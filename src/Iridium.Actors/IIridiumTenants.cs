@@ -62,7 +62,7 @@ public interface IIridiumTenants
     /// <param name="tenant">The tenant's name.</param>
     /// <param name="isolation">The new isolation; <see langword="null"/> for each node's default.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <exception cref="SecretRejectedException">The worker would be shared, and the tenant has secrets.</exception>
+    /// <exception cref="IridiumException">The worker would be shared, and the tenant has secrets.</exception>
     Task SetIsolationAsync(string tenant, TenantIsolation? isolation, CancellationToken cancellationToken = default);
 
     /// <summary>Has all nodes ask <see cref="ITenantHostFunctions"/> for a tenant's functions again.</summary>
@@ -75,7 +75,7 @@ public interface IIridiumTenants
     /// other keys can be removed. It can be repeated.
     /// </summary>
     /// <param name="cancellationToken">Stops the rotation. Every secret then has either its old or its new key.</param>
-    /// <exception cref="SecretRejectedException">The node has no key.</exception>
+    /// <exception cref="IridiumException">The node has no key.</exception>
     Task<SecretRotation> RotateSecretsAsync(CancellationToken cancellationToken = default);
 
     /// <summary>

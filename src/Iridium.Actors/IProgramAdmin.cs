@@ -8,7 +8,7 @@ namespace Iridium.Actors;
 /// <see cref="ProgramNotFoundException"/> for a program that does not exist, and <see cref="IridiumTimeoutException"/>
 /// if the program does not reply within <see cref="LimitOptions.CallTimeout"/>.
 /// </remarks>
-public interface IProgramAdmin : IProgramHandle
+public partial interface IProgramAdmin : IProgramHandle
 {
     /// <summary>Creates the instance if it does not exist, and waits until its top-level code has run.</summary>
     /// <param name="node">The alias of the preferred node of a new instance; <see langword="null"/> for any.</param>

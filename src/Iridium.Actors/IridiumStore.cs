@@ -101,7 +101,7 @@ public static class IridiumStore
     /// <param name="cancellationToken">Cancels the export.</param>
     /// <exception cref="StoreUnavailableException">The store does not exist or cannot be reached.</exception>
     /// <exception cref="ProgramNotFoundException">There is no such tenant, deployment or program.</exception>
-    /// <exception cref="StoreDamagedException">A program is damaged in the store.</exception>
+    /// <exception cref="IridiumException">A program is damaged in the store.</exception>
     public static async Task<ArchiveSummary> ExportAsync(
         string location,
         string tenant,

@@ -4,31 +4,24 @@ using Iridium.Palladium;
 
 namespace Iridium.Actors;
 
-/// <summary>Runs a tool.</summary>
-/// <param name="arguments">
-/// A JSON object from untrusted code. Its keys and types match the schema, whose other constraints are not checked.
-/// </param>
-/// <param name="context">The tenant, the notebook's program and the call's idempotency key.</param>
-/// <param name="cancellationToken">Signals that the cell no longer waits.</param>
-/// <returns>The result. An undefined element is <c>None</c>.</returns>
-/// <exception cref="HostException">Its message is shown to the cell. Other exceptions are only logged.</exception>
-public delegate Task<JsonElement> NotebookToolHandler(
-    JsonElement arguments,
-    HostCallContext context,
-    CancellationToken cancellationToken
-);
-
 /// <summary>A function that cells can call. The package Iridium.AI makes one from any <c>AIFunction</c>.</summary>
 public sealed record NotebookTool
 {
     /// <summary>Creates a tool from its name and its implementation.</summary>
-    public NotebookTool(string name, NotebookToolHandler handler) => (Name, Handler) = (name, handler);
+    public NotebookTool(
+        string name,
+        Func<JsonElement, HostCallContext, CancellationToken, Task<JsonElement>> handler
+    ) => (Name, Handler) = (name, handler);
 
     /// <summary>Any name. If it is not a free identifier in Python, cells get a similar one.</summary>
     public string Name { get; init; }
 
-    /// <summary>Runs the tool, on the node that has the notebook.</summary>
-    public NotebookToolHandler Handler { get; init; }
+    /// <summary>Runs the tool, on the node that has the notebook. An undefined result is <c>None</c>.</summary>
+    /// <remarks>
+    /// It gets a JSON object from untrusted code. Its keys and types match the schema, whose other constraints are not
+    /// checked. The cell sees the message of a <see cref="HostException"/>. Other exceptions are only logged.
+    /// </remarks>
+    public Func<JsonElement, HostCallContext, CancellationToken, Task<JsonElement>> Handler { get; init; }
 
     /// <summary>What the tool does, for a language model.</summary>
     public string Description { get; init; } = "";

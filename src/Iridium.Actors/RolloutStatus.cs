@@ -29,17 +29,16 @@ internal sealed record UpgradeSummary(long Upgraded, long Rejected, long Skipped
 {
     /// <summary>Returns the result of an upgrade's job.</summary>
     /// <param name="job">The job, from <see cref="IIridiumJobs.WaitAsync"/>.</param>
-    /// <exception cref="JobException">The job has not completed.</exception>
+    /// <exception cref="JobException">The job has not reached all instances.</exception>
     public static UpgradeSummary Of(JobDescription job)
     {
         ArgumentNullException.ThrowIfNull(job);
-        if (job.Status == JobStatus.Completed)
+        if (job.Status == JobStatus.Completed || (job.Failed > 0 && job.Processed == job.Total))
             return new UpgradeSummary(job.Succeeded, job.Failed, job.Skipped);
         string reason = job.Error ?? (job.Status == JobStatus.Cancelled ? "It was cancelled." : "It is still running.");
         throw new JobException(
             $"The upgrade of '{job.Deployment}' (job {job.Id}) reached {job.Processed:N0} of {job.Total:N0} instances. "
-                + reason,
-            job
+                + reason
         );
     }
 }

@@ -36,7 +36,7 @@ public static class IridiumAuthorization
     /// <summary>The name of an optional policy that decides who has <see cref="IridiumRoles.Admin"/>.</summary>
     public const string AdminPolicy = "Iridium.Admin";
 
-    /// <summary>The authentication scheme that <see cref="IridiumServiceExtensions.AddIridiumTokens"/> adds.</summary>
+    /// <summary>The authentication scheme that <see cref="IridiumWebExtensions.AddIridiumTokens"/> adds.</summary>
     public const string TokenScheme = "IridiumToken";
 
     /// <summary>

@@ -8,8 +8,8 @@ using Microsoft.AspNetCore.Routing;
 
 namespace Iridium.AspNetCore;
 
-/// <summary>Maps Iridium's HTTP API.</summary>
-public static class IridiumEndpointExtensions
+/// <summary>Maps Iridium's HTTP API, and adds the services that go with it.</summary>
+public static partial class IridiumWebExtensions
 {
     /// <summary>
     /// Maps the routes for calls, programs, deployments, tenants, tokens and the cluster, and their OpenAPI documents.
@@ -17,7 +17,7 @@ public static class IridiumEndpointExtensions
     /// <remarks>
     /// Until access is configured, the API serves only loopback requests, which may do everything. Configure access
     /// with <c>RequireAuthorization()</c> on the result, with a policy of <see cref="IridiumAuthorization"/>, or with
-    /// <see cref="IridiumServiceExtensions.AddIridiumTokens"/>. <c>AllowAnonymous()</c> lifts the restriction to
+    /// <see cref="IridiumWebExtensions.AddIridiumTokens"/>. <c>AllowAnonymous()</c> lifts the restriction to
     /// loopback instead.
     /// </remarks>
     /// <param name="endpoints">The application.</param>

@@ -11,8 +11,8 @@ using Microsoft.Extensions.Hosting;
 
 namespace Iridium.AspNetCore;
 
-/// <summary>Adds Iridium's authentication scheme, limits on connections and health check.</summary>
-public static class IridiumServiceExtensions
+// Adds Iridium's authentication scheme, limits on connections and health check.
+public static partial class IridiumWebExtensions
 {
     /// <summary>
     /// Accepts the bearer tokens of <see cref="IIridiumTokens"/>. Once a token has been created, loopback requests need

@@ -29,7 +29,7 @@ public sealed class ProgramSuspendedException(string message) : IridiumException
 
 /// <summary>Data that the operation needs is corrupt or missing in the store.</summary>
 /// <param name="message">What is damaged, and how to repair it.</param>
-public sealed class StoreDamagedException(string message) : IridiumException(message);
+internal sealed class StoreDamagedException(string message) : IridiumException(message);
 
 /// <summary>
 /// The operation does not apply to this program, or the program cannot be started. Nothing was changed.

@@ -14,7 +14,7 @@ public static class IridiumDashboardExtensions
     /// services.
     /// </summary>
     /// <remarks>
-    /// Access follows the rules of <see cref="IridiumEndpointExtensions.MapIridiumApi"/>: until it is configured, only
+    /// Access follows the rules of <see cref="IridiumWebExtensions.MapIridiumApi"/>: until it is configured, only
     /// loopback requests are served. Every page needs the role <c>read</c>, except that <c>approve</c> is enough for
     /// the pending calls. Each change needs the role that the API asks for it.
     /// </remarks>

@@ -19,7 +19,7 @@ public static class IridiumMcpExtensions
     /// Maps an MCP server with the Streamable HTTP transport. It keeps no sessions, so any node can serve.
     /// </summary>
     /// <remarks>
-    /// Access follows the rules of <see cref="IridiumEndpointExtensions.MapIridiumApi"/>: until it is configured, only
+    /// Access follows the rules of <see cref="IridiumWebExtensions.MapIridiumApi"/>: until it is configured, only
     /// loopback requests are served. A client needs the role <c>call</c>, and is asked for approvals only if it also
     /// has the role <c>approve</c>. The server is independent of any other MCP server of the application.
     /// </remarks>

@@ -29,7 +29,7 @@ public sealed record UpgradeReport
     /// <summary>
     /// The places where coroutines, generators or a script wait in code that the new version has changed or removed.
     /// </summary>
-    public ImmutableArray<WaitingCode> OldCode { get; init; } = [];
+    internal ImmutableArray<WaitingCode> OldCode { get; init; } = [];
 
     /// <summary>
     /// Outcomes that are legal but might not be what the author meant. Each is a sentence without a final period.
@@ -38,7 +38,7 @@ public sealed record UpgradeReport
 }
 
 /// <summary>A suspended call that will finish on the code of an earlier version.</summary>
-public sealed record WaitingCode
+internal sealed record WaitingCode
 {
     /// <summary>The function's qualified name, or <c>&lt;module&gt;</c> for a script's top-level code.</summary>
     public required string Function { get; init; }

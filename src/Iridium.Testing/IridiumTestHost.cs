@@ -1,4 +1,5 @@
 using Iridium.Actors;
+using Iridium.Actors.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -7,10 +8,9 @@ namespace Iridium.Testing;
 /// <summary>A node in memory, for tests that need no web server.</summary>
 public sealed class IridiumTestHost : IAsyncDisposable
 {
-    private readonly IHost _host;
-    private bool _isDisposed;
+    private readonly EmbeddedHost _host;
 
-    private IridiumTestHost(IHost host) => _host = host;
+    private IridiumTestHost(EmbeddedHost host) => _host = host;
 
     /// <summary>The application's services, including the fakes that the test has registered.</summary>
     public IServiceProvider Services => _host.Services;
@@ -34,25 +34,11 @@ public sealed class IridiumTestHost : IAsyncDisposable
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         configure?.Invoke(builder.Services);
         builder.Services.AddIridiumTesting(startTime);
-        IHost host = builder.Build();
-        try
-        {
-            await host.StartAsync(cancellationToken).ConfigureAwait(false);
-            return new IridiumTestHost(host);
-        }
-        catch
-        {
-            host.Dispose();
-            throw;
-        }
+        return new(
+            await EmbeddedHost.StartAsync(builder.Services, builder.Build, cancellationToken).ConfigureAwait(false)
+        );
     }
 
     /// <summary>Stops the node, and discards its programs.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        if (Interlocked.Exchange(ref _isDisposed, true))
-            return;
-        await _host.StopAsync().ConfigureAwait(false);
-        await ((IAsyncDisposable)_host).DisposeAsync().ConfigureAwait(false);
-    }
+    public ValueTask DisposeAsync() => _host.DisposeAsync();
 }

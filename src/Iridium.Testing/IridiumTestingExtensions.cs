@@ -1,7 +1,6 @@
-using Akka.Actor;
-using Akka.Hosting;
 using Iridium.Actors;
 using Iridium.Actors.Client;
+using Iridium.Actors.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 
@@ -30,14 +29,7 @@ public static class IridiumTestingExtensions
             options.Isolation.Confinement = Confinement.Preferred;
             options.Isolation.KeepsSpare = false;
         });
-        if (!services.Any(service => service.ServiceType == typeof(ActorSystem)))
-        {
-            services.AddAkka("iridium", akka =>
-                akka.AddHocon("akka.stdout-loglevel = off", HoconAddMode.Prepend)
-                    .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
-                    .WithIridium()
-            );
-        }
+        EmbeddedHost.AddActorSystem(services);
         DateTimeOffset now = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds());
         var time = new FakeTimeProvider(startTime?.ToUniversalTime() ?? now);
         return services

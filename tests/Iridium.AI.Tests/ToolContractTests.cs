@@ -1,7 +1,10 @@
 using System.Collections.Concurrent;
 using Iridium.Actors;
+using Iridium.Actors.Client;
 using Iridium.Palladium;
+using Iridium.Testing;
 using Microsoft.Extensions.AI;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Iridium.AI.Tests;
 
@@ -71,6 +74,45 @@ public sealed class ToolContractTests
         }
 
         Assert.Empty(_calls);
+    }
+
+    [Fact]
+    public async Task A_check_finds_the_calls_that_wait_for_approval_and_would_no_longer_fit()
+    {
+        AIFunction ofTenant = new ApprovalRequiredAIFunction(AIFunctionFactory.Create(() => "", "own"));
+        await using IridiumTestHost host = await IridiumTestHost.StartAsync(services =>
+            services
+                .AddIridium()
+                .AddNotebookTools([new ApprovalRequiredAIFunction(_tool)])
+                .AddNotebookTools((_, _, _) => new([ofTenant]))
+        );
+        IIridiumAdmin acme = host.Client.ForTenant("acme");
+        await acme.Notebooks.Get("n").RunAsync("await asyncio.gather(move(1, 2), move(3, 4), own())");
+        await host.Clock.AdvanceAsync(TimeSpan.Zero);
+
+        Assert.Empty(await CheckAsync([FormerName("move")] ([FormerName("source")] int from, int target) => "", "pay"));
+        Assert.Equal(
+            ["move: the change after which it requires 'cents' breaks the approvals of 1 notebook"],
+            await CheckAsync((int source, int target, int cents) => "", "move")
+        );
+        Assert.Equal(
+            ["move: the missing tool breaks the approvals of 1 notebook"],
+            await CheckAsync((int source, int target) => "", "pay")
+        );
+
+        async Task<IEnumerable<string>> CheckAsync(Delegate tool, string name)
+        {
+            await using ServiceProvider release = new ServiceCollection()
+                .AddIridium()
+                .AddNotebookTools([AIFunctionFactory.Create(tool, name)])
+                .Services.BuildServiceProvider();
+            string file = Path.GetTempFileName();
+            await release.WriteHostContractAsync(file);
+            string contract = await File.ReadAllTextAsync(file);
+            File.Delete(file);
+            var cluster = host.Services.GetRequiredService<IridiumCluster>();
+            return (await cluster.CheckHostContractAsync(contract)).Changes.Select(change => change.Message);
+        }
     }
 
     private Task<CodeModeHost> StartAsync() =>

@@ -63,8 +63,7 @@ internal sealed class BatchActions(
     {
         if (selector.IsExhausted)
             throw new JobException(
-                $"The filter ran out of fuel or bytes at '{selector.Search!.Last}'. Check that it does not loop.",
-                job.Description
+                $"The filter ran out of fuel or bytes at '{selector.Search!.Last}'. Check that it does not loop."
             );
     }
 

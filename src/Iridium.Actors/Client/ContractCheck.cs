@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Iridium.Actors.Diagnostics;
+using Iridium.Actors.HostModules;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Palladium.Errors;
@@ -8,7 +9,7 @@ using Iridium.Palladium.Exchange;
 namespace Iridium.Actors.Client;
 
 /// <summary>Compares a contract with every version that is in use. It reads only their templates.</summary>
-internal sealed class ContractCheck(NodeServices node, HostContract contract)
+internal sealed class ContractCheck(ClientContext context, NodeServices node, HostContract contract)
 {
     private const int TemplatesPerRead = 100;
 
@@ -22,17 +23,18 @@ internal sealed class ContractCheck(NodeServices node, HostContract contract)
     private const int PauseFactor = 20;
 
     private readonly ConcurrentQueue<(string Function, string Change, UsedVersion Version)> _findings = [];
+    private readonly HashSet<(string Tool, string Change, ProgramId Notebook)> _approvals = [];
 
     /// <summary>Checks a starting node's own contract, and again until nothing is broken any more.</summary>
-    public static async Task WatchAsync(NodeAccessor accessor)
+    public static async Task WatchAsync(ClientContext context)
     {
-        NodeServices node = await accessor.Started.ConfigureAwait(false);
+        NodeServices node = await context.Node.Started.ConfigureAwait(false);
         while (!node.HasStopped)
         {
             TimeSpan began = node.Environment.Elapsed;
             try
             {
-                HostContractReport report = await new ContractCheck(node, HostContract.Of(node.Host))
+                HostContractReport report = await new ContractCheck(context, node, HostContract.Of(context))
                     .RunAsync(CancellationToken.None)
                     .ConfigureAwait(false);
                 foreach (BreakingChange change in node.Warning is null ? report.Changes : [])
@@ -69,18 +71,25 @@ internal sealed class ContractCheck(NodeServices node, HostContract contract)
         await Parallel
             .ForEachAsync(used.Chunk(TemplatesPerRead), options, (page, _) => CheckAsync(store, page))
             .ConfigureAwait(false);
-        return new HostContractReport
-        {
-            Versions = used.DistinctBy(one => (one.Tenant, one.Deployment, one.Number)).Count(),
-            Changes =
-            [
-                .. _findings
-                    .GroupBy(one => (one.Function, one.Change), one => one.Version)
-                    .Select(versions => Describe(versions.Key.Function, versions.Key.Change, versions))
-                    .OrderBy(change => change.Message, StringComparer.Ordinal),
-            ],
-        };
+        // The program of a notebook has no deployment.
+        foreach (string tenant in used.Where(one => one.Deployment.Length == 0).Select(one => one.Tenant).Distinct())
+            await CheckApprovalsAsync(tenant, cancellationToken).ConfigureAwait(false);
+        IEnumerable<BreakingChange> changes = _findings
+            .GroupBy(one => (one.Function, one.Change), one => one.Version)
+            .Select(versions => Describe(versions.Key.Function, versions.Key.Change, versions))
+            .Concat(
+                from tool in _approvals.CountBy(one => (one.Tool, one.Change))
+                let extent = $"the approvals of {Count(tool.Value, "notebook")}"
+                let message = $"{tool.Key.Tool}: {tool.Key.Change} breaks {extent}"
+                select new BreakingChange(tool.Key.Tool, message, [], tool.Value)
+            );
+        return new HostContractReport(
+            used.DistinctBy(one => (one.Tenant, one.Deployment, one.Number)).Count(),
+            [.. changes.OrderBy(change => change.Message, StringComparer.Ordinal)]
+        );
     }
+
+    private static string Count(long count, string noun) => $"{count:N0} {noun}{(count == 1 ? "" : "s")}";
 
     private static BreakingChange Describe(string function, string change, IEnumerable<UsedVersion> versions)
     {
@@ -93,17 +102,25 @@ internal sealed class ContractCheck(NodeServices node, HostContract contract)
                 .Order(StringComparer.Ordinal),
         ];
         long instances = versions.Sum(version => version.Instances);
-        return new BreakingChange
-        {
-            Function = function,
-            Message =
-                $"{function}: {change} breaks {Count(deployments.Length, "deployment")}, "
-                + $"with {Count(instances, "instance")}",
-            Deployments = deployments,
-            Instances = instances,
-        };
+        string extent = $"{Count(deployments.Length, "deployment")}, with {Count(instances, "instance")}";
+        return new BreakingChange(function, $"{function}: {change} breaks {extent}", deployments, instances);
+    }
 
-        static string Count(long count, string noun) => $"{count:N0} {noun}{(count == 1 ? "" : "s")}";
+    /// <summary>
+    /// Each new cell is written for the tools of its day, and one that gets an error is corrected. So what a notebook
+    /// has in use is the calls that wait for a person, whose decision would be lost.
+    /// </summary>
+    private async Task CheckApprovalsAsync(string tenant, CancellationToken cancellationToken)
+    {
+        var calls = new IridiumClient(tenant, context).PendingCalls.ListAsync(null, cancellationToken);
+        await foreach (PendingCall call in calls.Where(one => Names.IsNotebook(one.Program)).ConfigureAwait(false))
+        {
+            if (
+                await context.Tools.FindChangeAsync(call, contract.Tools, cancellationToken).ConfigureAwait(false) is
+                { } change
+            )
+                _approvals.Add((call.Function, change, new ProgramId(tenant, call.Program)));
+        }
     }
 
     private async ValueTask CheckAsync(IProgramStore store, UsedVersion[] page)
@@ -111,6 +128,8 @@ internal sealed class ContractCheck(NodeServices node, HostContract contract)
         Dictionary<BlobHash, byte[]> templates = await BlobTable
             .FindAllAsync(store.Database, Array.ConvertAll(page, version => version.Template))
             .ConfigureAwait(false);
+        // Most versions have the same few signatures, and parsing one costs more than all else in a check.
+        Dictionary<(string Signature, FunctionContract? Today), List<string>> compared = [];
         // A template that is not there has just been deleted, or is damaged so that no release can run it.
         foreach (UsedVersion version in page.Where(version => templates.ContainsKey(version.Template)))
         {
@@ -119,7 +138,9 @@ internal sealed class ContractCheck(NodeServices node, HostContract contract)
             foreach (var call in await node.Hosts.ListCallsAsync(version.Tenant, template).ConfigureAwait(false))
             {
                 FunctionContract? today = await FindAsync(version.Tenant, call.Name).ConfigureAwait(false);
-                foreach (string change in new ContractComparison(call.Signature, today).Changes)
+                if (!compared.TryGetValue((call.Signature, today), out List<string>? found))
+                    compared[(call.Signature, today)] = found = new ContractComparison(call.Signature, today).Changes;
+                foreach (string change in found)
                     changes.Add((Excerpt.Of(call.Name, 200), change));
             }
             foreach ((string function, string change) in changes.Distinct().Take(MaxChangesPerVersion))

@@ -274,19 +274,17 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
     /// it again. It starts a job, as <see cref="StartUpgradeAsync"/> does, and waits for it.
     /// </summary>
     /// <param name="instancesPerSecond">The most instances to activate in a second.</param>
-    /// <param name="progress">Is told whenever the job has advanced.</param>
     /// <param name="cancellationToken">Cancels the wait. The job continues.</param>
-    /// <exception cref="JobException">The job was cancelled or failed.</exception>
+    /// <exception cref="JobException">The job has not reached all instances.</exception>
     /// <exception cref="TenantSuspendedException">The tenant is suspended.</exception>
     public async Task<UpgradeSummary> UpgradeAsync(
         int instancesPerSecond = 100,
-        IProgress<OperationProgress>? progress = null,
         CancellationToken cancellationToken = default
     )
     {
         JobDescription job = await StartUpgradeAsync(instancesPerSecond, cancellationToken).ConfigureAwait(false);
         job = await new IridiumJobs(tenant, context)
-            .WaitAsync(job.Id, new UpgradeProgress(progress), cancellationToken)
+            .WaitAsync(job.Id, progress: null, cancellationToken)
             .ConfigureAwait(false);
         return UpgradeSummary.Of(job);
     }
@@ -358,9 +356,4 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
                 ? $"There is no deployment '{name}'."
                 : $"There is no version {version} of a deployment '{name}'."
         );
-
-    private sealed class UpgradeProgress(IProgress<OperationProgress>? progress) : IProgress<JobDescription>
-    {
-        public void Report(JobDescription job) => progress?.Report(new OperationProgress(job.Processed, job.Total));
-    }
 }

@@ -162,6 +162,7 @@ internal sealed class IridiumCluster : IIridiumCluster
             .ConfigureAwait(false);
     }
 
+    /// <exception cref="ArgumentException">The text is not a contract.</exception>
     public async Task<HostContractReport> CheckHostContractAsync(
         string contract,
         CancellationToken cancellationToken = default
@@ -169,7 +170,7 @@ internal sealed class IridiumCluster : IIridiumCluster
     {
         var parsed = HostContract.Parse(contract);
         (NodeServices node, _) = await _context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        return await new ContractCheck(node, parsed).RunAsync(cancellationToken).ConfigureAwait(false);
+        return await new ContractCheck(_context, node, parsed).RunAsync(cancellationToken).ConfigureAwait(false);
     }
 
     private async IAsyncEnumerable<NodeEvent> SubscribeWhenStartedAsync(

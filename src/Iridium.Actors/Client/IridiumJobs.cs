@@ -116,8 +116,7 @@ internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridi
         if (job is { IsDeletion: true, Description.Status: JobStatus.Running })
             throw new JobException(
                 $"Job {id} is a deletion, which cannot be cancelled. It took effect when it was started, and only "
-                    + $"removes the data now.",
-                job.Description
+                    + $"removes the data now."
             );
         (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         await store

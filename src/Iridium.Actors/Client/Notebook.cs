@@ -12,7 +12,7 @@ internal sealed class Notebook(ProgramId id, IridiumClient client, ClientContext
 
     public ProgramId Id => id;
 
-    private ProgramHandle Existing => HandleOf(Creation.FromDeployment);
+    private IProgramAdmin Existing => HandleOf(Creation.FromDeployment);
 
     public async Task<CellResult> RunAsync(
         string code,
@@ -162,7 +162,7 @@ internal sealed class Notebook(ProgramId id, IridiumClient client, ClientContext
     }
 
     /// <summary>Makes a call that creates the notebook if necessary. Only then is its code compiled.</summary>
-    private async Task CreateAndUseAsync(Func<ProgramHandle, Task> call, CancellationToken cancellationToken)
+    private async Task CreateAndUseAsync(Func<IProgramAdmin, Task> call, CancellationToken cancellationToken)
     {
         (NodeServices node, _) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         try

@@ -101,7 +101,7 @@ internal sealed class Membership
         }
     }
 
-    /// <inheritdoc cref="IIridiumCluster.GetMembersAsync"/>
+    /// <summary>Lists the members as this node sees them, by address. It is empty without a cluster.</summary>
     public Task<ImmutableArray<ClusterMember>> GetMembersAsync(CancellationToken cancellationToken = default)
     {
         if (cancellationToken.IsCancellationRequested)

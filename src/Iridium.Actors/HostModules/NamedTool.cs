@@ -80,6 +80,8 @@ internal sealed record NamedTool(string Id, string Name, NotebookTool Tool)
         return named;
     }
 
+    public static string IdOf(string uniqueName) => $"1:{uniqueName}";
+
     public static bool IsIdentifier(string name) => ToIdentifier(name, IsKeyword) == name;
 
     /// <summary>
@@ -93,8 +95,6 @@ internal sealed record NamedTool(string Id, string Name, NotebookTool Tool)
         byte[] hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{tool.Description}\n{tool.ParameterSchema}"));
         return $"{position}/{total}/{Convert.ToHexStringLower(hash, 0, 8)}:{tool.Name}";
     }
-
-    private static string IdOf(string uniqueName) => $"1:{uniqueName}";
 
     /// <summary>Gives each name a distinct identifier. Those that are identifiers already keep them.</summary>
     private static string[] Identifiers(string[] names, Func<string, bool> isReserved)

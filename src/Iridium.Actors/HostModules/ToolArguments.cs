@@ -32,9 +32,12 @@ internal static class ToolArguments
     /// <exception cref="HostException">A key is missing or unknown, or its value has another type.</exception>
     public static void Check(NamedTool tool, JsonElement arguments)
     {
-        if (FindMismatch(ToolSchema.Of(tool.Tool.ParameterSchema), [arguments], "") is { } mismatch)
+        if (FindMismatch(tool, arguments) is { } mismatch)
             throw Unfit(tool, mismatch);
     }
+
+    public static string? FindMismatch(NamedTool tool, JsonElement arguments) =>
+        FindMismatch(ToolSchema.Of(tool.Tool.ParameterSchema), [arguments], "");
 
     private static HostException Unfit(NamedTool tool, string mismatch) =>
         new($"{tool.Name}() was not called: {mismatch}. Its signature is now {ToolStubs.SignatureOf(tool)}");

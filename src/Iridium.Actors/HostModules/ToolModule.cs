@@ -79,6 +79,48 @@ internal sealed class ToolModule(
                 + $"signatures of those that match.\n\n{IndexOf(tools)}";
     }
 
+    public ToolContract[] ListContracts() =>
+        [
+            .. providers
+                .OfType<CommonTools>()
+                .SelectMany(common => common.Tools)
+                .OrderBy(tool => tool.Name, StringComparer.Ordinal)
+                .Select(tool => new ToolContract(
+                    tool.Name,
+                    tool.ParameterSchema,
+                    tool.FormerNames,
+                    tool.FormerParameterNames
+                )),
+        ];
+
+    /// <summary>Returns why a call that waits would not reach its tool after a release; null if it would.</summary>
+    /// <param name="release">The common tools of that release.</param>
+    public async Task<string?> FindChangeAsync(
+        PendingCall call,
+        ToolContract[]? release,
+        CancellationToken cancellationToken
+    )
+    {
+        var common = new CommonTools(release?.Select(tool => tool.ToTool()) ?? []);
+        var after = new ToolModule([common, .. providers.Where(one => one is not CommonTools)], options, logger);
+        try
+        {
+            NamedTool[] tools = await after
+                .GetAsync(call.Tenant, call.Program, cancellationToken)
+                .ConfigureAwait(false);
+            NamedTool? tool = Array.Find(tools, one => one.Tool.Name == call.Function)
+                ?? NamedTool.Find(tools, NamedTool.IdOf(call.Function));
+            return tool is null ? "the missing tool"
+                : ToolArguments.FindMismatch(tool, ToolArguments.Rename(tool, call.Arguments)) is { } mismatch
+                    ? $"the change after which {mismatch}"
+                : null;
+        }
+        catch (HostException unfit)
+        {
+            return $"the error \"{unfit.Message}\"";
+        }
+    }
+
     private static Declaration Declare(NamedTool tool) =>
         new(
             tool.Id,
@@ -151,20 +193,16 @@ internal sealed class ToolModule(
         return NamedTool.Of(tools);
     }
 
-    private async Task<NamedTool[]> GetAsync(HostCallContext call, CancellationToken cancellationToken)
+    private async Task<NamedTool[]> GetAsync(string tenant, string program, CancellationToken cancellationToken)
     {
-        var notebook = new NotebookContext
-        {
-            Tenant = call.Tenant,
-            Notebook = new ProgramId(call.Tenant, call.Program).Key,
-        };
+        var notebook = new NotebookContext { Tenant = tenant, Notebook = new ProgramId(tenant, program).Key };
         try
         {
             return await GetAsync(notebook, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is not HostException && !cancellationToken.IsCancellationRequested)
         {
-            logger.OperationFailed(failure, $"Supplying the notebook tools of tenant {call.Tenant}");
+            logger.OperationFailed(failure, $"Supplying the notebook tools of tenant {tenant}");
             throw new HostException(
                 "the tools are not available at the moment, so nothing was called; try again later"
             );
@@ -174,7 +212,7 @@ internal sealed class ToolModule(
     /// <param name="names">Null for all tools.</param>
     private async Task<Found> FindAsync(string[]? names, HostCallContext call, CancellationToken cancellationToken)
     {
-        NamedTool[] tools = await GetAsync(call, cancellationToken).ConfigureAwait(false);
+        NamedTool[] tools = await GetAsync(call.Tenant, call.Program, cancellationToken).ConfigureAwait(false);
         HashSet<string>? wanted = names?.ToHashSet();
         Declaration[] found = [.. tools.Where(tool => wanted?.Contains(tool.Name) ?? true).Select(Declare)];
         bool needsSuggestions = found.Length < wanted?.Count;
@@ -183,7 +221,7 @@ internal sealed class ToolModule(
 
     private async Task<string> SearchAsync(string query, HostCallContext call, CancellationToken cancellationToken)
     {
-        NamedTool[] tools = await GetAsync(call, cancellationToken).ConfigureAwait(false);
+        NamedTool[] tools = await GetAsync(call.Tenant, call.Program, cancellationToken).ConfigureAwait(false);
         if (tools.Length == 0)
             return "This notebook has no tools.";
         if (Array.Find(tools, tool => tool.Name == query) is { } named)
@@ -209,7 +247,7 @@ internal sealed class ToolModule(
     {
         try
         {
-            NamedTool[] tools = await GetAsync(call, cancellationToken).ConfigureAwait(false);
+            NamedTool[] tools = await GetAsync(call.Tenant, call.Program, cancellationToken).ConfigureAwait(false);
             NamedTool named = NamedTool.Find(tools, id)
                 ?? throw new HostException("call() is no longer available; search_tools() lists the current tools");
             NotebookTool tool = named.Tool;

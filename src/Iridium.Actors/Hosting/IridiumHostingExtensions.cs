@@ -207,15 +207,15 @@ public static partial class IridiumHostingExtensions
         CancellationToken cancellationToken = default
     )
     {
-        HostFunctions host = services.GetRequiredService<ClientContext>().Host;
+        var application = services.GetRequiredService<ClientContext>();
         List<(string Name, HostFunctions Host)> supplied =
         [
-            .. tenants?.Distinct().Select(one => (one, host.Copy())) ?? [],
+            .. tenants?.Distinct().Select(one => (one, application.Host.Copy())) ?? [],
         ];
         foreach ((string tenant, HostFunctions own) in supplied)
         foreach (ITenantHostFunctions supplier in services.GetServices<ITenantHostFunctions>())
             await supplier.AddAsync(tenant, own, cancellationToken).ConfigureAwait(false);
-        string json = HostContract.Of(host, supplied).ToJson();
+        string json = HostContract.Of(application, supplied).ToJson();
         await File.WriteAllTextAsync(path, json, cancellationToken).ConfigureAwait(false);
     }
 

@@ -71,7 +71,7 @@ internal sealed class NodeFactory(
         if (options.Isolation.Confinement == Confinement.Required)
             RequireConfinement(node);
         if (node.Session.IsConfigured)
-            _ = Task.Run(() => ContractCheck.WatchAsync(accessor));
+            _ = Task.Run(() => ContractCheck.WatchAsync(services.GetRequiredService<ClientContext>()));
     }
 
     /// <summary>Builds the node's services, each from those that it needs, and starts its actors.</summary>

@@ -55,6 +55,16 @@ internal sealed record JobRecord(long Id, JobDescription Description)
         return new JobRecord(id, description);
     }
 
+    /// <summary>An upgrade has no outcomes to list, so its status must say that it has left instances behind.</summary>
+    public static JobDescription Judge(JobDescription stored) =>
+        stored is { Action: JobAction.Upgrade, Status: JobStatus.Completed, Failed: > 0 }
+            ? stored with
+            {
+                Status = JobStatus.Failed,
+                Error = $"{stored.Failed:N0} of {stored.Total:N0} instances could not be upgraded, and stay behind.",
+            }
+            : stored;
+
     public static string FormatId(long id) => id.ToString("x16", CultureInfo.InvariantCulture);
 
     public static long? ParseId(string text) =>

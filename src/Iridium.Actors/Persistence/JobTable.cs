@@ -285,7 +285,7 @@ internal sealed class JobTable(SqlDatabase database)
             Filter = row.BytesOrNull() is { } filter ? ColumnCodec.DecodeText(filter) : null,
             Function = row.BytesOrNull() is { } function ? ColumnCodec.DecodeText(function) : null,
         };
-        return new JobRecord(id, description)
+        return new JobRecord(id, JobRecord.Judge(description))
         {
             TenantId = row.Long(),
             Step = row.Long(),

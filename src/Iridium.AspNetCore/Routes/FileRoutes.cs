@@ -50,7 +50,7 @@ internal static class FileRoutes
             ),
         ];
 
-    private static ProgramHandle ProgramOf(ApiRequest request) =>
+    private static IProgramAdmin ProgramOf(ApiRequest request) =>
         request.Client.GetProgram(request.Segment("deployment"), request.Segment("key"));
 
     private static async Task ReadAsync(ApiRequest request) =>
@@ -78,7 +78,7 @@ internal static class FileRoutes
 
     private static async Task DeleteAsync(ApiRequest request)
     {
-        ProgramHandle program = ProgramOf(request);
+        IProgramAdmin program = ProgramOf(request);
         // Describing fails for an instance that does not exist, which the call would create.
         await program.DescribeAsync(request.Cancellation);
         bool existed = await program.DeleteFileAsync(request.Segment("path"), request.Cancellation);

@@ -177,7 +177,7 @@ internal sealed class StoreRoutes(IServiceProvider services)
         if (contract.ValueKind == JsonValueKind.Undefined)
             throw ApiProblem.BadRequest("The body is empty. Send the contract that the application has written.");
         request.RemoveDeadline();
-        var cluster = services.GetRequiredService<IIridiumCluster>();
+        var cluster = services.GetRequiredService<IridiumCluster>();
         return cluster.CheckHostContractAsync(contract.GetRawText(), request.Cancellation);
     }
 

@@ -184,7 +184,9 @@ internal static class JobsPage
             job.Status switch
             {
                 JobStatus.Running => "info",
-                JobStatus.Completed => job.Failed > 0 ? "warn" : "good",
+                JobStatus.Completed => job is { Failed: > 0 } or { Action: JobAction.Upgrade, Skipped: > 0 }
+                    ? "warn"
+                    : "good",
                 JobStatus.Failed => "bad",
                 _ => "",
             }

@@ -301,7 +301,8 @@ internal static class JobCommands
 
     private static void ThrowUnlessCompleted(ClientSession session, JsonElement job)
     {
-        if (job.Text("status") == "completed")
+        bool hasReachedAll = job.Number("failed") > 0 && job.Number("processed") == job.Number("total");
+        if (job.Text("status") == "completed" || (hasReachedAll && job.Text("action") == "upgrade"))
             return;
         string ending = job.Text("status") == "cancelled" ? "was cancelled" : "failed";
         string reason = job.TextOrNull("error") is { } error ? $": {error.TrimEnd('.')}" : "";

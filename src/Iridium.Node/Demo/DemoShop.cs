@@ -10,7 +10,7 @@ namespace Iridium.Node.Demo;
 /// The shop of <c>iridium dev --demo</c>: carts, orders and a bank under light load. Some orders wait for approval, and
 /// some have failed after their charge, because of a bug to find.
 /// </summary>
-internal sealed class DemoShop(IIridiumAdmin client, IIridiumCluster cluster)
+internal sealed class DemoShop(IIridiumAdmin client, IridiumCluster cluster)
 {
     /// <summary>The orders that the shop has when it opens.</summary>
     private const int FirstOrders = 240;

@@ -22,18 +22,7 @@ public abstract record VmEffect
     /// Reports a record of Python's <c>logging</c> module, which the program has also printed. A host without a log
     /// ignores it.
     /// </summary>
-    public sealed record Log : VmEffect
-    {
-        /// <summary>Creates the effect for a log record.</summary>
-        public Log(int level, string logger, string message) => (Level, Logger, Message) = (level, logger, message);
-
-        /// <summary>Python's level, such as 30 for a warning.</summary>
-        public int Level { get; init; }
-
-        /// <summary>The name of the Python logger.</summary>
-        public string Logger { get; init; }
-
-        /// <summary>The message, with its traceback if it has one. It is untrusted.</summary>
-        public string Message { get; init; }
-    }
+    /// <param name="Level">Python's level, such as 30 for a warning.</param>
+    /// <param name="Message">It has its traceback, if there is one, and is untrusted.</param>
+    internal sealed record Log(int Level, string Logger, string Message) : VmEffect;
 }

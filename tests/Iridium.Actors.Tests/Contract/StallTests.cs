@@ -64,6 +64,9 @@ public sealed class StallTests : IDisposable
             UpgradeSummary job = await broken.Client.GetDeploymentHandle("app").UpgradeAsync();
 
             Assert.Equal((0, 1, 0), (job.Upgraded, job.Rejected, job.Skipped));
+            JobDescription shown = Assert.Single(await broken.Client.Jobs.ListAsync());
+            Assert.Equal(JobStatus.Failed, shown.Status);
+            Assert.StartsWith("1 of 1 instances could not be upgraded", shown.Error);
             await UntilStalled(broken.Client.GetProgram("app"));
         }
 
@@ -73,6 +76,22 @@ public sealed class StallTests : IDisposable
         await TestNode.Until(app, described => described.Status == ProgramStatus.Waiting);
         await app.Call("release");
         Assert.Equal("7 later", await app.CallAsync<string>("later", [], Keyed));
+    }
+
+    [Fact]
+    public async Task A_stalled_program_is_not_among_those_that_the_scheduler_keeps_waking()
+    {
+        await RunFirstReleaseAsync();
+        await using TestNode node = await StartAsync(Second);
+        ProgramHandle app = node.Client.GetProgram("app");
+
+        await node.Services.Outbox.WakeAsync(app.Id);
+
+        Assert.Null((await UntilStalled(app)).NextWakeUp);
+        Assert.Empty(await node.Services.Session.Store!.ListDueProgramsAsync(DateTimeOffset.MaxValue, null, 10));
+        // Nothing asks for the program, so only the scheduler can find that it can run again.
+        await node.DeployAsync("app", Corrected);
+        await TestNode.Until(app, described => described.Version == 2);
     }
 
     [Fact]

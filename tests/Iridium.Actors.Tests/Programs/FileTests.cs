@@ -16,14 +16,14 @@ public sealed class FileTests : IDisposable
     {
         await using (TestNode first = await TestNode.StartAsync(_store.Location))
         {
-            ProgramHandle before = await first.DeployAsync("journal", Journal);
+            IProgramAdmin before = await first.DeployAsync("journal", Journal);
             await before.WriteFileAsync("in/next.txt", "ab"u8.ToArray());
             await before.Call("note");
             await first.CrashAsync();
         }
 
         await using TestNode second = await TestNode.StartAsync(_store.Location);
-        ProgramHandle after = await second.DeployAsync("journal", Journal + "\ndef end(): log.write('.')");
+        IProgramAdmin after = await second.DeployAsync("journal", Journal + "\ndef end(): log.write('.')");
         await after.Call("note");
         await after.Call("end");
 

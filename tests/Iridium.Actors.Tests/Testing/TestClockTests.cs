@@ -155,12 +155,16 @@ public sealed class TestClockTests(ITestOutputHelper output) : IAsyncLifetime
         foreach (int waits in (int[])[1, 12, 365])
         {
             long began = Stopwatch.GetTimestamp();
+            TimeSpan used = Environment.CpuUsage.TotalTime;
             Task<int> result = program.Call<int>("run", waits);
             _notes.Clear();
 
             await AdvanceAsync(days: 365);
 
-            output.WriteLine($"A year of {waits} waits: {Stopwatch.GetElapsedTime(began).TotalMilliseconds:0} ms");
+            output.WriteLine(
+                $"A year of {waits} waits: {Stopwatch.GetElapsedTime(began).TotalMilliseconds:0} ms, "
+                    + $"and {(Environment.CpuUsage.TotalTime - used).TotalMilliseconds:0} ms of the process's CPU time"
+            );
             Assert.Equal(waits, _notes.Count);
             Assert.Equal(waits, await result);
         }

@@ -1,0 +1,61 @@
+using Akka.Actor;
+using Akka.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Iridium.Actors.Hosting;
+
+/// <summary>The host of a node in a process that belongs to something else, such as a script or a test.</summary>
+internal sealed class EmbeddedHost : IHostLifetime, IAsyncDisposable
+{
+    private IHost _host = null!;
+    private bool _isDisposed;
+
+    public IServiceProvider Services => _host.Services;
+
+    /// <summary>Adds an actor system without a cluster, unless there is one.</summary>
+    public static void AddActorSystem(IServiceCollection services)
+    {
+        if (services.Any(service => service.ServiceType == typeof(ActorSystem)))
+            return;
+        services.AddAkka("iridium", akka =>
+            akka.AddHocon("akka.stdout-loglevel = off", HoconAddMode.Prepend)
+                .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
+                .WithIridium()
+        );
+    }
+
+    public static async Task<EmbeddedHost> StartAsync(
+        IServiceCollection services,
+        Func<IHost> build,
+        CancellationToken cancellationToken
+    )
+    {
+        var embedded = new EmbeddedHost();
+        // The default lifetime would take Ctrl+C and SIGTERM from the process's owner.
+        AddActorSystem(services.AddSingleton<IHostLifetime>(embedded));
+        embedded._host = build();
+        try
+        {
+            await embedded._host.StartAsync(cancellationToken).ConfigureAwait(false);
+            return embedded;
+        }
+        catch
+        {
+            embedded._host.Dispose();
+            throw;
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (Interlocked.Exchange(ref _isDisposed, true))
+            return;
+        await _host.StopAsync().ConfigureAwait(false);
+        await ((IAsyncDisposable)_host).DisposeAsync().ConfigureAwait(false);
+    }
+
+    Task IHostLifetime.WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    Task IHostLifetime.StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+}
