@@ -8,6 +8,7 @@ namespace Iridium.Actors.Client;
 /// <summary>Sums up the upgrades of single copies as one plan.</summary>
 internal sealed class PlanBuilder(Candidate candidate, long instances)
 {
+    /// <summary>A plan of all instances counts every finding, but lists only these examples.</summary>
     private const int MaxListed = 100;
 
     /// <summary>Values can differ for each instance, so the entries of a kind have no natural bound.</summary>

@@ -16,11 +16,13 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
     /// <summary>Batches begin small, so that the first results come soon.</summary>
     private const int FirstBatch = 16;
 
+    /// <summary>A larger batch would save few requests, and delay the updates.</summary>
     private const int MaxBatch = 256;
 
     /// <summary>A batch takes no further program once it has read this much.</summary>
     private const long MaxBatchBytes = 4 << 20;
 
+    /// <summary>Hides the store's latency, and leaves most of its connections to others.</summary>
     private const int ConcurrentReads = 8;
 
     /// <summary>The heaps that the worker holds at once: the copy, and the query's copy of that.</summary>

@@ -10,8 +10,10 @@ namespace Iridium.Actors.Client;
 /// </summary>
 internal sealed class RemoteHistory : IProgramHistory
 {
+    /// <summary>Many readers want only the latest entries, and each further one can need a replay.</summary>
     private const int FirstPage = 4;
 
+    /// <summary>Bounds one answer of the worker.</summary>
     private const int MaxPage = 256;
 
     private readonly WorkerPool _pool;

@@ -37,6 +37,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
     /// <summary>The most effects that a rejection names. A dry run that repeats the step lists more.</summary>
     private const int MaxListed = 10;
 
+    /// <summary>Most host functions return within this time, and each further look replays the history.</summary>
     private static readonly TimeSpan HostCallWait = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Decides whether a program is still to be retried, after its row has changed.</summary>

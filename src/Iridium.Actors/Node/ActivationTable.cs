@@ -1,5 +1,3 @@
-using Iridium.Actors.Diagnostics;
-
 namespace Iridium.Actors.Node;
 
 /// <summary>

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Persistence;
 
 namespace Iridium.Actors.Node;

@@ -1,4 +1,3 @@
-using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Protocol;
 
 namespace Iridium.Actors.Node;

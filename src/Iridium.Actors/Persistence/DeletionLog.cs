@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
-using Iridium.Actors.Diagnostics;
 using Iridium.Actors.Persistence.Sql;
 
 namespace Iridium.Actors.Persistence;

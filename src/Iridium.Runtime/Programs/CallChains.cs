@@ -29,8 +29,10 @@ internal sealed class CallChains(ProgramContext context, EventLog log, Inbox inb
     /// <summary>What a probe may also visit for each call in flight, so that it crosses a wide fan-out.</summary>
     private const int VisitsPerCall = 16;
 
+    /// <summary>A real deadlock is found at once, and the interval doubles while a suspicion proves false.</summary>
     private static readonly TimeSpan MinProbeInterval = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>A wait that begins after a probe is still found within the default timeout of a call.</summary>
     private static readonly TimeSpan MaxProbeInterval = TimeSpan.FromSeconds(30);
 
     private TimeSpan _probeInterval = MinProbeInterval;

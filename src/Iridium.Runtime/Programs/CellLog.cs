@@ -17,11 +17,13 @@ internal sealed class CellLog(NotebookState state, Inbox inbox, ProgramClock clo
 
     private const string ToolFunction = $"{HostFunctions.ToolsModule}.call";
 
+    /// <summary>Every snapshot has the log, so it keeps only the cells that a reader would scroll through.</summary>
     private const int MaxCells = 100;
 
     /// <summary>The latest cells keep all their calls, because their replies may not have been read.</summary>
     private const int RecentCells = 10;
 
+    /// <summary>An older cell keeps enough calls to show what it has done.</summary>
     private const int MaxOlderCalls = 20;
 
     /// <summary>Each tool has room beyond that limit, so that one cannot crowd out another's calls.</summary>
@@ -30,8 +32,10 @@ internal sealed class CellLog(NotebookState state, Inbox inbox, ProgramClock clo
     /// <summary>A cell can make no more, because it could hide a call behind those that fill its record.</summary>
     private const int MaxCalls = 2000;
 
+    /// <summary>About a screen of a cell's output, value or traceback.</summary>
     private const int MaxText = 4000;
 
+    /// <summary>A few lines for each call of a tool, because a cell can make thousands.</summary>
     private const int MaxPreview = 300;
 
     /// <summary>The notebook's own reading of the clock may be ahead by a rounding error.</summary>

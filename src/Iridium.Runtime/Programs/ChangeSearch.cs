@@ -16,6 +16,7 @@ internal sealed class ChangeSearch(HistoryCursor cursor, HistoryStepper stepper,
     /// <summary>How many values can be compared in the time of one instruction.</summary>
     private const int ValuesPerInstruction = 4;
 
+    /// <summary>A value with fewer parts is compared at every line, so that no change is missed.</summary>
     private const int FreeCost = 200;
 
     /// <param name="Fingerprint">Null if the variable's frame does not exist.</param>

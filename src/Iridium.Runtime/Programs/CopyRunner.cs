@@ -46,6 +46,7 @@ internal sealed class CopyRunner(IEngine engine, CancellationToken cancellationT
     /// <returns>The live copy, which may be another one.</returns>
     public static ProgramRuntime ActivateBetweenCalls(ProgramRuntime copy, ProgramContext context, DateTimeOffset now)
     {
+        Invariant.Require(!copy.IsRecovering, "A call is undone only at the end of the journal.");
         if (!copy.IsInCall)
         {
             copy.Activate(now);
@@ -112,6 +113,7 @@ internal sealed class CopyRunner(IEngine engine, CancellationToken cancellationT
     /// <summary>Runs one slice of a live copy.</summary>
     public void RunSlice(ProgramRuntime copy, DateTimeOffset now)
     {
+        Invariant.Require(copy.IsLive, "A copy is activated before it runs at a time of its own.");
         long before = copy.Execution.Fuel;
         copy.Upgrades.Cancellation = (cancellationToken, used => Fuel += used);
         copy.RunSlice(engine, SliceFuel, now);

@@ -26,6 +26,7 @@ internal sealed class DeduplicationTable
     /// <summary>Beyond this number, the senders that have been silent longest are removed early.</summary>
     private const int MaxSenders = 200_000;
 
+    /// <summary>About what a sender takes in memory, without its results.</summary>
     private const int SenderBytes = 200;
 
     /// <summary>

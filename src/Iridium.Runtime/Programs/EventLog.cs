@@ -65,6 +65,7 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
 
     public void Load(JournalEntry entry)
     {
+        Invariant.Require(!IsLive, "Stored entries come before all new ones.");
         SequenceNr++;
         foreach (ProgramEvent recorded in entry.Events)
         {
@@ -125,6 +126,7 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
 
     public void GoLive()
     {
+        Invariant.Require(!IsLive, "A program goes live once.");
         IsLive = true;
         if (!Engine.Equals(Engine.Current))
             Record(new ProgramEvent { EngineChanged = Engine = Engine.Current });
@@ -162,6 +164,7 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
 
     public void Record(ProgramEvent happened)
     {
+        Invariant.Require(IsLive || happened.Created is not null, "A replay records nothing.");
         _openReading = happened.ClockRead;
         gate.Record(happened);
     }
@@ -210,6 +213,7 @@ internal sealed class EventLog(OutputGate gate, ProgramSnapshot snapshot, long s
     /// <returns>The serialized entry; null if there is nothing to record.</returns>
     public byte[]? TakeEntry()
     {
+        Invariant.Require(IsLive, "A replay commits nothing.");
         List<ProgramEvent> events = gate.TakeCommit();
         if (events.Count == 0 && !_needsEntry)
             return null;

@@ -21,6 +21,7 @@ internal sealed class HistoryCursor : IEngine, IRuntimeObserver
     /// </summary>
     private const int MaxLookAhead = 5_000_000;
 
+    /// <summary>Each move sends the output to the node, and a debugger shows only its end.</summary>
     private const int MaxOutput = 1 << 16;
 
     private readonly IReadOnlyList<HistorySegment> _segments;

@@ -288,7 +288,7 @@ internal sealed class HistoryRecording : IRequestTracker
                 Happening.Input { Event: var input } => retry.WasCancelled
                     && input.HasCancellationRequested
                     && input.CancellationRequested == retry.Call,
-                Happening.TimeRead { Reading: var time } => time.Wall + time.Skew > retry.ContinuesAt,
+                Happening.TimeRead { Reading: var time } => time.Monotonic > retry.ContinuesAt,
                 Happening.Requested { Step: var step } => retry.Dropped.Contains(Causes.ToBytes(step.Request.Cause)),
                 _ => replaced.Contains(StepOf(item)),
             }

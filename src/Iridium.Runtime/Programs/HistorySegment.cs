@@ -18,14 +18,7 @@ internal sealed record HistorySegment(
     public DateTimeOffset Time => Snapshot?.Timestamp ?? Entries[0].Timestamp;
 
     /// <summary>The deployment's version that it runs. Reading it restores no machine.</summary>
-    public int Version =>
-        Context
-            .For(
-                Snapshot is { } snapshot
-                    ? SnapshotHeader.Parser.WithDiscardUnknownFields(true).ParseFrom(snapshot.Data.Span).Identity
-                    : JournalEntry.Parser.ParseFrom(Entries[0].Data.Span).Events[0].Created
-            )
-            .Template.Version;
+    public int Version => Context.For(Identity!).Template.Version;
 
     /// <summary>The restore that ends it; null if none does.</summary>
     public VersionChange? FinalRestore =>
@@ -34,6 +27,11 @@ internal sealed record HistorySegment(
     /// <summary>The upgrade that ends it; null if none does, or its entries were pruned.</summary>
     public VersionChange? FinalUpgrade =>
         FinalEvents.LastOrDefault(happened => happened.Upgraded is not null)?.Upgraded;
+
+    private Identity? Identity =>
+        Snapshot is { } snapshot
+            ? HistoryHeaders.OfSnapshot(snapshot.Data)
+            : HistoryHeaders.OfFirstEntry(Entries[0].Data);
 
     private IEnumerable<ProgramEvent> FinalEvents =>
         Entries is [.., var last] ? JournalEntry.Parser.ParseFrom(last.Data.Span).Events : [];

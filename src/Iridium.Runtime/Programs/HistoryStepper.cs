@@ -11,8 +11,10 @@ internal sealed class HistoryStepper(HistoryCursor cursor, CancellationToken can
     /// <summary>The instructions that one search may run singly: a few seconds.</summary>
     private const long MaxScanned = 40_000_000;
 
+    /// <summary>Most steps back go only a few lines, and scan no more than this.</summary>
     private const int FirstWindow = 20_000;
 
+    /// <summary>Each window includes the previous one, so a large factor wastes little of the scan.</summary>
     private const int WindowGrowth = 8;
 
     /// <summary>How many stops in other tasks a step back over an <c>await</c> can pass.</summary>

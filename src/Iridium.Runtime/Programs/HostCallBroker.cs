@@ -392,28 +392,15 @@ internal sealed class HostCallBroker(
         }
         if (isCancelled && log.IsLive && _request is HostCallRequest.HostFunction)
             gate.Emit(new ProgramEffect.CancelHostCall(result.Number));
-        // The callee may not have accepted a call that timed out, so it is kept until it has, as a send would be.
         bool hasTimedOut = result is { Type: "TimeoutError", Value.IsEmpty: true };
         if (hasTimedOut)
             log.Tracker?.GaveUp(result.Number);
         if (
             hasTimedOut
             && Pending is { Message: not 0, IsCancelling: false }
-            && RequestOf(machine) is HostCallRequest.Call call
+            && RequestOf(machine) is HostCallRequest.Call
         )
-            Schedule.Keep(
-                Pending.Message,
-                Pending.LatestDeletion,
-                call.Program,
-                new Call
-                {
-                    Function = call.Function,
-                    Arguments = call.Arguments.ToByteString(),
-                    Cause = Causes.ToBytes(Causes.ForCallee(CauseOfPending(machine), Pending.Kept)),
-                    Kept = Pending.Kept,
-                    Mode = (int)CallMode.OneWay,
-                }
-            );
+            Schedule.Keep(OutsideRequestOf(machine)!, Pending.LatestDeletion);
         long numbersUsed = Pending.NumbersUsed;
         Cancel();
         Cells?.Complete(machine, result);
@@ -593,28 +580,12 @@ internal sealed class HostCallBroker(
                 (long Call, bool IsMain) waiter = machine.Calls!.Loop.FindWaiter();
                 return Validate(call.Program, call.Function)
                     ?? (waiter.IsMain ? FindSelfCall(call.Program) : null)
-                    ?? Operations.Start(
-                        machine,
-                        request,
-                        limits,
-                        TraceParentOf(machine),
-                        Acknowledged,
-                        Chains.OfAwaitedCall(machine, waiter),
-                        inbox.RunningCall(machine)
-                    );
+                    ?? Start(Chains.OfAwaitedCall(machine, waiter));
             // A cell that was computing when it was cancelled must not start a tool before it next waits.
             case LoopRequest.StartFunction when inbox.DeadlineOf(inbox.RunningCall(machine)) is not null:
                 return HostResultData.Cancelled;
             case LoopRequest.StartFunction:
-                return Operations.Start(
-                    machine,
-                    request,
-                    limits,
-                    TraceParentOf(machine),
-                    Acknowledged,
-                    chain: [],
-                    inbox.RunningCall(machine)
-                );
+                return Start(chain: []);
             case LoopRequest.Cancel cancel:
                 if (Operations.Cancel(cancel.Number) is { } cancellation)
                     Emit(cancellation);
@@ -654,6 +625,17 @@ internal sealed class HostCallBroker(
                 break;
         }
         return HostResultData.None;
+
+        HostResultData Start(string[] chain) =>
+            Operations.Start(
+                machine,
+                request,
+                limits,
+                TraceParentOf(machine),
+                Acknowledged,
+                chain,
+                inbox.RunningCall(machine)
+            );
     }
 
     private static string WithoutClass(Failed raised)
@@ -785,6 +767,7 @@ internal sealed class HostCallBroker(
 
     private HostResultData? Block(RuntimeMachine machine, HostCallRequest request, PendingHostCall pending)
     {
+        Invariant.Require(Pending is null, "A program is blocked on at most one request.");
         Pending = pending;
         _request = request;
         if (inbox.RunningCall(machine) is { Kept: not null } running)
@@ -928,25 +911,9 @@ internal sealed class HostCallBroker(
     {
         if (!log.IsLive)
             return;
-        var invoke = new Invoke(message.Call.Function, message.Call.Arguments.ToArrayWithoutCopy(), CallMode.OneWay)
-        {
-            Cause = Causes.FromBytes(message.Call.Cause),
-            KeptKeys = message.Call.Kept?.ToByteArray(),
-            Cancels = message.Call.Cancels,
-            IsInquiry = message.Call.IsInquiry,
-            Probe = message.Call.Probe,
-            Chain = message.Call.Chain.Count > 0 ? [.. message.Call.Chain] : null,
-            Schedule = message.Call.Schedule,
-            Overlap = (Overlap)message.Call.Overlap,
-            TraceParent = message.Call.TraceParent is "" ? null : message.Call.TraceParent,
-        };
+        long acknowledged = Math.Min(AcknowledgedBy(message.Program), message.Number);
         gate.Emit(
-            new ProgramEffect.Send(
-                message.Number,
-                message.Program,
-                invoke,
-                Math.Min(AcknowledgedBy(message.Program), message.Number)
-            )
+            new ProgramEffect.Send(message.Number, message.Program, message.Call.ToSend(), acknowledged)
             {
                 Addressee = new Addressee(message.LatestDeletion, isRepeated),
             }

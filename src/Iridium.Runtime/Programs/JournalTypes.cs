@@ -6,6 +6,7 @@ using Google.Protobuf;
 using Iridium.Palladium;
 using Iridium.Palladium.Errors;
 using Iridium.Palladium.Exchange;
+using Iridium.Palladium.Library.Modules.Programs;
 using Iridium.Runtime.Protocol;
 using Iridium.Vm.Execution;
 using Iridium.Vm.Image;
@@ -182,6 +183,12 @@ internal sealed partial class HostResult
         };
 }
 
+internal sealed partial class ClockReading
+{
+    /// <inheritdoc cref="ProgramClock.Monotonic"/>
+    public long Monotonic => Wall + Skew;
+}
+
 internal sealed partial class Operation
 {
     public uint Checksum => (uint)Call.HashOf(Function, Arguments.Span);
@@ -198,6 +205,21 @@ internal sealed partial class Call
 
     /// <summary>Identifies the function and its arguments, for a call that has an idempotency key.</summary>
     public ulong RequestHash => Request != 0 ? Request : HashOf(Function, Arguments.Span);
+
+    /// <summary>Returns the request that delivers a one-way call, or a message about a call.</summary>
+    public Invoke ToSend() =>
+        new(Function, Arguments.ToArrayWithoutCopy(), CallMode.OneWay)
+        {
+            Cause = Causes.FromBytes(Cause),
+            KeptKeys = Kept?.ToByteArray(),
+            Cancels = Cancels,
+            IsInquiry = IsInquiry,
+            Probe = Probe,
+            Chain = Chain.Count > 0 ? [.. Chain] : null,
+            Schedule = Schedule,
+            Overlap = (Overlap)Overlap,
+            TraceParent = TraceParent is "" ? null : TraceParent,
+        };
 
     public static ulong HashOf(string function, ReadOnlySpan<byte> arguments) =>
         XxHash3.HashToUInt64(arguments, (long)XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(function)));

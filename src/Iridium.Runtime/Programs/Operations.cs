@@ -345,21 +345,8 @@ internal sealed class Operations
         if (Find(number) is not { } operation)
             return;
         Remove(operation);
-        // The callee may not have accepted the call, so it is kept until it has, as a send would be.
         if (operation is { Message: not 0, Cancellation: 0 })
-            _schedule.Keep(
-                operation.Message,
-                operation.LatestDeletion,
-                operation.Program,
-                new Call
-                {
-                    Function = operation.Function,
-                    Arguments = operation.Arguments,
-                    Cause = Causes.ToBytes(Causes.ForCallee(Causes.FromBytes(operation.Cause), operation.Kept)),
-                    Kept = operation.Kept,
-                    Mode = (int)CallMode.OneWay,
-                }
-            );
+            _schedule.Keep(OutsideRequest.Of(operation), operation.LatestDeletion);
         if (_log.IsLive)
             _gate.Emit(
                 operation.Message != 0

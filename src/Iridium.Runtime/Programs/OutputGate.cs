@@ -48,6 +48,7 @@ internal sealed class OutputGate(bool isDurable)
 
     public List<ProgramEvent> TakeCommit()
     {
+        Invariant.Require(_taken == _committed, "At most one commit is in flight.");
         List<ProgramEvent> events = _events;
         _events = [];
         NeedsCommit = false;
@@ -55,7 +56,11 @@ internal sealed class OutputGate(bool isDurable)
         return events;
     }
 
-    public void Committed() => _committed++;
+    public void Committed()
+    {
+        Invariant.Require(_committed < _taken, "Only a commit that is in flight is confirmed.");
+        _committed++;
+    }
 
     public bool TryRelease([NotNullWhen(true)] out ProgramEffect? effect)
     {

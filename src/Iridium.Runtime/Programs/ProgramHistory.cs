@@ -9,8 +9,6 @@ namespace Iridium.Runtime.Programs;
 /// <inheritdoc cref="IProgramHistory"/>
 internal sealed class ProgramHistory : IProgramHistory
 {
-    private const int MaxTimers = 100;
-
     private readonly HistoryCursor _cursor;
     private readonly Timeline _timeline;
 
@@ -64,7 +62,7 @@ internal sealed class ProgramHistory : IProgramHistory
             )),
         ];
 
-    public ImmutableArray<ProgramTimer> Timers => [.. _cursor.Runtime.Timers.Take(MaxTimers)];
+    public ImmutableArray<ProgramTimer> Timers => [.. _cursor.Runtime.Timers];
 
     private IEnumerable<SourcePoint> Stack => Machine is PythonMachine python ? SourcePoint.OfStack(python.Values) : [];
 

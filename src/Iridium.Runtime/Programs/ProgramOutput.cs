@@ -11,6 +11,7 @@ namespace Iridium.Runtime.Programs;
 /// <param name="storedEnd">Output before this offset is already in the store, and is not emitted again.</param>
 internal sealed class ProgramOutput(OutputGate gate, bool isDurable, long end, long storedEnd)
 {
+    /// <summary>A chunk is never split again, so several must fit into one response to a subscriber.</summary>
     public const int MaxChunk = 8192;
 
     private List<OutputChunk> _untaken = [];

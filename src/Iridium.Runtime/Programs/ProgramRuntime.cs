@@ -27,11 +27,14 @@ internal sealed class ProgramRuntime
     /// <summary>A program that reads the clock in a loop must not run away from a slow store.</summary>
     private const int MaxUntakenEvents = 64;
 
+    /// <summary>The same for a program that prints in a loop, in characters.</summary>
     private const int MaxUntakenOutput = 1 << 20;
 
+    /// <summary>The same for results and arguments; see <see cref="IsFull"/>.</summary>
     private const int MaxUntakenBytes = 1 << 20;
 
-    private const int MaxDescribedTasks = 100;
+    /// <summary>The tasks and the timers that are listed for people. Each step may describe the tasks again.</summary>
+    private const int MaxListed = 100;
 
     /// <summary>
     /// What applying one event counts against a slice's fuel, so that a long replay yields its thread too.
@@ -215,7 +218,7 @@ internal sealed class ProgramRuntime
             ?
             [
                 .. new WaitingTasks(current.Python, loop)
-                    .Read(MaxDescribedTasks)
+                    .Read(MaxListed)
                     .Select(task => new ProgramTask
                     {
                         Name = task.Name,
@@ -260,16 +263,19 @@ internal sealed class ProgramRuntime
     public IEnumerable<(TaskWait Wait, Call? Call)> Waits =>
         _executor.Current is { Calls.Loop: { TaskCount: > 0 } loop } current
             ? new WaitingTasks(current.Python, loop)
-                .ReadWaits(MaxDescribedTasks)
+                .ReadWaits(MaxListed)
                 .Select(wait => (wait, _inbox.FindTask(wait.Call)))
             : [];
 
+    /// <summary>The earliest timers.</summary>
     public IEnumerable<ProgramTimer> Timers =>
-        _host.Schedule.Timers.Select(timer => new ProgramTimer(
-            _log.Clock.ToWall(timer.Due),
-            timer.Program.Length > 0 ? timer.Program : _context.Id.Name,
-            timer.Call.Function
-        ));
+        _host
+            .Schedule.Timers.Take(MaxListed)
+            .Select(timer => new ProgramTimer(
+                _log.Clock.ToWall(timer.Due),
+                timer.Program.Length > 0 ? timer.Program : _context.Id.Name,
+                timer.Call.Function
+            ));
 
     /// <summary>
     /// Whether the progress is committed before each call starts, so that a call that crashes the node can be
@@ -386,6 +392,7 @@ internal sealed class ProgramRuntime
     /// </param>
     public void Activate(DateTimeOffset now, bool skipsCall = false)
     {
+        Invariant.Require(!IsRecovering, "A program takes new inputs only after all recorded ones.");
         _gate.RequireCommit();
         _log.GoLive();
         if (_context.Node.Length > 0)
@@ -422,6 +429,7 @@ internal sealed class ProgramRuntime
     /// </summary>
     public void Handle(DeliveredRequest delivery, DateTimeOffset now)
     {
+        Invariant.Require(IsLive, "Only a live program takes requests.");
         _log.Advance(now);
         Request request = delivery.Request;
         if (_executor.IsNameFree && TryStartAgain(request, delivery.Stored) is { } notYet)
@@ -524,6 +532,7 @@ internal sealed class ProgramRuntime
     /// <summary>Fires the timers and deadlines that are due.</summary>
     public void Tick(DateTimeOffset now)
     {
+        Invariant.Require(IsLive, "In a replay, only the journal fires timers.");
         _log.Advance(now);
         if (DueTimer is not null || NextDeadlineWithoutTimers <= _log.Clock.Monotonic)
             _log.RecordTime();

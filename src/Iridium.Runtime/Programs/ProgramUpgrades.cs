@@ -50,6 +50,7 @@ internal sealed class ProgramUpgrades(
     ProgramSnapshot snapshot
 )
 {
+    /// <summary>A rejection is kept in the program's row, and its traceback can have any length.</summary>
     private const int MaxReason = 4000;
 
     private static readonly ConditionalWeakTable<VerifiedImage, Tuple<string, byte[]>> LinkedImages = [];
@@ -258,6 +259,7 @@ internal sealed class ProgramUpgrades(
 
     private void ChangeVersion(Template template, VerifiedImage image, IEnumerable<string> migrations)
     {
+        Invariant.Require(!IsUntaken, "Each upgrade has a commit and a snapshot of its own.");
         // The timers that migrations have set count from this time.
         log.RecordTime();
         log.Record(

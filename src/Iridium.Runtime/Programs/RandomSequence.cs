@@ -9,6 +9,7 @@ namespace Iridium.Runtime.Programs;
 /// </summary>
 internal sealed class RandomSequence(ReadOnlyMemory<byte> secret, long position)
 {
+    /// <summary>The numbers in one SHA-512 hash.</summary>
     private const int BlockNumbers = 16;
 
     private byte[]? _block;

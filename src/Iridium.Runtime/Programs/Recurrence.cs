@@ -13,8 +13,10 @@ namespace Iridium.Runtime.Programs;
 /// </summary>
 internal sealed partial class Recurrence
 {
+    /// <summary>No real rule or name is longer, and parsing one costs no fuel.</summary>
     private const int MaxLength = 200;
 
+    /// <summary>A node's alarms are no finer.</summary>
     private const long MinInterval = TimeSpan.MicrosecondsPerMillisecond;
 
     /// <summary>Creates the rule of a timer that has its recipient and its call.</summary>

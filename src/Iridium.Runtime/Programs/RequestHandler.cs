@@ -16,6 +16,7 @@ internal sealed class RequestHandler(
     /// <summary>Three hundred years. A longer delay would not be a valid date.</summary>
     private const long MaxDelayMilliseconds = 10_000_000_000_000;
 
+    /// <summary>Beyond this, all are forgotten, which costs each only a transmission.</summary>
     private const int MaxRetryingSenders = 1000;
 
     /// <summary>

@@ -19,7 +19,7 @@ internal static class Restoration
     /// <summary>
     /// The same for the numbers of messages, which must not get far ahead of the clock's microseconds.
     /// </summary>
-    public const long MessageGap = 1L << 20;
+    private const long MessageGap = 1L << 20;
 
     /// <summary>
     /// Returns a service to the state before the plain call or step that it is in, and drops that call.
@@ -75,26 +75,16 @@ internal static class Restoration
         Replace(past.Timers, past.Timers.Where(timer => timer.Call.Sender == 0));
         past.Queue.Clear();
         past.Parked.Clear();
-        Replace(past.EndedBy, present.EndedBy);
+
         past.Lines.Clear();
         past.LineIds.Clear();
-        Replace(past.Senders, present.Senders);
+
         Replace(past.Outgoing, present.Outgoing);
-        past.Machine.HostCalls = UnusedNumber(present);
+        KeepPresent(past, present);
+        SkipUsedNumbers(past, present);
         past.Causes.Kept.Clear();
-        past.Machine.Fuel = present.Machine.Fuel + 1;
-        past.Messages = Math.Max(present.Messages, present.Clock.Wall + present.Clock.Skew) + MessageGap;
         past.DelayedCalls = present.DelayedCalls;
         past.RandomNumbers = present.RandomNumbers + NumberGap;
-        past.Progress = present.Progress;
-        past.Clock = present.Clock;
-        past.OutputEnd = present.OutputEnd;
-        past.Identity.Engine = present.Identity.Engine;
-        past.Identity.Node = present.Identity.Node;
-        // The timers of the past fire again, and are new causes.
-        past.Causes.Salt = present.Causes.Salt + NumberGap;
-        past.Calls = present.Calls;
-        past.Failures = present.Failures;
         past.Run = present.Run;
         // A call that is made again keeps its latest deletion, so it does not bring back a callee that was deleted.
         if (past.Pending is { Message: > 0 })
@@ -121,9 +111,29 @@ internal static class Restoration
             (call.Message, call.Callee, call.WakesCaller) = (++past.Messages, 0, false);
     }
 
-    /// <summary>Returns a count of host calls from which a rewound state can continue.</summary>
-    public static long UnusedNumber(ProgramSnapshot present) =>
-        present.Machine.HostCalls + (present.Pending?.NumbersUsed ?? 0) + NumberGap;
+    /// <summary>Takes over the counts, the time, and what the program knows of its callers.</summary>
+    public static void KeepPresent(ProgramSnapshot state, ProgramSnapshot present)
+    {
+        Replace(state.Senders, present.Senders);
+        Replace(state.EndedBy, present.EndedBy);
+        state.Machine.Fuel = present.Machine.Fuel + 1;
+        state.Progress = present.Progress;
+        state.Clock = present.Clock;
+        state.OutputEnd = present.OutputEnd;
+        state.Calls = present.Calls;
+        state.Failures = present.Failures;
+        state.Identity.Engine = present.Identity.Engine;
+        state.Identity.Node = present.Identity.Node;
+    }
+
+    /// <summary>Gives whatever a rewound state does next an identity that the outside has not seen.</summary>
+    public static void SkipUsedNumbers(ProgramSnapshot past, ProgramSnapshot present)
+    {
+        past.Machine.HostCalls = present.Machine.HostCalls + (present.Pending?.NumbersUsed ?? 0) + NumberGap;
+        past.Messages = Math.Max(present.Messages, present.Clock.Monotonic) + MessageGap;
+        // The timers of the past fire again, and are new causes.
+        past.Causes.Salt = present.Causes.Salt + NumberGap;
+    }
 
     public static void Replace<T>(RepeatedField<T> field, IEnumerable<T> items)
     {

@@ -14,9 +14,7 @@ internal static class Resumption
     public static void Prepare(ProgramSnapshot past, ProgramSnapshot present, Call? failed, bool isAwaited)
     {
         past.Identity.Limits = present.Identity.Limits;
-        past.Machine.HostCalls = Restoration.UnusedNumber(present);
-        past.Messages = Math.Max(present.Messages, present.Clock.Wall + present.Clock.Skew) + Restoration.MessageGap;
-        past.Causes.Salt = present.Causes.Salt + Restoration.NumberGap;
+        Restoration.SkipUsedNumbers(past, present);
         // The present has those that are still undelivered.
         past.Outgoing.Clear();
         // An earlier retry has changed the mode of the call that failed, but not of the one that is in the past state.
@@ -34,8 +32,8 @@ internal static class Resumption
     /// <param name="state">The copy's state, with its own clock.</param>
     public static void PostponeCancelledTimers(ProgramSnapshot state, ProgramSnapshot present)
     {
-        long now = present.Clock.Wall + present.Clock.Skew;
-        long delay = Math.Max(0, now - (state.Clock.Wall + state.Clock.Skew));
+        long now = present.Clock.Monotonic;
+        long delay = Math.Max(0, now - state.Clock.Monotonic);
         HashSet<(long, string, string)> pending = [.. present.Timers.Select(KeyOf)];
         foreach (ScheduledCall timer in state.Timers.Where(one => one.Due <= now && !pending.Contains(KeyOf(one))))
             timer.Due += delay;
@@ -62,21 +60,12 @@ internal static class Resumption
                 .Concat(state.Outgoing.Where(message => !sent.Contains(message.Number)))
                 .DistinctBy(message => message.Number)
         );
-        Restoration.Replace(state.Senders, present.Senders);
-        Restoration.Replace(state.EndedBy, present.EndedBy);
-        state.Machine.Fuel = present.Machine.Fuel + 1;
+        Restoration.KeepPresent(state, present);
         state.RandomNumbers = Math.Max(state.RandomNumbers, present.RandomNumbers);
         state.DelayedCalls = Math.Max(state.DelayedCalls, present.DelayedCalls);
-        state.Progress = present.Progress;
-        state.Clock = present.Clock;
-        state.OutputEnd = present.OutputEnd;
-        state.Calls = present.Calls;
-        state.Failures = present.Failures;
-        state.Identity.Engine = present.Identity.Engine;
-        state.Identity.Node = present.Identity.Node;
         state.Identity.Tenant = present.Identity.Tenant;
         if (state.Pending is { Message: > 0 } call && !waitsForDelivery)
-            call.Deadline = present.Clock.Wall + present.Clock.Skew + 1000 * state.Identity.Limits.CallTimeout;
+            call.Deadline = present.Clock.Monotonic + 1000 * state.Identity.Limits.CallTimeout;
     }
 
     /// <summary>

@@ -259,6 +259,7 @@ internal sealed class RuntimeExecutor : IExecutionState
     /// </summary>
     public void Replace(Machine machine, long hostCalls, long randomNumbers)
     {
+        Invariant.Require(CanUpgrade, "A machine is replaced only between calls, or while a script waits.");
         RuntimeMachine old = Current!;
         // A history's positions are amounts of fuel, and the states before and after the upgrade need different ones.
         var state = new MachineState
@@ -496,6 +497,7 @@ internal sealed class RuntimeExecutor : IExecutionState
     /// </remarks>
     private void ApplyNewLimits(RuntimeMachine current)
     {
+        Invariant.Require(!current.IsRunning, "A call ends under the limits with which it began.");
         RecordedLimits limits = _newLimits!;
         _newLimits = null;
         MachineState state = current.Save();

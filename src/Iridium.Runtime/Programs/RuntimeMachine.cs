@@ -14,8 +14,10 @@ namespace Iridium.Runtime.Programs;
 /// </summary>
 internal sealed class RuntimeMachine
 {
+    /// <summary>A growing heap is measured after this many bytes, so that its reservation keeps up.</summary>
     private const long MinMeasureInterval = 64 << 10;
 
+    /// <summary>The interval doubles up to this while the program allocates only garbage.</summary>
     private const long MaxMeasureInterval = 1 << 20;
 
     private readonly RecordedLimits _limits;
@@ -145,6 +147,7 @@ internal sealed class RuntimeMachine
     /// <returns>Its result if it could not be started.</returns>
     public CallResult? Begin(Call call)
     {
+        Invariant.Require(!IsRunning, "A call begins only when no other call or step is running.");
         Function = call.Function;
         _callBegan = Machine.FuelUsed;
         HostCallsBefore = HostCalls;

@@ -134,15 +134,25 @@ internal sealed class Schedule
             }
         );
 
-    /// <summary>Adds a message that already has its number.</summary>
-    public void Keep(long number, long latestDeletion, string program, Call call) =>
+    /// <summary>
+    /// Keeps a call for which the program no longer waits, as a send under the same number. The callee may not have
+    /// accepted it yet.
+    /// </summary>
+    public void Keep(OutsideRequest call, long latestDeletion) =>
         AddOutgoing(
             new ScheduledCall
             {
                 LatestDeletion = latestDeletion,
-                Number = number,
-                Program = program,
-                Call = call,
+                Number = call.Message,
+                Program = call.Program,
+                Call = new Call
+                {
+                    Function = call.Function,
+                    Arguments = call.Arguments,
+                    Cause = Causes.ToBytes(Causes.ForCallee(call.Cause, call.Kept)),
+                    Kept = call.Kept,
+                    Mode = (int)Protocol.CallMode.OneWay,
+                },
             }
         );
 

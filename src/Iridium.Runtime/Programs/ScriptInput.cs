@@ -5,6 +5,7 @@ namespace Iridium.Runtime.Programs;
 /// <summary>The lines that a script has accepted and not read yet.</summary>
 internal sealed class ScriptInput
 {
+    /// <summary>Unread lines are in every snapshot, and are bounded like the queue of calls.</summary>
     private const int MaxBytes = 16 << 20;
 
     private readonly Queue<(string Text, long Id)> _lines = [];

@@ -9,8 +9,10 @@ namespace Iridium.Runtime.Programs;
 /// </summary>
 internal sealed class TimelineCache
 {
+    /// <summary>Several pages of such timelines.</summary>
     private const int MaxSegments = 2048;
 
+    /// <summary>Bounds the cache's memory. A segment with more fills much of a page by itself.</summary>
     private const int MaxCharactersPerSegment = 16_000;
 
     /// <summary>The size of a mark without its texts.</summary>

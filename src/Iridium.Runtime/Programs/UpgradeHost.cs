@@ -19,6 +19,7 @@ internal sealed class UpgradeHost(
     long hostCalls
 ) : IUpgradeHost
 {
+    /// <summary>All of these leave at once after the commit, and the node bounds the calls in flight.</summary>
     private const int MaxDeferred = 1000;
 
     private readonly RandomSequence _random = executor.CopyRandomSequence();

@@ -270,6 +270,7 @@ internal sealed record Query(string Expression) : IRequest;
 
 internal sealed record Inspect(int TraceInstructions) : IRequest
 {
+    /// <summary>The program runs these one by one, within a single step.</summary>
     public const int MaxTrace = 100;
 }
 

@@ -134,12 +134,7 @@ internal sealed class TestEnvironment : VirtualEnvironment
             _due = timer.Call;
             if (timer.Program.Length == 0)
                 return HostResultData.OfObject(timer.Call.Function);
-            var invoke = new Invoke(_due.Function, _due.Arguments.ToArrayWithoutCopy(), CallMode.OneWay)
-            {
-                Schedule = _due.Schedule,
-                Overlap = (Overlap)_due.Overlap,
-            };
-            _cluster.Wait(done => _cluster.Invoke(timer.Program, invoke, done));
+            _cluster.Wait(done => _cluster.Invoke(timer.Program, timer.Call.ToSend(), done));
         }
         return HostResultData.OfObject(SecondsToNextTimer);
     }

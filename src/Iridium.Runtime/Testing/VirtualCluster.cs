@@ -24,6 +24,7 @@ internal sealed class VirtualCluster(
     /// <summary>The sender of the test's own requests.</summary>
     private const long Test = 1;
 
+    /// <summary>Small enough that a program which computes lets the others take turns.</summary>
     private const int SliceFuel = 100_000;
 
     /// <summary>

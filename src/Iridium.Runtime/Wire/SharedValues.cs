@@ -9,6 +9,7 @@ internal sealed class SharedValues
     /// <summary>A decoded image takes several times its size.</summary>
     private const long MaxBytes = 32 << 20;
 
+    /// <summary>Using a value moves all later ones, so the list must stay short.</summary>
     private const int MaxCount = 256;
 
     /// <summary>

@@ -9,6 +9,7 @@ namespace Iridium.Runtime.Wire;
 /// <param name="shared">Null in the node, which accepts no shared values from a worker.</param>
 internal sealed class WireReader(ReadOnlyMemory<byte> frame, SharedValues? shared = null)
 {
+    /// <summary>Records are read by recursion, and a hostile frame must not overflow the stack.</summary>
     private const int MaxDepth = 100;
 
     /// <summary>One byte can stand for a record or an item, which takes dozens of bytes in memory.</summary>

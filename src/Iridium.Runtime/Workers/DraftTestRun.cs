@@ -9,8 +9,13 @@ namespace Iridium.Runtime.Workers;
 /// <summary>Runs the tests among a program's files, as <c>iridium test</c> does, within one budget of fuel.</summary>
 internal sealed class DraftTestRun
 {
+    /// <summary>The tests hold up their tenant's other tools, and their author waits for them.</summary>
     private const long MaxFuel = 1_000_000_000;
+
+    /// <summary>A test's output is kept in memory until it ends.</summary>
     private const int MaxOutputBytes = 1 << 20;
+
+    /// <summary>About a screen for each text of an outcome, because there can be a thousand tests.</summary>
     private const int MaxText = 4000;
 
     /// <summary>Compiling a file uses no fuel. This price also bounds the number of files.</summary>

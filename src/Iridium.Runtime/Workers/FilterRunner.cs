@@ -20,6 +20,7 @@ internal sealed class FilterRunner(Search request, ImageCache images, CopyRunner
     /// <summary>The same holds for the previews of a program's variables.</summary>
     private const int PreviewFuel = 20_000;
 
+    /// <summary>The wanted variables are looked for among this many, because each preview takes time.</summary>
     private const int MaxPreviews = 1000;
 
     private long FuelLeft => request.MaxFuel - copies.Fuel;

@@ -10,6 +10,7 @@ namespace Iridium.Runtime.Workers;
 /// </summary>
 internal sealed class HistorySessions(ImageCache images, IEngine engine)
 {
+    /// <summary>Each holds a whole history and a heap, for which no memory is reserved.</summary>
     private const int MaxSessions = 4;
 
     private readonly TimelineCache _timelines = new();

@@ -16,8 +16,10 @@ internal sealed class InterfaceWriter(PythonInterface code)
 
     private const string Placeholder = "$function";
 
+    /// <summary>The schemas of tools go into a model's context, which could not take more.</summary>
     private const int MaxSchemaBytes = 1 << 20;
 
+    /// <summary>The node holds a document whole while it sends it.</summary>
     private const int MaxDocumentBytes = 4 << 20;
 
     /// <summary>Type hints nest up to 32 deep, and each takes two levels of a schema.</summary>

@@ -9,8 +9,6 @@ internal static class ProgramInspector
 {
     private const int MaxTrace = Protocol.Inspect.MaxTrace;
 
-    private const int MaxTimers = 100;
-
     /// <param name="steps">The instructions to run and trace first.</param>
     public static StateInspected Inspect(ProgramRuntime runtime, ProgramKind kind, int steps, DateTimeOffset now)
     {
@@ -25,7 +23,7 @@ internal static class ProgramInspector
         RuntimeMachine current = runtime.Execution.Current!;
         return new StateInspected(
             kind == ProgramKind.Service ? [.. current.Calls!.Functions] : [],
-            [.. runtime.Timers.Take(MaxTimers)],
+            [.. runtime.Timers],
             VariableReader.Read(current.Machine, 0, new VariableQuery(Count: VariableQuery.MaxCount)).Variables,
             [.. debugger.Trace.Select(entry => entry.ToText())],
             runtime.Execution.Report()

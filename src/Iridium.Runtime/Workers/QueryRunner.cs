@@ -13,6 +13,7 @@ namespace Iridium.Runtime.Workers;
 /// </summary>
 internal sealed class QueryRunner(ProgramRuntime runtime, ProgramContext context, ImageCache images, IEngine engine)
 {
+    /// <summary>As many as a program queues calls by default. Their senders repeat the others.</summary>
     private const int MaxQueued = 1000;
 
     /// <summary>

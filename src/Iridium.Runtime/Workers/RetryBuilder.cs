@@ -19,6 +19,7 @@ internal sealed class RetryBuilder(
     CopyRunner copies
 )
 {
+    /// <summary>Each needs two previews, and a summary has room for far fewer changes.</summary>
     private const int MaxComparedVariables = 1000;
 
     /// <summary>How long the present program may go on after the retry has read its history.</summary>

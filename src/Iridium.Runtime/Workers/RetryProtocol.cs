@@ -68,6 +68,7 @@ internal enum RetryMode
 /// <param name="IsUnobserved">Whether the failure is one of those that make its program failed.</param>
 internal sealed record RetrySummary(string Function, string Call, string Failure, bool IsUnobserved)
 {
+    /// <summary>With <see cref="MaxLines"/>, this bounds what the node accepts from a worker.</summary>
     public const int MaxText = 1000;
 
     public const int MaxLines = 50;
@@ -161,6 +162,7 @@ internal abstract record RetryVerdict : CopyResponse
         ImmutableArray<ReopenedCall> Callees
     ) : RetryVerdict
     {
+        // The call that is made anew carries its keys, and each snapshot of it has them.
         public const int MaxKeys = 1000;
     }
 

@@ -13,6 +13,7 @@ namespace Iridium.Runtime.Workers;
 /// </summary>
 internal sealed class RuntimeTools(ImageCache images, IEngine engine)
 {
+    /// <summary>One is enough to stop a deploy, and nobody reads more than this.</summary>
     private const int MaxUndefinedNames = 100;
 
     /// <summary>Most workers never open a history, and preparing for one would delay their first call.</summary>

@@ -3,6 +3,7 @@ namespace Iridium.Runtime.Workers;
 /// <summary>Decides when a snapshot is cheaper than the replay that it saves. Costs are in fuel.</summary>
 internal sealed class SnapshotPolicy(TimeSpan interval, DateTimeOffset start)
 {
+    // Estimates of reading an entry and of writing a snapshot: a fixed part, and one for each byte.
     private const long EntryCost = 2000;
 
     private const long EntryByteCost = 4;

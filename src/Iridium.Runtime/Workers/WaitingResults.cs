@@ -10,6 +10,7 @@ namespace Iridium.Runtime.Workers;
 /// </summary>
 internal sealed class WaitingResults
 {
+    /// <summary>Small results are fetched together up to this size, which saves round trips.</summary>
     private const int MaxBytes = 1 << 20;
 
     /// <summary>

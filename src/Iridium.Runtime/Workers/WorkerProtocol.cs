@@ -251,6 +251,7 @@ internal sealed record Searched(ImmutableArray<SearchOutcome> Outcomes) : CopyRe
 /// <param name="Reason">What went wrong; empty unless it is an error.</param>
 internal sealed record SearchOutcome(SearchVerdict Verdict, string Reason)
 {
+    /// <summary>It fills a cell of a table, and one answer has hundreds of outcomes.</summary>
     public const int MaxReasonLength = 300;
 
     /// <summary>For a match, the previews of <see cref="Search.Variables"/>, each no longer than a reason.</summary>

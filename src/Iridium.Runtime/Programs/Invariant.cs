@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 
-namespace Iridium.Actors.Diagnostics;
+namespace Iridium.Runtime.Programs;
 
 /// <summary>Asserts what a state machine relies on. The checks are on in every build.</summary>
 internal static class Invariant
