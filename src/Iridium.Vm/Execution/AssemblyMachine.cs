@@ -31,7 +31,6 @@ public sealed class AssemblyMachine : Machine
     // The state of the current slice.
     internal long SliceFuel;
     internal long SliceOutputEnd;
-    internal Decoded[] SliceWords = [];
     internal List<VmEffect>? SliceEffects;
 
     /// <summary>The image's decoded code, cached here to save an indirection on hot paths.</summary>

@@ -6,17 +6,15 @@ namespace Iridium.Vm.Execution;
 /// One decoded code word. It takes 16 bytes, so four fit in a cache line. An instruction with extension words stores
 /// its constant here, and the following words are <see cref="Operation.Extension"/>.
 /// </summary>
-[StructLayout(LayoutKind.Sequential, Pack = 1, Size = 16)]
+[StructLayout(LayoutKind.Sequential, Size = 16)]
 internal struct Decoded
 {
     public ushort Code;
     public byte A;
     public byte B;
     public byte C;
-    public byte D;
-    public byte E;
 
-    /// <summary>The instruction's length in words. In a fused operation, a sixth operand.</summary>
+    /// <summary>The instruction's length in words.</summary>
     public byte F;
 
     /// <summary>The constant. For a direct jump, the distance in bytes to the decoded target.</summary>

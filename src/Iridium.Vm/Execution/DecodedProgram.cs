@@ -21,9 +21,6 @@ internal sealed class DecodedProgram(int codeStart, byte[] data)
     /// </summary>
     public Decoded[] Words { get; private set; } = [];
 
-    /// <summary>The words with common sequences fused. Used except when single-stepping.</summary>
-    public Decoded[] FusedWords { get; private set; } = [];
-
     public double[] Constants { get; private set; } = [];
 
     /// <summary>The read-only section, possibly followed by spare capacity.</summary>
@@ -82,12 +79,8 @@ internal sealed class DecodedProgram(int codeStart, byte[] data)
     {
         Length += words;
         if (Length >= Words.Length)
-        {
             Words = Enlarge(Words);
-            FusedWords = Enlarge(FusedWords);
-        }
-        FusedWords[Length] = new Decoded { Code = Operation.RanOff };
-        Words[Length] = FusedWords[Length];
+        Words[Length] = new Decoded { Code = Operation.RanOff };
         JitState = null;
         ColdFuel = 0;
     }
@@ -124,7 +117,6 @@ internal sealed class DecodedProgram(int codeStart, byte[] data)
         new(CodeStart, Data[..DataLength])
         {
             Words = Words[..(Length + 1)],
-            FusedWords = FusedWords[..(Length + 1)],
             Constants = Constants,
             UsesFloats = UsesFloats,
             Length = Length,

@@ -45,12 +45,10 @@ internal static class Decoder
         }
         for (int index = start; index < length; index++)
             ResolveTarget(program, index);
-        Fuser.Fuse(program, start, length);
         foreach ((int index, Decoded jump) in program.TakeOpenJumps())
         {
             words[index] = jump;
             ResolveTarget(program, index);
-            Fuser.Fuse(program, index, index + 1);
         }
     }
 

@@ -14,7 +14,7 @@ public sealed partial class Interpreter
 {
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int IndexOf(AssemblyMachine machine, ref Decoded op) =>
-        (int)((nuint)Unsafe.ByteOffset(ref First(machine.SliceWords), ref op) / (nuint)Unsafe.SizeOf<Decoded>());
+        (int)((nuint)Unsafe.ByteOffset(ref First(machine.Program.Words), ref op) / (nuint)Unsafe.SizeOf<Decoded>());
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ref T First<T>(T[] array) => ref MemoryMarshal.GetArrayDataReference(array);

@@ -17,11 +17,10 @@ public sealed partial class Interpreter
     private static void Loop<TMode>(AssemblyMachine machine, long fuel)
         where TMode : struct, IMode
     {
-        ref Decoded op = ref machine.SliceWords[machine.Index];
+        ref Decoded op = ref machine.Program.Words[machine.Index];
         ref int r = ref MemoryMarshal.GetArrayDataReference(machine.IntegerFile);
         // Without float instructions the register file is empty and never accessed.
         ref double f = ref MemoryMarshal.GetArrayDataReference(machine.FloatFile);
-        bool holds;
         int depth = machine.Depth;
         long budget = machine.Index + fuel;
         Fault fault;
@@ -214,7 +213,8 @@ public sealed partial class Interpreter
                 case (int)Opcode.Call:
                     goto CallDirect;
                 case (int)Opcode.Ret:
-                    goto ReturnPlain;
+                    target = 0;
+                    goto Return;
 
                 case (int)Opcode.Rem:
                     Unsafe.Add(ref r, op.A) = machine.RemainderValue;
@@ -436,420 +436,6 @@ public sealed partial class Interpreter
                         break;
                     goto JumpTarget;
 
-                // Fused operations, in the order of Operation. The type arguments name the fused instructions.
-                case Operation.FusedBack + 0:
-                    holds = Holds<Equal>(ref r, in op);
-                    goto BackIfFused2;
-                case Operation.FusedBack + 1:
-                    holds = Holds<NotEqual>(ref r, in op);
-                    goto BackIfFused2;
-                case Operation.FusedBack + 2:
-                    holds = Holds<AtLeast>(ref r, in op);
-                    goto BackIfFused2;
-                case Operation.FusedBack + 3:
-                    holds = Holds<AtMost>(ref r, in op);
-                    goto BackIfFused2;
-                case Operation.FusedBack + 4:
-                    holds = Holds<Less>(ref r, in op);
-                    goto BackIfFused2;
-                case Operation.FusedBack + 5:
-                    holds = Holds<Greater>(ref r, in op);
-                    goto BackIfFused2;
-                case Operation.FusedAhead + 0:
-                    holds = Holds<Equal>(ref r, in op);
-                    goto AheadIfFused2;
-                case Operation.FusedAhead + 1:
-                    holds = Holds<NotEqual>(ref r, in op);
-                    goto AheadIfFused2;
-                case Operation.FusedAhead + 2:
-                    holds = Holds<AtLeast>(ref r, in op);
-                    goto AheadIfFused2;
-                case Operation.FusedAhead + 3:
-                    holds = Holds<AtMost>(ref r, in op);
-                    goto AheadIfFused2;
-                case Operation.FusedAhead + 4:
-                    holds = Holds<Less>(ref r, in op);
-                    goto AheadIfFused2;
-                case Operation.FusedAhead + 5:
-                    holds = Holds<Greater>(ref r, in op);
-                    goto AheadIfFused2;
-                case Operation.FusedFloatBack + 0:
-                    holds = FloatsHold<Near>(ref f, in op);
-                    goto BackIfFused2;
-                case Operation.FusedFloatBack + 1:
-                    holds = FloatsHold<NotNear>(ref f, in op);
-                    goto BackIfFused2;
-                case Operation.FusedFloatBack + 2:
-                    holds = FloatsHold<Greater>(ref f, in op);
-                    goto BackIfFused2;
-                case Operation.FusedFloatBack + 3:
-                    holds = FloatsHold<AtLeast>(ref f, in op);
-                    goto BackIfFused2;
-                case Operation.FusedFloatBack + 4:
-                    holds = FloatsHold<Less>(ref f, in op);
-                    goto BackIfFused2;
-                case Operation.FusedFloatBack + 5:
-                    holds = FloatsHold<AtMost>(ref f, in op);
-                    goto BackIfFused2;
-                case Operation.FusedFloatAhead + 0:
-                    holds = FloatsHold<Near>(ref f, in op);
-                    goto AheadIfFused2;
-                case Operation.FusedFloatAhead + 1:
-                    holds = FloatsHold<NotNear>(ref f, in op);
-                    goto AheadIfFused2;
-                case Operation.FusedFloatAhead + 2:
-                    holds = FloatsHold<Greater>(ref f, in op);
-                    goto AheadIfFused2;
-                case Operation.FusedFloatAhead + 3:
-                    holds = FloatsHold<AtLeast>(ref f, in op);
-                    goto AheadIfFused2;
-                case Operation.FusedFloatAhead + 4:
-                    holds = FloatsHold<Less>(ref f, in op);
-                    goto AheadIfFused2;
-                case Operation.FusedFloatAhead + 5:
-                    holds = FloatsHold<AtMost>(ref f, in op);
-                    goto AheadIfFused2;
-                case Operation.FusedStepBack + 0:
-                    holds = StepHolds<Equal>(ref r, in op);
-                    goto BackIfFused3;
-                case Operation.FusedStepBack + 1:
-                    holds = StepHolds<NotEqual>(ref r, in op);
-                    goto BackIfFused3;
-                case Operation.FusedStepBack + 2:
-                    holds = StepHolds<AtLeast>(ref r, in op);
-                    goto BackIfFused3;
-                case Operation.FusedStepBack + 3:
-                    holds = StepHolds<AtMost>(ref r, in op);
-                    goto BackIfFused3;
-                case Operation.FusedStepBack + 4:
-                    holds = StepHolds<Less>(ref r, in op);
-                    goto BackIfFused3;
-                case Operation.FusedStepBack + 5:
-                    holds = StepHolds<Greater>(ref r, in op);
-                    goto BackIfFused3;
-                case Operation.FusedAddBack + 0:
-                    holds = SumHolds<Equal>(ref r, in op);
-                    goto BackIfFused3;
-                case Operation.FusedAddBack + 1:
-                    holds = SumHolds<NotEqual>(ref r, in op);
-                    goto BackIfFused3;
-                case Operation.FusedAddBack + 2:
-                    holds = SumHolds<AtLeast>(ref r, in op);
-                    goto BackIfFused3;
-                case Operation.FusedAddBack + 3:
-                    holds = SumHolds<AtMost>(ref r, in op);
-                    goto BackIfFused3;
-                case Operation.FusedAddBack + 4:
-                    holds = SumHolds<Less>(ref r, in op);
-                    goto BackIfFused3;
-                case Operation.FusedAddBack + 5:
-                    holds = SumHolds<Greater>(ref r, in op);
-                    goto BackIfFused3;
-                case Operation.Chain + 0:
-                    Chain<Sum, Sum>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 1:
-                    Chain<Sum, Difference>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 2:
-                    Chain<Sum, Product>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 3:
-                    Chain<Sum, Both>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 4:
-                    Chain<Sum, Either>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 5:
-                    Chain<Sum, OneOf>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 6:
-                    Chain<Difference, Sum>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 7:
-                    Chain<Difference, Difference>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 8:
-                    Chain<Difference, Product>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 9:
-                    Chain<Difference, Both>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 10:
-                    Chain<Difference, Either>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 11:
-                    Chain<Difference, OneOf>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 12:
-                    Chain<Product, Sum>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 13:
-                    Chain<Product, Difference>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 14:
-                    Chain<Product, Product>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 15:
-                    Chain<Product, Both>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 16:
-                    Chain<Product, Either>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 17:
-                    Chain<Product, OneOf>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 18:
-                    Chain<Both, Sum>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 19:
-                    Chain<Both, Difference>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 20:
-                    Chain<Both, Product>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 21:
-                    Chain<Both, Both>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 22:
-                    Chain<Both, Either>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 23:
-                    Chain<Both, OneOf>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 24:
-                    Chain<Either, Sum>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 25:
-                    Chain<Either, Difference>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 26:
-                    Chain<Either, Product>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 27:
-                    Chain<Either, Both>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 28:
-                    Chain<Either, Either>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 29:
-                    Chain<Either, OneOf>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 30:
-                    Chain<OneOf, Sum>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 31:
-                    Chain<OneOf, Difference>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 32:
-                    Chain<OneOf, Product>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 33:
-                    Chain<OneOf, Both>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 34:
-                    Chain<OneOf, Either>(ref r, in op);
-                    goto Next2;
-                case Operation.Chain + 35:
-                    Chain<OneOf, OneOf>(ref r, in op);
-                    goto Next2;
-                case Operation.ChainShift + 0:
-                    ChainShift<Sum, Left>(ref r, in op);
-                    goto Next2;
-                case Operation.ChainShift + 1:
-                    ChainShift<Sum, Right>(ref r, in op);
-                    goto Next2;
-                case Operation.ChainShift + 2:
-                    ChainShift<Difference, Left>(ref r, in op);
-                    goto Next2;
-                case Operation.ChainShift + 3:
-                    ChainShift<Difference, Right>(ref r, in op);
-                    goto Next2;
-                case Operation.ChainShift + 4:
-                    ChainShift<Product, Left>(ref r, in op);
-                    goto Next2;
-                case Operation.ChainShift + 5:
-                    ChainShift<Product, Right>(ref r, in op);
-                    goto Next2;
-                case Operation.ChainShift + 6:
-                    ChainShift<Both, Left>(ref r, in op);
-                    goto Next2;
-                case Operation.ChainShift + 7:
-                    ChainShift<Both, Right>(ref r, in op);
-                    goto Next2;
-                case Operation.ChainShift + 8:
-                    ChainShift<Either, Left>(ref r, in op);
-                    goto Next2;
-                case Operation.ChainShift + 9:
-                    ChainShift<Either, Right>(ref r, in op);
-                    goto Next2;
-                case Operation.ChainShift + 10:
-                    ChainShift<OneOf, Left>(ref r, in op);
-                    goto Next2;
-                case Operation.ChainShift + 11:
-                    ChainShift<OneOf, Right>(ref r, in op);
-                    goto Next2;
-                case Operation.FloatPair + 0:
-                    FloatPair<Sum, Sum>(ref f, in op);
-                    goto Next2;
-                case Operation.FloatPair + 1:
-                    FloatPair<Sum, Difference>(ref f, in op);
-                    goto Next2;
-                case Operation.FloatPair + 2:
-                    FloatPair<Sum, Product>(ref f, in op);
-                    goto Next2;
-                case Operation.FloatPair + 3:
-                    FloatPair<Sum, Quotient>(ref f, in op);
-                    goto Next2;
-                case Operation.FloatPair + 4:
-                    FloatPair<Difference, Sum>(ref f, in op);
-                    goto Next2;
-                case Operation.FloatPair + 5:
-                    FloatPair<Difference, Difference>(ref f, in op);
-                    goto Next2;
-                case Operation.FloatPair + 6:
-                    FloatPair<Difference, Product>(ref f, in op);
-                    goto Next2;
-                case Operation.FloatPair + 7:
-                    FloatPair<Difference, Quotient>(ref f, in op);
-                    goto Next2;
-                case Operation.FloatPair + 8:
-                    FloatPair<Product, Sum>(ref f, in op);
-                    goto Next2;
-                case Operation.FloatPair + 9:
-                    FloatPair<Product, Difference>(ref f, in op);
-                    goto Next2;
-                case Operation.FloatPair + 10:
-                    FloatPair<Product, Product>(ref f, in op);
-                    goto Next2;
-                case Operation.FloatPair + 11:
-                    FloatPair<Product, Quotient>(ref f, in op);
-                    goto Next2;
-                case Operation.FloatPair + 12:
-                    FloatPair<Quotient, Sum>(ref f, in op);
-                    goto Next2;
-                case Operation.FloatPair + 13:
-                    FloatPair<Quotient, Difference>(ref f, in op);
-                    goto Next2;
-                case Operation.FloatPair + 14:
-                    FloatPair<Quotient, Product>(ref f, in op);
-                    goto Next2;
-                case Operation.FloatPair + 15:
-                    FloatPair<Quotient, Quotient>(ref f, in op);
-                    goto Next2;
-                case Operation.FusedReturn + 0:
-                    holds = Holds<Equal>(ref r, in op);
-                    goto ReturnIfFused2;
-                case Operation.FusedReturn + 1:
-                    holds = Holds<NotEqual>(ref r, in op);
-                    goto ReturnIfFused2;
-                case Operation.FusedReturn + 2:
-                    holds = Holds<AtLeast>(ref r, in op);
-                    goto ReturnIfFused2;
-                case Operation.FusedReturn + 3:
-                    holds = Holds<AtMost>(ref r, in op);
-                    goto ReturnIfFused2;
-                case Operation.FusedReturn + 4:
-                    holds = Holds<Less>(ref r, in op);
-                    goto ReturnIfFused2;
-                case Operation.FusedReturn + 5:
-                    holds = Holds<Greater>(ref r, in op);
-                    goto ReturnIfFused2;
-                case Operation.FusedStoreBack + 0:
-                    if ((ulong)(uint)Unsafe.Add(ref r, op.A) + 4 > (ulong)machine.HeapTop)
-                        goto Touch;
-                    holds = StoreHolds<Equal>(machine, ref r, in op);
-                    goto BackIfFused4;
-                case Operation.FusedStoreBack + 1:
-                    if ((ulong)(uint)Unsafe.Add(ref r, op.A) + 4 > (ulong)machine.HeapTop)
-                        goto Touch;
-                    holds = StoreHolds<NotEqual>(machine, ref r, in op);
-                    goto BackIfFused4;
-                case Operation.FusedStoreBack + 2:
-                    if ((ulong)(uint)Unsafe.Add(ref r, op.A) + 4 > (ulong)machine.HeapTop)
-                        goto Touch;
-                    holds = StoreHolds<AtLeast>(machine, ref r, in op);
-                    goto BackIfFused4;
-                case Operation.FusedStoreBack + 3:
-                    if ((ulong)(uint)Unsafe.Add(ref r, op.A) + 4 > (ulong)machine.HeapTop)
-                        goto Touch;
-                    holds = StoreHolds<AtMost>(machine, ref r, in op);
-                    goto BackIfFused4;
-                case Operation.FusedStoreBack + 4:
-                    if ((ulong)(uint)Unsafe.Add(ref r, op.A) + 4 > (ulong)machine.HeapTop)
-                        goto Touch;
-                    holds = StoreHolds<Less>(machine, ref r, in op);
-                    goto BackIfFused4;
-                case Operation.FusedStoreBack + 5:
-                    if ((ulong)(uint)Unsafe.Add(ref r, op.A) + 4 > (ulong)machine.HeapTop)
-                        goto Touch;
-                    holds = StoreHolds<Greater>(machine, ref r, in op);
-                    goto BackIfFused4;
-                case Operation.PushStepCall:
-                    if (depth == machine.StackArray.Length && !machine.TryReserve(depth, 1))
-                        goto StackOverflow;
-                    Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(machine.StackArray), (uint)depth++) = Unsafe.Add(
-                        ref r,
-                        op.A
-                    );
-                    Unsafe.Add(ref r, op.B) += (sbyte)op.C;
-                    op = ref Unsafe.Add(ref op, 2);
-                    goto CallDirect;
-                case Operation.PopPushCall + 0:
-                    if (depth == 0)
-                        goto StackUnderflow;
-                    PopPush<Sum>(machine, ref r, in op, depth);
-                    op = ref Unsafe.Add(ref op, 3);
-                    goto CallDirect;
-                case Operation.PopPushCall + 1:
-                    if (depth == 0)
-                        goto StackUnderflow;
-                    PopPush<Difference>(machine, ref r, in op, depth);
-                    op = ref Unsafe.Add(ref op, 3);
-                    goto CallDirect;
-                case Operation.PopReturn + 0:
-                    if (depth == 0)
-                        goto StackUnderflow;
-                    PopInto<Sum>(machine, ref r, in op, --depth);
-                    op = ref Unsafe.Add(ref op, 2);
-                    goto ReturnPlain;
-                case Operation.PopReturn + 1:
-                    if (depth == 0)
-                        goto StackUnderflow;
-                    PopInto<Difference>(machine, ref r, in op, --depth);
-                    op = ref Unsafe.Add(ref op, 2);
-                    goto ReturnPlain;
-                case Operation.FusedLoadAhead + 0:
-                    if ((ulong)(uint)Unsafe.Add(ref r, op.C) + 4 > (ulong)machine.HeapTop)
-                        goto Touch;
-                    holds = LoadHolds<Equal>(machine, ref r, in op);
-                    goto AheadIfFused3;
-                case Operation.FusedLoadAhead + 1:
-                    if ((ulong)(uint)Unsafe.Add(ref r, op.C) + 4 > (ulong)machine.HeapTop)
-                        goto Touch;
-                    holds = LoadHolds<NotEqual>(machine, ref r, in op);
-                    goto AheadIfFused3;
-                case Operation.FusedLoadAhead + 2:
-                    if ((ulong)(uint)Unsafe.Add(ref r, op.C) + 4 > (ulong)machine.HeapTop)
-                        goto Touch;
-                    holds = LoadHolds<AtLeast>(machine, ref r, in op);
-                    goto AheadIfFused3;
-                case Operation.FusedLoadAhead + 3:
-                    if ((ulong)(uint)Unsafe.Add(ref r, op.C) + 4 > (ulong)machine.HeapTop)
-                        goto Touch;
-                    holds = LoadHolds<AtMost>(machine, ref r, in op);
-                    goto AheadIfFused3;
-                case Operation.FusedLoadAhead + 4:
-                    if ((ulong)(uint)Unsafe.Add(ref r, op.C) + 4 > (ulong)machine.HeapTop)
-                        goto Touch;
-                    holds = LoadHolds<Less>(machine, ref r, in op);
-                    goto AheadIfFused3;
-                case Operation.FusedLoadAhead + 5:
-                    if ((ulong)(uint)Unsafe.Add(ref r, op.C) + 4 > (ulong)machine.HeapTop)
-                        goto Touch;
-                    holds = LoadHolds<Greater>(machine, ref r, in op);
-                    goto AheadIfFused3;
-
                 default:
                     ThrowUnknown(op.Code);
                     break;
@@ -861,19 +447,6 @@ public sealed partial class Interpreter
             op = ref Unsafe.Add(ref op, 2);
             continue;
 
-            ReturnIfFused2:
-            machine.Flag = holds;
-            if (!holds)
-            {
-                op = ref Unsafe.Add(ref op, 2);
-                continue;
-            }
-            budget += (op.Value >> WordShift) - 2;
-            op = ref Unsafe.AddByteOffset(ref op, op.Value);
-
-            ReturnPlain:
-            target = 0;
-
             Return:
             // Check the slots above the return address, because the program might have popped the frame itself.
             address = machine.FrameBase;
@@ -884,7 +457,7 @@ public sealed partial class Interpreter
                 (uint)(address - 2)
             );
             offset = (uint)saved - (uint)machine.Program.CodeStart;
-            Decoded[] words = machine.SliceWords;
+            Decoded[] words = machine.Program.Words;
             if (offset % InstructionSet.WordBytes != 0 || offset / InstructionSet.WordBytes >= (uint)words.Length)
                 goto JumpTarget;
             ref Decoded site = ref Unsafe.Add(
@@ -915,67 +488,13 @@ public sealed partial class Interpreter
             machine.FrameBase = depth += 2;
             goto Back;
 
-            AheadIfFused3:
-            machine.Flag = holds;
-            if (!holds)
-            {
-                op = ref Unsafe.Add(ref op, 3);
-                continue;
-            }
-            budget += (op.Value >> WordShift) - 3;
-            op = ref Unsafe.AddByteOffset(ref op, op.Value);
-            continue;
-
-            BackIfFused4:
-            machine.Flag = holds;
-            if (holds)
-            {
-                budget += (op.Value >> WordShift) - 4;
-                goto Move;
-            }
-            op = ref Unsafe.Add(ref op, 4);
-            continue;
-
-            AheadIfFused2:
-            machine.Flag = holds;
-            if (!holds)
-            {
-                op = ref Unsafe.Add(ref op, 2);
-                continue;
-            }
-            budget += (op.Value >> WordShift) - 2;
-            op = ref Unsafe.AddByteOffset(ref op, op.Value);
-            continue;
-
             Ahead:
             budget += (op.Value >> WordShift) - 1;
             op = ref Unsafe.AddByteOffset(ref op, op.Value);
             continue;
 
-            BackIfFused3:
-            machine.Flag = holds;
-            if (holds)
-            {
-                budget += (op.Value >> WordShift) - 3;
-                goto Move;
-            }
-            op = ref Unsafe.Add(ref op, 3);
-            continue;
-
-            BackIfFused2:
-            machine.Flag = holds;
-            if (holds)
-            {
-                budget += (op.Value >> WordShift) - 2;
-                goto Move;
-            }
-            op = ref Unsafe.Add(ref op, 2);
-            continue;
-
             Back:
             budget += (op.Value >> WordShift) - 1;
-
-            Move:
             target = op.Target;
             op = ref Unsafe.AddByteOffset(ref op, op.Value);
             if (budget > target)

@@ -42,7 +42,6 @@ public sealed partial class Interpreter : IEngine
         if (machine.Program.UsesFloats)
             machine.EnsureFloats();
         machine.SliceFuel = fuel;
-        machine.SliceWords = TMode.WordsOf(machine.Program);
         machine.SliceEffects = effects;
         machine.SliceOutputEnd = outputEnd;
         Loop<TMode>(machine, fuel);
@@ -70,21 +69,15 @@ public sealed partial class Interpreter : IEngine
     private interface IMode
     {
         static abstract bool StopsEverywhere { get; }
-
-        static abstract Decoded[] WordsOf(DecodedProgram program);
     }
 
     private readonly struct Freely : IMode
     {
         public static bool StopsEverywhere => false;
-
-        public static Decoded[] WordsOf(DecodedProgram program) => program.FusedWords;
     }
 
     private readonly struct ByStep : IMode
     {
         public static bool StopsEverywhere => true;
-
-        public static Decoded[] WordsOf(DecodedProgram program) => program.Words;
     }
 }
