@@ -110,61 +110,48 @@ internal sealed partial class FunctionCompiler
     {
         int positional = Temporary();
         int named = Temporary();
-        if (TryForward(arguments, positional, named))
-        {
-            At(span);
-            Emit(Opcode.Callx, callee);
-            return;
-        }
-        Emit(Opcode.List, positional, positional, d: 0);
-        if (arguments.All(argument => argument.Kind is ArgumentKind.Positional or ArgumentKind.Star))
-            LoadNone(named);
-        else
-            Emit(Opcode.Dict, named, named, d: 0);
         Argument[] keywords = [.. arguments.Where(IsNamed)];
-        bool isOrderVisible =
-            arguments.Length == keywords.Length + 1 && keywords.Any(keyword => keyword.Value is not Expression.Name);
-        if (isOrderVisible && arguments.Where(argument => argument.Kind == ArgumentKind.Star).ToArray() is [var only])
+        Argument[] others = [.. arguments.Where(argument => !IsNamed(argument))];
+        if (others is [{ Kind: ArgumentKind.Star } only] && keywords.Any(one => one.Value is not Expression.Name))
         {
             // CPython evaluates a lone starred argument before the keywords, but iterates it after them.
             int iterable = Temporary();
             Evaluate(only.Value, iterable);
-            AddUnpacked([.. keywords], positional, named);
+            CollectKeywords(keywords, named);
+            Emit(Opcode.List, positional, positional, d: 0);
             At(only.Span);
             Emit(Opcode.Extend, positional, iterable);
             _top = iterable;
         }
         else
-            AddUnpacked(arguments, positional, named);
+        {
+            CollectPositional(others, positional);
+            CollectKeywords(keywords, named);
+        }
         At(span);
         Emit(Opcode.Callx, callee);
     }
 
-    /// <summary>
-    /// Passes a function's own <c>*args</c> and <c>**kwargs</c> on without copying them, which CALLX allows.
-    /// </summary>
-    private bool TryForward(ImmutableArray<Argument> arguments, int positional, int named)
+    /// <summary>A function's own <c>*args</c> are passed on without a copy, which CALLX allows.</summary>
+    private void CollectPositional(Argument[] arguments, int target)
     {
-        Argument? keywords =
-            arguments is [.., { Kind: ArgumentKind.DoubleStar } last] && IsCollector(last.Value, NameUse.DoubleStar)
-                ? last
-                : null;
-        ImmutableArray<Argument> others = keywords is null ? arguments : arguments[..^1];
-        if (others.Any(IsNamed))
-            return false;
-        if (others is [{ Kind: ArgumentKind.Star } only] && IsCollector(only.Value, NameUse.Star))
-            Evaluate(only.Value, positional);
-        else if (keywords is null)
-            return false;
-        else if (others.IsEmpty)
-            LoadConstant(TupleObject.Empty, positional);
+        if (arguments is [])
+            LoadConstant(TupleObject.Empty, target);
+        else if (arguments is [{ Kind: ArgumentKind.Star } only] && IsCollector(only.Value, NameUse.Star))
+            Evaluate(only.Value, target);
         else
-        {
-            Emit(Opcode.List, positional, positional, d: 0);
-            AddUnpacked(others, positional, named);
-        }
-        EvaluateOrNone(keywords?.Value, named);
-        return true;
+            Collect(arguments, Opcode.List, target);
+    }
+
+    /// <summary>A function's own <c>**kwargs</c> are passed on without a copy, which CALLX allows.</summary>
+    private void CollectKeywords(Argument[] arguments, int target)
+    {
+        if (arguments is [])
+            LoadNone(target);
+        else if (arguments is [{ Kind: ArgumentKind.DoubleStar } only] && IsCollector(only.Value, NameUse.DoubleStar))
+            Evaluate(only.Value, target);
+        else
+            Collect(arguments, Opcode.Dict, target);
     }
 
     /// <summary>Whether an expression is a parameter that still holds the tuple or dict that its call made.</summary>
@@ -176,12 +163,30 @@ internal sealed partial class FunctionCompiler
 
     private static bool IsNamed(Argument argument) => argument.Kind is ArgumentKind.Keyword or ArgumentKind.DoubleStar;
 
-    /// <summary>
-    /// Adds arguments to a list and a dict. Positional ones, starred or not, are evaluated before keywords.
-    /// </summary>
-    private void AddUnpacked(ImmutableArray<Argument> arguments, int positional, int named)
+    /// <summary>Creates a list or a dict from the first few arguments without stars, and then adds the others.</summary>
+    private void Collect(Argument[] arguments, Opcode display, int target)
     {
-        foreach (Argument argument in arguments.Where(argument => !IsNamed(argument)).Concat(arguments.Where(IsNamed)))
+        const int MaxLeading = 4;
+        Argument[] leading =
+        [
+            .. arguments.Take(MaxLeading).TakeWhile(one => one.Kind is ArgumentKind.Positional or ArgumentKind.Keyword),
+        ];
+        int first = _top;
+        foreach (Argument argument in leading)
+        {
+            if (argument.Name is not null)
+                LoadConstant(argument.Name, Temporary());
+            Evaluate(argument.Value, Temporary());
+        }
+        Emit(display, target, leading is [] ? target : first, d: leading.Length);
+        _top = first;
+        AddUnpacked(arguments[leading.Length..], target);
+    }
+
+    /// <summary>Adds positional arguments to a list, or keyword arguments to a dict.</summary>
+    private void AddUnpacked(Argument[] arguments, int target)
+    {
+        foreach (Argument argument in arguments)
         {
             int top = _top;
             int value = Operand(argument.Value);
@@ -189,20 +194,20 @@ internal sealed partial class FunctionCompiler
             switch (argument.Kind)
             {
                 case ArgumentKind.Positional:
-                    Emit(Opcode.Append, positional, value);
+                    Emit(Opcode.Append, target, value);
                     break;
                 case ArgumentKind.Star:
-                    Emit(Opcode.Extend, positional, value);
+                    Emit(Opcode.Extend, target, value);
                     break;
                 case ArgumentKind.DoubleStar:
-                    Emit(Opcode.Merge, named, value, 1);
+                    Emit(Opcode.Merge, target, value, 1);
                     break;
                 case ArgumentKind.Keyword:
                     int pair = Temporaries(2);
                     LoadConstant(argument.Name!, pair);
                     Move(pair + 1, value);
                     Emit(Opcode.Dict, pair, pair, d: 1);
-                    Emit(Opcode.Merge, named, pair, 1);
+                    Emit(Opcode.Merge, target, pair, 1);
                     break;
             }
             _top = top;

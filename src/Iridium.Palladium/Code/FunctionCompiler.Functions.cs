@@ -363,12 +363,10 @@ internal sealed partial class FunctionCompiler
         int body = Temporaries(2);
         Move(body, callee + 1);
         Move(body + 1, callee + 2);
-        Emit(Opcode.Tuple, body, body, d: 2);
-        Emit(Opcode.List, callee + 1, callee + 1, d: 0);
-        Emit(Opcode.Extend, callee + 1, body);
-        Emit(Opcode.Dict, callee + 2, callee + 2, d: 0);
+        Emit(Opcode.List, callee + 1, body, d: 2);
         _top = callee + 3;
-        AddUnpacked(arguments, callee + 1, callee + 2);
+        AddUnpacked([.. arguments.Where(argument => !IsNamed(argument))], callee + 1);
+        CollectKeywords([.. arguments.Where(IsNamed)], callee + 2);
         At(type.Header);
         Emit(Opcode.Callx, callee);
     }

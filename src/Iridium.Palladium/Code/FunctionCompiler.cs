@@ -151,13 +151,26 @@ internal sealed partial class FunctionCompiler
     {
         bool isLocal = _frame.Kind == ScopeKind.Module && (_frame.UseOf(name) & NameUse.Global) == 0;
         int top = _top;
-        int callee = Temporaries(4);
+        int count =
+            value != NoRegister ? 3
+            : target == NoRegister ? 2
+            : isLocal ? 4
+            : 3;
+        int callee = Temporaries(1 + count);
         if (value != NoRegister)
             Move(callee + 3, value);
+        else if (target != NoRegister)
+        {
+            // A read passes the namespaces, so that its fast path need not find them in the frame.
+            int globals = _registers[_module.Names.Module.Variables[ValueMachine.GlobalsVariable]];
+            Emit(Opcode.Getcell, callee + 3, globals, d: StringConstant(name));
+            if (isLocal)
+                Move(callee + 4, ValueMachine.LocalsRegister);
+        }
         Emit(Opcode.Prelude, callee, d: StringConstant(function));
         LoadConstant(name, callee + 1);
         LoadConstant(isLocal, callee + 2);
-        Emit(Opcode.Callv, callee, value == NoRegister ? 2 : 3, 0, -1);
+        Emit(Opcode.Callv, callee, count, 0, -1);
         if (target != NoRegister)
             Move(target, callee);
         _top = top;

@@ -1,4 +1,3 @@
-using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Text;
 
@@ -15,11 +14,6 @@ internal sealed class ContentCache
     /// A value of up to this many bytes is read again each time. Callers charge for no more than that.
     /// </summary>
     public const int MaxUncachedBytes = 4096;
-
-    /// <summary>
-    /// How many times shorter than an integer its cached parts are. No program is charged for that memory.
-    /// </summary>
-    private const int PartDivisor = 16;
 
     private readonly ConditionalWeakTable<object, Facts> _facts = [];
 
@@ -45,47 +39,6 @@ internal sealed class ContentCache
             : FactsOf(heap, text).IsAscii ??= Ascii.IsValid(text);
     }
 
-    /// <summary>
-    /// Returns a number that has the same lowest bits in two's complement, and is not many times longer than they are.
-    /// </summary>
-    /// <remarks>.NET has no way to read part of an integer's digits.</remarks>
-    public static BigInteger LowPart(Heap heap, BigIntegerObject number, long bits) =>
-        FindLowPart(heap, number, bits).Number;
-
-    /// <summary>
-    /// Returns a number and a count whose right shift has the same result, where the number is not many times longer
-    /// than that.
-    /// </summary>
-    [Amortized("Each part is computed once, and creating the number has paid for that.")]
-    public static (BigInteger Number, BigInteger Count) HighPart(Heap heap, BigIntegerObject number, BigInteger count)
-    {
-        while (number.Size > MaxUncachedBytes)
-        {
-            long bits = BigInteger.Abs(number.Number).GetBitLength();
-            long dropped = bits - bits / PartDivisor;
-            if (count < dropped || count > bits)
-                break;
-            number = FactsOf(heap, number).HighPart ??= new BigIntegerObject(number.Number >> (int)dropped);
-            count -= dropped;
-        }
-        return (number.Number, count);
-    }
-
-    [Amortized("Each part is computed once, and creating the number has paid for that.")]
-    private static BigIntegerObject FindLowPart(Heap heap, BigIntegerObject number, long bits)
-    {
-        while (number.Size > MaxUncachedBytes)
-        {
-            long kept = BigInteger.Abs(number.Number).GetBitLength() / PartDivisor;
-            if (kept < bits)
-                break;
-            number = FactsOf(heap, number).LowPart ??= new BigIntegerObject(
-                number.Number & ((BigInteger.One << (int)kept) - 1)
-            );
-        }
-        return number;
-    }
-
     private static Facts FactsOf(Heap heap, object owner) =>
         (heap.Caches.Contents ??= new())._facts.GetOrCreateValue(owner);
 
@@ -95,10 +48,6 @@ internal sealed class ContentCache
         public SeededHash? Hashes { get; set; }
 
         public bool? IsAscii { get; set; }
-
-        public BigIntegerObject? LowPart { get; set; }
-
-        public BigIntegerObject? HighPart { get; set; }
     }
 
     private sealed record SeededHash(int Seed, long Hash, SeededHash? Next);

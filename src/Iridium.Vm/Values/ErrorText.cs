@@ -21,7 +21,13 @@ internal struct ErrorText
 
     public void AppendLiteral(string text) => _text += text;
 
-    public void AppendFormatted(string? text) => AppendFormatted(text.AsSpan());
+    public void AppendFormatted(string? text)
+    {
+        if (text?.Length > MaxPartLength)
+            AppendFormatted(text.AsSpan());
+        else
+            _text += text;
+    }
 
     public void AppendFormatted(ReadOnlySpan<char> text) =>
         _text =

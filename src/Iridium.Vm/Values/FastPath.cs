@@ -4,7 +4,7 @@ namespace Iridium.Vm.Values;
 internal enum FastPath : byte
 {
     None,
-    Append,
+    ListAppend,
     Length,
     IsInstance,
     DictGet,
@@ -20,4 +20,9 @@ internal enum FastPath : byte
     NewSuper,
     TypeOf,
     Next,
+    GetAttribute,
+    HasAttribute,
+    GetName,
+    Hash,
+    Hasher,
 }

@@ -53,7 +53,6 @@ internal sealed class Meter
     private long _nextCheck;
     private long _unpaidBytes;
     private long _scratchBytes;
-    private int _deepestNesting;
     private long _before;
 
     /// <summary>Fuel charged by native code and not yet deducted from the slice.</summary>
@@ -98,22 +97,10 @@ internal sealed class Meter
     {
         _unpaidBytes = 0;
         _scratchBytes = 0;
-        _deepestNesting = 0;
     }
 
-    /// <summary>Notes how deep native code has recursed, for <see cref="ChargeThrow"/>.</summary>
-    internal void Reach(int depth) => _deepestNesting = Math.Max(_deepestNesting, depth);
-
-    /// <summary>
-    /// Charges for a .NET exception, which takes as long as hundreds of instructions, and more for each frame that it
-    /// leaves.
-    /// </summary>
-    internal void ChargeThrow()
-    {
-        long frames = _deepestNesting;
-        _deepestNesting = 0;
-        Work(300 + 100 * frames);
-    }
+    /// <summary>Charges for a .NET exception, which takes as long as hundreds of instructions.</summary>
+    internal void ChargeThrow() => Work(300);
 
     /// <summary>All bytes charged so far, including garbage. It is not part of the program's state.</summary>
     internal long TotalBytes { get; private set; }
@@ -344,7 +331,6 @@ internal sealed class Meter
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal NestingScope Nest(int levels)
     {
-        Reach(Nesting + levels);
         if (Nesting + levels > SafeNesting)
             CheckNesting(levels);
         Nesting += levels;

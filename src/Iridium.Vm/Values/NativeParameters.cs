@@ -27,10 +27,6 @@ internal sealed record NativeParameters(
     public int MinArguments { get; } =
         TakesRest || TakesKeywords ? int.MaxValue : Array.LastIndexOf(Required, true) + 1;
 
-    /// <summary>Whether a call by position needs only its <c>*rest</c> collected and defaults appended.</summary>
-    public bool CollectsOnlyRest { get; } =
-        TakesRest && !TakesKeywords && Array.LastIndexOf(Required, true) < Positional;
-
     /// <summary>Appends defaults to arguments that were all passed by position.</summary>
     /// <returns>False if the call needs full binding.</returns>
     public bool TryComplete(Span<Value> arguments, ref int count)

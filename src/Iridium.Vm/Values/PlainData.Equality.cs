@@ -220,7 +220,7 @@ internal static partial class PlainData
     /// </summary>
     internal static bool AreSame(Meter meter, Value left, Value right)
     {
-        if (left.Ref != right.Ref)
+        if (left.Ref != right.Ref && (left.Ref, right.Ref) is (string, string) or (BigIntegerObject, BigIntegerObject))
             ChargeForComparison(meter, left, right);
         return AreSame(left, right);
     }

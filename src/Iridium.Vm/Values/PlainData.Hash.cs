@@ -244,7 +244,6 @@ internal static partial class PlainData
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static void CheckDepth(Meter meter, int depth, string when)
     {
-        meter.Reach(meter.Nesting + depth);
         if (meter.Nesting + depth > Meter.MaxNesting)
             ThrowTooDeep(when);
     }

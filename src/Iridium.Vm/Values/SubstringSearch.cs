@@ -11,9 +11,6 @@ internal static class SubstringSearch
     /// <summary>Patterns up to this length use the .NET search, whose worst case is then acceptable.</summary>
     private const int Short = 64;
 
-    /// <summary>The prime modulus of the rolling hash.</summary>
-    private const ulong Modulus = (1UL << 61) - 1;
-
     /// <summary>Returns the index of the first occurrence, or -1.</summary>
     /// <remarks>
     /// Charges for the distance to the match, so that a loop of searches costs no more than one pass.
@@ -25,7 +22,7 @@ internal static class SubstringSearch
         int index =
             part.Length == 1 ? whole.IndexOf(part[0])
             : part.Length <= Short ? whole.IndexOf(part)
-            : FindLong(meter, whole, part);
+            : FindLong(meter, whole, part, isBackward: false);
         Charge(meter, index < 0 ? whole.Length : index, part.Length);
         return index;
     }
@@ -34,32 +31,6 @@ internal static class SubstringSearch
     private static void Charge(Meter meter, int distance, int partLength) =>
         meter.Work(partLength == 1 ? distance / 64 : distance / 16);
 
-    [ChargedByCaller("The distance to the match.")]
-    private static int FindLong<T>(Meter meter, ReadOnlySpan<T> whole, ReadOnlySpan<T> part)
-        where T : struct, IBinaryInteger<T>
-    {
-        // The first few elements almost always decide. If they match too often, switch to the rolling hash.
-        long budget = 4L * whole.Length;
-        int start = 0;
-        while (budget >= 0)
-        {
-            if (whole.Length - start < part.Length)
-                return -1;
-            int next = whole[start..].IndexOf(part[..Short]);
-            if (next < 0)
-                return -1;
-            start += next;
-            int common = whole[start..].CommonPrefixLength(part);
-            meter.Work(1 + common / 32);
-            if (common == part.Length)
-                return start;
-            budget -= common;
-            start++;
-        }
-        int found = FindHash(meter, whole[start..], part, takesLast: false);
-        return found < 0 ? -1 : start + found;
-    }
-
     /// <summary>Returns the index of the last occurrence, or -1.</summary>
     [Amortized("Charged afterwards: one linear search, whose price is the distance to the match.")]
     public static int LastIndexOf<T>(Meter meter, ReadOnlySpan<T> whole, ReadOnlySpan<T> part)
@@ -67,28 +38,9 @@ internal static class SubstringSearch
     {
         if (part.IsEmpty)
             return whole.Length;
-        int index = part.Length <= Short ? whole.LastIndexOf(part) : FindLastLong(meter, whole, part);
+        int index = part.Length <= Short ? whole.LastIndexOf(part) : FindLong(meter, whole, part, isBackward: true);
         Charge(meter, index < 0 ? whole.Length : whole.Length - index - part.Length, part.Length);
         return index;
-    }
-
-    [ChargedByCaller("The distance to the match.")]
-    private static int FindLastLong<T>(Meter meter, ReadOnlySpan<T> whole, ReadOnlySpan<T> part)
-        where T : struct, IBinaryInteger<T>
-    {
-        long budget = 4L * whole.Length;
-        while (budget >= 0)
-        {
-            int start = whole.LastIndexOf(part[^Short..]) + Short - part.Length;
-            if (start < 0)
-                return -1;
-            meter.Work(1 + part.Length / 32);
-            if (whole.Slice(start, part.Length).SequenceEqual(part))
-                return start;
-            budget -= part.Length;
-            whole = whole[..(start + part.Length - 1)];
-        }
-        return FindHash(meter, whole, part, takesLast: true);
     }
 
     /// <summary>Counts the non-overlapping occurrences of a nonempty pattern.</summary>
@@ -109,55 +61,32 @@ internal static class SubstringSearch
         return count;
     }
 
-    /// <summary>
-    /// Searches by comparing rolling hashes only. The base depends on the pattern, so an attacker cannot craft a
-    /// collision.
-    /// </summary>
-    private static int FindHash<T>(Meter meter, ReadOnlySpan<T> whole, ReadOnlySpan<T> part, bool takesLast)
+    /// <summary>The Knuth-Morris-Pratt search, from either end.</summary>
+    private static int FindLong<T>(Meter meter, ReadOnlySpan<T> whole, ReadOnlySpan<T> part, bool isBackward)
         where T : struct, IBinaryInteger<T>
     {
         if (whole.Length < part.Length)
             return -1;
-        meter.Work(part.Length);
-        ulong factor = 0x9E37_79B9;
-        foreach (T unit in part)
-            factor = Multiply(factor, factor) + ulong.CreateTruncating(unit) + 1;
-        factor %= Modulus;
-        ulong wanted = 0;
-        ulong hash = 0;
-        ulong highest = 1;
-        for (int index = 0; index < part.Length; index++)
+        meter.Loop(part.Length);
+        // For each prefix of the part, the length of its longest proper suffix that is also a prefix.
+        int[] borders = meter.Scratch<int>(part.Length);
+        for (int index = 1; index < part.Length; index++)
+            borders[index] = Extend(part, borders[index - 1], At(part, index));
+        for (int index = 0, matched = 0; index < whole.Length; index++)
         {
-            wanted = Next(wanted, factor, part[index]);
-            hash = Next(hash, factor, whole[index]);
-            if (index > 0)
-                highest = Multiply(highest, factor);
+            matched = Extend(part, matched, At(whole, index));
+            if (matched == part.Length)
+                return isBackward ? whole.Length - 1 - index : index + 1 - matched;
         }
-        int found = -1;
-        for (int start = 0; ; start++)
+        return -1;
+
+        T At(ReadOnlySpan<T> units, int index) => units[isBackward ? units.Length - 1 - index : index];
+
+        int Extend(ReadOnlySpan<T> wanted, int matched, T unit)
         {
-            if ((start & 63) == 63)
-                meter.Work(32);
-            if (hash == wanted)
-            {
-                found = start;
-                if (!takesLast)
-                    return found;
-            }
-            if (start + part.Length == whole.Length)
-                return found;
-            ulong first = Multiply(ulong.CreateTruncating(whole[start]), highest);
-            hash = Next((hash + Modulus - first) % Modulus, factor, whole[start + part.Length]);
+            while (matched > 0 && At(wanted, matched) != unit)
+                matched = borders[matched - 1];
+            return At(wanted, matched) == unit ? matched + 1 : 0;
         }
-    }
-
-    private static ulong Next<T>(ulong hash, ulong factor, T unit)
-        where T : struct, IBinaryInteger<T> => (Multiply(hash, factor) + ulong.CreateTruncating(unit)) % Modulus;
-
-    private static ulong Multiply(ulong left, ulong right)
-    {
-        ulong high = Math.BigMul(left, right, out ulong low);
-        ulong sum = (low & Modulus) + (high << 3 | low >> 61);
-        return sum >= Modulus ? sum - Modulus : sum;
     }
 }

@@ -135,82 +135,18 @@ internal static unsafe partial class ValueInterpreter
                 case (byte)Opcode.Notv:
                     test = Truth(ref At(ref r, op->B)) ^ 1;
                     goto Test;
-                case Special.CompareJump + 0:
+                case Special.CompareJump:
                     if (!AreIntegers(ref r, op))
                         goto Comparison;
-                    if (At(ref r, op->B).Bits == At(ref r, op++->C).Bits)
+                    op++;
+                    if (Holds(op[-1].Plain, At(ref r, op[-1].B).Bits, At(ref r, op[-1].C).Bits))
                         break;
                     goto Jump;
-                case Special.CompareJump + 1:
-                    if (!AreIntegers(ref r, op))
-                        goto Comparison;
-                    if (At(ref r, op->B).Bits != At(ref r, op++->C).Bits)
-                        break;
-                    goto Jump;
-                case Special.CompareJump + 2:
-                    if (!AreIntegers(ref r, op))
-                        goto Comparison;
-                    if (At(ref r, op->B).Bits < At(ref r, op++->C).Bits)
-                        break;
-                    goto Jump;
-                case Special.CompareJump + 3:
-                    if (!AreIntegers(ref r, op))
-                        goto Comparison;
-                    if (At(ref r, op->B).Bits <= At(ref r, op++->C).Bits)
-                        break;
-                    goto Jump;
-                case Special.CompareJump + 4:
-                    if (!AreIntegers(ref r, op))
-                        goto Comparison;
-                    if (At(ref r, op->B).Bits > At(ref r, op++->C).Bits)
-                        break;
-                    goto Jump;
-                case Special.CompareJump + 5:
-                    if (!AreIntegers(ref r, op))
-                        goto Comparison;
-                    if (At(ref r, op->B).Bits >= At(ref r, op++->C).Bits)
-                        break;
-                    goto Jump;
-                case Special.CompareConstantJump + 0:
+                case Special.CompareConstantJump:
                     if (!At(ref r, op[1].B).IsInteger)
                         goto case Special.Integer;
                     op += 2;
-                    if (At(ref r, op[-1].B).Bits == *(long*)&op[-2].D)
-                        break;
-                    goto Jump;
-                case Special.CompareConstantJump + 1:
-                    if (!At(ref r, op[1].B).IsInteger)
-                        goto case Special.Integer;
-                    op += 2;
-                    if (At(ref r, op[-1].B).Bits != *(long*)&op[-2].D)
-                        break;
-                    goto Jump;
-                case Special.CompareConstantJump + 2:
-                    if (!At(ref r, op[1].B).IsInteger)
-                        goto case Special.Integer;
-                    op += 2;
-                    if (At(ref r, op[-1].B).Bits < *(long*)&op[-2].D)
-                        break;
-                    goto Jump;
-                case Special.CompareConstantJump + 3:
-                    if (!At(ref r, op[1].B).IsInteger)
-                        goto case Special.Integer;
-                    op += 2;
-                    if (At(ref r, op[-1].B).Bits <= *(long*)&op[-2].D)
-                        break;
-                    goto Jump;
-                case Special.CompareConstantJump + 4:
-                    if (!At(ref r, op[1].B).IsInteger)
-                        goto case Special.Integer;
-                    op += 2;
-                    if (At(ref r, op[-1].B).Bits > *(long*)&op[-2].D)
-                        break;
-                    goto Jump;
-                case Special.CompareConstantJump + 5:
-                    if (!At(ref r, op[1].B).IsInteger)
-                        goto case Special.Integer;
-                    op += 2;
-                    if (At(ref r, op[-1].B).Bits >= *(long*)&op[-2].D)
+                    if (Holds(op[-1].Plain, At(ref r, op[-1].B).Bits, *(long*)&op[-2].D))
                         break;
                     goto Jump;
                 case (byte)Opcode.Jump:
@@ -327,10 +263,6 @@ internal static unsafe partial class ValueInterpreter
                         goto Slow;
                     goto Switched;
                 case (byte)Opcode.Yield:
-                    test = Generators.TryYieldInPlace(machine, ref r, op, budget);
-                    budget -= test;
-                    if (test > 0)
-                        break;
                     if (!Generators.TryYield(machine, op, budget))
                         goto Slow;
                     goto Switched;
@@ -476,6 +408,16 @@ internal static unsafe partial class ValueInterpreter
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool AreIntegers(ref Value r, Op* op) => At(ref r, op->B).IsInteger && At(ref r, op->C).IsInteger;
+
+    /// <summary>Applies EQV … GE to integers, without a branch.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static bool Holds(Opcode comparison, long left, long right)
+    {
+        // Three bits for each comparison, from the lowest: whether it holds for less, for equal and for greater.
+        const int Outcomes = 0b110_100_011_001_101_010;
+        int outcome = (left >= right ? 1 : 0) + (left > right ? 1 : 0);
+        return (Outcomes >> 3 * (comparison - Opcode.Eqv) + outcome & 1) != 0;
+    }
 
     /// <summary>An integer constant, and an operation that has it on the right.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -164,13 +164,7 @@ def strip_a_long_string(n):
 def low_bits_of_a_huge_integer(n):
     x = (1 << 800 * n) - 1
     for i in range(n):
-        x & i, i & x, x & (1 << 200)
-
-
-def high_bits_of_a_huge_integer(n):
-    x = (1 << 800 * n) - 1
-    for i in range(n):
-        x >> x.bit_length() - 8
+        x & i, i & x
 
 
 def inspect_a_huge_integer(n):

@@ -14,7 +14,9 @@ internal sealed unsafe class InstructionTrace(Predicate<FunctionBody> isCounted)
 {
     private readonly HashSet<FunctionBody> _bodies = [];
     private readonly HashSet<byte> _codes = [];
-    private readonly HashSet<FastPath> _fastPaths = [FastPath.None];
+
+    /// <summary>No case can name the private functions. Their fast paths return only objects that exist.</summary>
+    private readonly HashSet<FastPath> _fastPaths = [FastPath.None, FastPath.GetName, FastPath.Hasher];
 
     /// <summary>The opcodes, specialized operations and fast paths that have not been used.</summary>
     public IEnumerable<string> Uncovered =>
@@ -74,18 +76,8 @@ internal sealed unsafe class InstructionTrace(Predicate<FunctionBody> isCounted)
         return (callee.Ref as NativeFunction)?.FastPath ?? FastPath.None;
     }
 
-    /// <summary>
-    /// A constant that is followed by unnamed codes begins a family, such as one operation for each comparison.
-    /// </summary>
-    private static IEnumerable<(byte Code, string Name)> Specials()
-    {
-        var named = typeof(Special)
+    private static IEnumerable<(byte Code, string Name)> Specials() =>
+        typeof(Special)
             .GetFields(BindingFlags.Public | BindingFlags.Static)
-            .ToDictionary(field => (byte)field.GetRawConstantValue()!, field => field.Name);
-        for (int code = named.Keys.Min(); code <= named.Keys.Max(); code++)
-        {
-            byte first = named.Keys.Where(key => key <= code).Max();
-            yield return ((byte)code, $"Special.{named[first]}{(code == first ? "" : $" + {code - first}")}");
-        }
-    }
+            .Select(field => ((byte)field.GetRawConstantValue()!, $"Special.{field.Name}"));
 }

@@ -171,11 +171,6 @@ internal sealed class MutatedRun
             Values.Meter.TakeDebt();
             if (item is BytesObject bytes)
                 ContentCache.Hash(Values.Heap, bytes, bytes.Bytes, Values.Heap.Seed);
-            if (item is BigIntegerObject number)
-                _ = (
-                    ContentCache.LowPart(Values.Heap, number, 1),
-                    ContentCache.HighPart(Values.Heap, number, BigInteger.Abs(number.Number).GetBitLength())
-                );
             if (item is not string text)
                 continue;
             ContentCache.Hash(Values.Heap, text, MemoryMarshal.AsBytes(text.AsSpan()), Values.Heap.Seed);

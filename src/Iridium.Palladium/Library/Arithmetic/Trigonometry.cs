@@ -128,7 +128,7 @@ internal static class Trigonometry
         return (int)((long)quarters & 3);
     }
 
-    [Bounded("The numbers have at most 2,400 bits; FloatPrices.OfAngle is the price.")]
+    [Bounded("The numbers have at most 2,400 bits.")]
     private static int ReduceExactly(double number, out DoubleDouble rest)
     {
         long bits = BitConverter.DoubleToInt64Bits(number);

@@ -3,13 +3,15 @@
 
 # Calling classes
 
-def construct(cls, /, *args, **kwargs):
+def construct(*args, **kwargs):
+    # The class stays among the arguments, so that they are passed on without a copy.
+    cls = args[0]
     new = cls.__new__
-    made = new(cls, *args, **kwargs)
+    made = new(*args, **kwargs)
     if _needs_no_initializer(made):
         return made
-    if cls in type(made).__mro__:
-        result = _special(made, "__init__")(*args, **kwargs)
+    if type(made) is cls or cls in type(made).__mro__:
+        result = _special(made, "__init__")(*args[1:], **kwargs)
         if result is not None and type(cls.__init__) is not type(len):
             raise TypeError(f"__init__() should return None, not '{type(result).__name__}'")
     elif type(new) is type(len) and not issubclass(cls, type):

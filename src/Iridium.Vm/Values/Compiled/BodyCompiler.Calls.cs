@@ -241,7 +241,7 @@ internal sealed unsafe partial class BodyCompiler
             SetFromValue(op->A);
             Arrive(index + 1);
         }
-        else if (builtIn == FastPath.Append)
+        else if (builtIn == FastPath.ListAppend)
         {
             WriteAppend(first, first + Op.Bytes, otherwise);
             SetNumber(op->A, None, () => Load(0L));

@@ -108,26 +108,7 @@ internal sealed unsafe partial class BodyCompiler
 
     private void WriteYield(int index, Op* op)
     {
-        (Label suspends, Label indirect) = (NewLabel(), NewLabel());
-        if (!_body.MakesGenerator)
-            Go(indirect);
-        if (_body.MayYieldInPlace)
-        {
-            Load(Argument.Machine);
-            Address(0);
-            Load(op);
-            Load(Argument.Machine, Budget);
-            Call(typeof(Generators), nameof(Generators.TryYieldInPlace));
-            Store(_number, suspends);
-            AddToBudget(() =>
-            {
-                Load(_number);
-                Emit(OpCodes.Neg);
-                Emit(OpCodes.Conv_I8);
-            });
-            Go(Entry(index + 1));
-        }
-        Mark(suspends);
+        Label indirect = NewLabel();
         if (TryReserveDirectYield(index))
         {
             JumpUnlessDirectYield(indirect);

@@ -177,13 +177,12 @@ internal unsafe struct Feedback
                 NativeFunction when !hasNames => Seen.Native,
                 BoundMethod { Function.Ref: FunctionObject function } when IsDirect(function) => Seen.BoundMethod,
                 ClassObject { IsBuiltIn: true } when !hasNames => Seen.BuiltInClass,
-                ClassObject { DirectInitializer.Body: { AllowsDirectCalls: true, BindsFreely: true } } =>
-                    Seen.Constructor,
+                ClassObject { DirectInitializer: { } function } when IsDirect(function) => Seen.Constructor,
                 _ => Seen.Other,
             };
 
         bool IsDirect(FunctionObject function) =>
             function.Body.AllowsDirectCalls
-            && (function.Body.BindsFreely || !hasNames && CallShortcuts.ShortcutOf(machine, function) is null);
+            && (function.Body.BindsFreely || CallShortcuts.ShortcutOf(machine, function) is null);
     }
 }

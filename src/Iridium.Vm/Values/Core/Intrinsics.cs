@@ -98,7 +98,7 @@ internal static class Intrinsics
 
     internal static bool IsHidden(string name) => name is ['_', not '_', ..];
 
-    private static HashTable Table(ref NativeCall call) => call.Object<HashTable>(0);
+    private static HashTable Table(ref NativeCall call) => call[0].Table ?? call.Object<HashTable>(0);
 
     private static HashTable OwnTable(ref NativeCall call) =>
         Table(ref call) is { Mark: not HeapObject.Shared } table
@@ -126,7 +126,7 @@ internal static class Intrinsics
         HashTable table = Table(ref call);
         long hash = HashOf(call.Heap, call[2]);
         // As in CPython, the search starts again if the previous comparison has removed its key.
-        int previous = table.IsAt((int)call.Integer(3)) ? (int)call.Integer(3) : -1;
+        int previous = call[3].IsInteger && table.IsAt((int)call[3].Bits) ? (int)call[3].Bits : -1;
         for (
             int index = table.FindHash(call.Meter, hash, previous);
             index >= 0;
@@ -139,7 +139,7 @@ internal static class Intrinsics
             if (equal)
                 return (long)index;
         }
-        if (call.Truth(4))
+        if (call[4].Bits != 0)
             OwnTable(ref call).Add(call.Meter, call[1], hash, Value.None);
         return -1L;
     }
@@ -150,16 +150,20 @@ internal static class Intrinsics
     /// hash converts the method's result.
     /// </summary>
     private static Value FindHasher(ref NativeCall call) =>
-        call[0].Ref is InstanceObject { Class: { Hashing: Hashing.UserDefined, GeneratedMethods.Hash: null } }
-        && call.Machine.Members.FindMember(call[0], "__hash__") is { Ref: FunctionObject } method
-            ? method
-            : call.Machine.BuiltIn("hash");
+        FindOwnHasher(call.Machine, call[0]) is { IsBound: true } method ? method : call.Machine.BuiltIn("hash");
 
-    /// <summary>Whether an instance's class overrides <c>__new__</c> but not <c>__init__</c>.</summary>
+    /// <summary>Returns a key's <c>__hash__</c> if that is Python code; otherwise an unbound value.</summary>
+    public static Value FindOwnHasher(ValueMachine machine, Value key) =>
+        key.Ref is InstanceObject { Class: { Hashing: Hashing.UserDefined, GeneratedMethods.Hash: null } type }
+        && machine.Members.FindMember(type, "__hash__") is { Ref: FunctionObject } method
+            ? method
+            : default;
+
+    /// <summary>Whether an instance's class has the <c>__init__</c> of <c>object</c>, but another <c>__new__</c>.</summary>
     private static Value NeedsNoInitializer(ref NativeCall call) =>
-        call[0].Ref is InstanceObject { Payload.IsBound: false }
-        && call.Machine.Members.FindMember(call[0], "__init__").Ref is NativeFunction { Owner: "object" }
-        && call.Machine.Members.FindMember(call[0], "__new__").Ref is not NativeFunction;
+        call[0].Object is { Class: { IsBuiltIn: false } type }
+        && !call.Machine.Members.FindOverride(type, "__init__").IsBound
+        && call.Machine.Members.FindOverride(type, "__new__").IsBound;
 
     /// <summary>Converts the result of <c>__hash__</c> to a hash.</summary>
     private static long HashOf(Heap heap, Value value) =>

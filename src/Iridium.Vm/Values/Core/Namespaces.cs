@@ -9,7 +9,7 @@ internal static class Namespaces
     public static MemberTable Functions { get; } =
         new()
         {
-            { "_get_name", "name, is_local, /", Get },
+            { "_get_name", "name, is_local, globals=, locals=, /", Get },
             { "_set_name", "name, is_local, value, /", static (ref call) => Set(ref call, call[2]) },
             { "_delete_name", "name, is_local, /", static (ref call) => Set(ref call, default) },
             {
@@ -50,6 +50,27 @@ internal static class Namespaces
             return found;
         Value builtIns = Unwrap(globals).Ref is DictObject names ? names.Get("__builtins__") : default;
         return Find(machine, builtIns.IsBound ? builtIns : machine.Modules.Find("builtins")!, name);
+    }
+
+    /// <summary>Looks a name up in plain dicts, and then in built-ins that the program has not changed.</summary>
+    /// <param name="locals">Unbound outside top-level code.</param>
+    /// <returns>An unbound value if only the general lookup can tell.</returns>
+    public static Value FindInDicts(ValueMachine machine, string name, Value globals, Value locals)
+    {
+        if (locals.IsBound)
+        {
+            if (locals.Ref is not DictObject own || own.Shape != machine.DictShape)
+                return default;
+            if (own.Get(name) is { IsBound: true } local)
+                return local;
+        }
+        if (globals.Ref is not DictObject names || names.Shape != machine.DictShape)
+            return default;
+        if (names.Get(name) is { IsBound: true } global)
+            return global;
+        bool isUnchanged =
+            names.Get("__builtins__").Ref is ModuleObject { Number: -1, Name: "builtins", Attributes: null };
+        return isUnchanged && name is not ['_', ..] ? machine.LibraryIndex.FindBuiltIn(name) : default;
     }
 
     private static Value Find(ValueMachine machine, Value space, string name) =>

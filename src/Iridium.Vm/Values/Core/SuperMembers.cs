@@ -12,6 +12,12 @@ internal static class SuperMembers
             { "__self__", static (ref call) => call.Object<SuperObject>(0).Self },
         };
 
+    /// <returns>Null if the object is neither an instance nor a subclass of the type.</returns>
+    public static SuperObject? Of(ClassObject after, Value self) =>
+        self.Ref is ClassObject type && type.IsSubclassOf(after) ? new SuperObject(after, self, type)
+        : Classes.Of(self).IsSubclassOf(after) ? new SuperObject(after, self, Classes.Of(self))
+        : null;
+
     private static Value New(ref NativeCall call)
     {
         if (!call.Has(1))
@@ -24,10 +30,8 @@ internal static class SuperMembers
                 $"super() argument 1 must be a type, not {Classes.Of(call[1]).FullName}"
             );
         Value self = call[2];
-        if (self.Ref is ClassObject type && type.IsSubclassOf(after))
-            return new SuperObject(after, self, type);
-        return Classes.Of(self).IsSubclassOf(after)
-            ? new SuperObject(after, self, Classes.Of(self))
+        return Of(after, self) is { } super
+            ? super
             : call.Raise(
                 ErrorKind.TypeError,
                 $"super(type, obj): obj ({Describe(self)}) " + $"is not an instance or subtype of type ({after.Name})."

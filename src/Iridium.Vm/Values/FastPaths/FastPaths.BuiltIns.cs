@@ -16,33 +16,25 @@ internal static unsafe partial class FastPaths
 
     /// <summary>Returns the method that implements a built-in for a number of arguments, or null.</summary>
     public static string? NameOf(FastPath function, int count) =>
-        !Accepts(function, count)
-            ? null
-            : function switch
-            {
-                FastPath.Append => nameof(ListAppend),
-                FastPath.Length => nameof(Length),
-                FastPath.IsInstance => nameof(IsInstance),
-                FastPath.DictGet => nameof(DictGet),
-                FastPath.SetAdd => nameof(SetAdd),
-                FastPath.ListPop => nameof(ListPop),
-                FastPath.Absolute => nameof(Absolute),
-                FastPath.Minimum => nameof(Minimum),
-                _ => nameof(Maximum),
-            };
+        Accepts(function, count) ? Enum.GetName(function) : null;
 
     public static Value CallBuiltIn(ValueMachine machine, FastPath function, ref Value first, int count) =>
         !Accepts(function, count)
             ? default
             : function switch
             {
-                FastPath.Append => ListAppend(machine, ref first, count),
+                FastPath.ListAppend => ListAppend(machine, ref first, count),
                 FastPath.Length => Length(machine, ref first, count),
                 FastPath.IsInstance => IsInstance(machine, ref first, count),
                 FastPath.DictGet => DictGet(machine, ref first, count),
                 FastPath.SetAdd => SetAdd(machine, ref first, count),
                 FastPath.ListPop => ListPop(machine, ref first, count),
                 FastPath.Absolute => Absolute(machine, ref first, count),
+                FastPath.GetAttribute => GetAttribute(machine, ref first, count),
+                FastPath.HasAttribute => HasAttribute(machine, ref first, count),
+                FastPath.GetName => GetName(machine, ref first, count),
+                FastPath.Hash => Hash(machine, ref first, count),
+                FastPath.Hasher => Hasher(machine, ref first, count),
                 FastPath.Minimum => Minimum(machine, ref first, count),
                 _ => Maximum(machine, ref first, count),
             };
@@ -51,9 +43,10 @@ internal static unsafe partial class FastPaths
     private static bool Accepts(FastPath function, int count) =>
         function switch
         {
-            FastPath.Length or FastPath.ListPop or FastPath.Absolute => count == 1,
-            FastPath.Append or FastPath.IsInstance or FastPath.SetAdd => count == 2,
-            FastPath.DictGet => count is 2 or 3,
+            FastPath.Length or FastPath.ListPop or FastPath.Absolute or FastPath.Hash or FastPath.Hasher => count == 1,
+            FastPath.ListAppend or FastPath.IsInstance or FastPath.SetAdd or FastPath.HasAttribute => count == 2,
+            FastPath.DictGet or FastPath.GetAttribute => count is 2 or 3,
+            FastPath.GetName => count is 3 or 4,
             FastPath.Minimum or FastPath.Maximum => count is >= 2 and <= FreeArguments,
             _ => false,
         };
@@ -124,6 +117,36 @@ internal static unsafe partial class FastPaths
             : count == 3 ? Unsafe.Add(ref self, 2)
             : Value.None;
     }
+
+    private static Value GetAttribute(ValueMachine machine, ref Value target, int count) =>
+        Unsafe.Add(ref target, 1).Ref is string { Length: <= FreeLength } name
+            ? machine.Attributes.FindPlain(target, name, count == 3 ? Unsafe.Add(ref target, 2) : default, out _)
+            : default;
+
+    private static Value HasAttribute(ValueMachine machine, ref Value target, int _) =>
+        Unsafe.Add(ref target, 1).Ref is string { Length: <= FreeLength } name
+        && machine.Attributes.FindPlain(target, name, ifMissing: false, out bool exists) is var found
+            ? exists
+                ? true
+                : found
+            : default;
+
+    private static Value GetName(ValueMachine machine, ref Value name, int count) =>
+        name.Ref is string { Length: <= FreeLength } text
+            ? Namespaces.FindInDicts(
+                machine,
+                text,
+                Unsafe.Add(ref name, 2),
+                count == 4 ? Unsafe.Add(ref name, 3) : default
+            )
+            : default;
+
+    private static Value Hash(ValueMachine machine, ref Value key, int _) =>
+        key.IsInteger ? PlainData.HashInteger(key.Bits)
+        : key.Ref is string { Length: <= FreeLength } text ? PlainData.HashString(text, machine.Heap.Seed)
+        : default(Value);
+
+    private static Value Hasher(ValueMachine machine, ref Value key, int _) => Intrinsics.FindOwnHasher(machine, key);
 
     private static Value SetAdd(ValueMachine machine, ref Value self, int _) =>
         self.Ref is SetObject { IsFrozen: false } set

@@ -233,7 +233,10 @@ internal static unsafe partial class FastPaths
                 return iterator;
             if (source.Ref is GeneratorObject generator)
                 return generator.Class.IsBuiltIn && !generator.Body.Code.IsCoroutine ? generator : null;
-            if (source.Object is { Class.IsBuiltIn: false } || !IteratorObject.TryClassify(ref source, out kind))
+            bool mayOverride = source.Ref is TupleObject tuple
+                ? tuple.Class.Has(ClassTraits.Iteration)
+                : source.Object is { Class.IsBuiltIn: false };
+            if (mayOverride || !IteratorObject.TryClassify(ref source, out kind))
                 return null;
         }
         // A spare iterator is charged too: snapshots omit it, so the price must not depend on it.

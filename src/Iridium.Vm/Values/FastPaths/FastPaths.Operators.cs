@@ -272,7 +272,7 @@ internal static unsafe partial class FastPaths
         : PlainData.CompareStrings(left, right) < 0 ? Less
         : Greater;
 
-    /// <summary>Equality of None, and of instances that do not define it.</summary>
+    /// <summary>Equality of None, functions, and instances and classes that do not define it.</summary>
     private static int RelateByIdentity(Value x, Value y)
     {
         return IsOnlyItself(x) && (IsOnlyItself(y) || y.Object is null) || IsOnlyItself(y) && x.Object is null
@@ -284,16 +284,20 @@ internal static unsafe partial class FastPaths
         [MethodImpl(Inlined)]
         static bool IsOnlyItself(Value value) =>
             value.IsNone
-            || value.Ref is InstanceObject { Payload.IsBound: false } item
-                && !item.Class.Has(ClassTraits.Equality | ClassTraits.Inequality);
+            || value.Ref is InstanceObject { Payload.IsBound: false } or ClassObject or FunctionObject
+                && !value.Object!.Class.Has(ClassTraits.Equality | ClassTraits.Inequality);
     }
 
     /// <summary>IS, unless the operands can be of a type whose equal values count as the same object.</summary>
     [MethodImpl(Inlined)]
     public static int AreIdentical(ref Value x, ref Value y) =>
-        !y.IsNone && x.Ref is string or TupleObject or BytesObject or ByteArrayObject or BigIntegerObject ? -1
-        : x.Ref == y.Ref && x.Bits == y.Bits ? 1
-        : 0;
+        x.Ref == y.Ref
+            ? x.Bits == y.Bits
+                ? 1
+                : 0
+            : x.Ref is string or TupleObject or BytesObject or BigIntegerObject && x.Ref.GetType() == y.Ref?.GetType()
+                ? -1
+                : 0;
 
     [MethodImpl(Inlined)]
     public static int Truth(ref Value x) =>

@@ -47,11 +47,8 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     public BodyCode? CallCode,
         ResumeCode;
 
-    /// <summary>
-    /// Whether compiled code can bind the arguments and push a frame. Stars that collect must end the signature.
-    /// </summary>
-    public bool AllowsDirectCalls =>
-        !MakesGenerator && (BindsFreely || Code.TakesRest && FirstCell == Positional + (Code.TakesKeywords ? 2 : 1));
+    /// <summary>Whether compiled code can bind the arguments and push a frame.</summary>
+    public bool AllowsDirectCalls => !MakesGenerator;
 
     /// <summary>Whether this is a generator that compiled code can resume.</summary>
     public bool AllowsDirectResumption => Code.IsGenerator && !Code.IsCoroutine;
@@ -67,6 +64,9 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     /// <summary>The pinned instructions of a function of the prelude.</summary>
     private Op[]? _ops;
 
+    private readonly int _positionalOnly = code.PositionalOnly;
+    private readonly bool _takesRest = code.TakesRest;
+    private readonly bool _takesKeywords = code.TakesKeywords;
     private Value[]? _names;
     private RegisterSet[]? _live;
     private byte[]? _kept;
@@ -87,28 +87,16 @@ internal sealed unsafe class FunctionBody(int number, FunctionCode code)
     public readonly bool BindsFreely = !code.TakesRest && !code.TakesKeywords;
 
     /// <summary>The parameters. They are known once the code is decoded.</summary>
-    public ParameterList Parameters => ParametersAfter(0);
-
-    /// <summary>The parameters without the first ones, which the caller binds itself.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public ParameterList ParametersAfter(int count) =>
-        new(
-            _names.AsSpan(count),
-            Positional - count,
-            Math.Max(0, Code.PositionalOnly - count),
-            Code.TakesRest,
-            Code.TakesKeywords
-        );
+    public ParameterList Parameters
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => new(_names, Positional, _positionalOnly, _takesRest, _takesKeywords);
+    }
 
     public readonly bool MakesGenerator = code.IsGenerator || code.IsCoroutine;
 
     /// <summary>Whether the function has a name with the <see cref="Generators.ResumablePrefix"/>.</summary>
     public readonly bool MayRewind = code.Name.StartsWith(Generators.ResumablePrefix, StringComparison.Ordinal);
-
-    /// <summary>
-    /// Whether this is a generator whose saved registers matter only once it is suspended. See <see cref="LoopBody"/>.
-    /// </summary>
-    public bool MayYieldInPlace => AllowsDirectResumption && !MayRewind;
 
     /// <summary>The index of the function's first inline cache.</summary>
     public int FirstCache { get; set; }

@@ -14,48 +14,48 @@ internal static class Special
         None = 189,
         Boolean = 190;
 
-    /// <summary>EQV … GE and JUMPF, in the order of the instruction table.</summary>
+    /// <summary>EQV … GE and JUMPF.</summary>
     public const byte CompareJump = 191;
 
     /// <summary>An integer constant, EQV … GE with it on the right, JUMPF.</summary>
-    public const byte CompareConstantJump = 197;
+    public const byte CompareConstantJump = 192;
 
     /// <summary>An integer constant, then MULV, FLOORDIV or MOD with it on the right.</summary>
-    public const byte MultiplyConstant = 203,
-        DivideConstant = 204,
-        RemainderConstant = 205;
+    public const byte MultiplyConstant = 193,
+        DivideConstant = 194,
+        RemainderConstant = 195;
 
     /// <summary>CONST None and RETURN.</summary>
-    public const byte ReturnNone = 206;
+    public const byte ReturnNone = 196;
 
     /// <summary>CALLV after METHOD, without keyword arguments.</summary>
-    public const byte CallMethod = 207;
+    public const byte CallMethod = 197;
 
     /// <summary>CALLV with keyword arguments, or any other call that has no fast path.</summary>
-    public const byte CallNamed = 208;
+    public const byte CallNamed = 198;
 
     /// <summary>An entry point into compiled code. <see cref="Op.Plain"/> holds the original instruction.</summary>
-    public const byte Compiled = 209;
+    public const byte Compiled = 199;
 
     /// <summary>NEXT followed by UNPACK into two registers.</summary>
-    public const byte NextPair = 210;
+    public const byte NextPair = 200;
 
     /// <summary>SLICE followed by GETITEM with it as the key.</summary>
-    public const byte SliceItem = 211;
+    public const byte SliceItem = 201;
 
     /// <summary>
     /// CONST followed by GETITEM with it as the key. <see cref="Op.E"/> of the GETITEM is a hint for the search.
     /// </summary>
-    public const byte ConstantItem = 212;
+    public const byte ConstantItem = 202;
 
     /// <summary>An integer constant followed by GETITEM with it as the index.</summary>
-    public const byte IntegerItem = 213;
+    public const byte IntegerItem = 203;
 
     /// <summary>
     /// Any instruction while its operands are recorded for the JIT. <see cref="Op.Plain"/> holds the original
     /// instruction.
     /// </summary>
-    public const byte Observed = 214;
+    public const byte Observed = 204;
 }
 
 /// <summary>Selects the fastest operation for each instruction.</summary>
@@ -88,9 +88,6 @@ internal static class Specializer
                     break;
                 case Opcode.List:
                     op.E = op.D == 0 ? DistanceToFillingLoop(ops[index..]) : 0;
-                    break;
-                case Opcode.Next:
-                    LoopBodies.Classify(ops, index);
                     break;
                 case Opcode.Callv:
                     if (op.D != -1)
@@ -129,7 +126,7 @@ internal static class Specializer
     private static int DistanceToFillingLoop(ReadOnlySpan<Op> ops)
     {
         const int MaxDistance = 8,
-            MaxBody = 200;
+            MaxBody = 190;
         int next = 1;
         while (next < ops.Length && next < MaxDistance && ops[next].Plain == Opcode.Unbind)
             next++;
@@ -174,7 +171,7 @@ internal static class Specializer
         if (ops.Length < 2)
             return null;
         if (IsComparison(ops[0].Plain) && IsLast(ops[1], ops[0].A, live))
-            return (byte)(Special.CompareJump + (ops[0].Plain - Opcode.Eqv));
+            return Special.CompareJump;
         bool unpacksResult = ops[1] is { Plain: Opcode.Unpack, D: 2 } && ops[1].B == ops[0].A;
         if (ops[0].Plain == Opcode.Next && unpacksResult && IsDeadAfterNext(ops, live))
             return Special.NextPair;
@@ -196,7 +193,7 @@ internal static class Specializer
         bool isSeen = ops[1].A != ops[0].A && live[2].Contains(ops[0].A / Op.Bytes);
         bool onlyCompares = IsComparison(ops[1].Plain) && ops.Length > 2 && !isSeen;
         if (onlyCompares && IsLast(ops[2], ops[1].A, live[1..]) && !IsLiveAt(live, 2 + ops[2].D / Op.Bytes, ops[0].A))
-            return (byte)(Special.CompareConstantJump + (ops[1].Plain - Opcode.Eqv));
+            return Special.CompareConstantJump;
         return isSeen
             ? null
             : ops[1].Plain switch

@@ -17,11 +17,11 @@ internal static unsafe class CallShortcuts
         ReturnKind kind,
         int window,
         int count,
-        TupleObject names
+        ReadOnlySpan<Value> names
     )
     {
         machine.DeadRegisters.HoldArguments(machine, window, count);
-        Value result = shortcut.TryCall(machine, machine.Stack.Values.AsSpan(window, count), names.Items);
+        Value result = shortcut.TryCall(machine, machine.Stack.Values.AsSpan(window, count), names);
         return result.IsBound || machine.Outcome != NativeOutcome.Nothing
             ? Results.Complete(machine, kind, result)
             : null;

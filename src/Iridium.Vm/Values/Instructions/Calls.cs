@@ -8,9 +8,6 @@ namespace Iridium.Vm.Values;
 /// </summary>
 internal static unsafe class Calls
 {
-    /// <summary>From this number on, the arguments of a callee that is not a plain function cost fuel.</summary>
-    public const int FreeArguments = 8;
-
     /// <summary>CALLV: the callee is in register a, with its arguments above it.</summary>
     public static bool CallRegisters(ValueMachine machine, Op* op)
     {
@@ -41,10 +38,9 @@ internal static unsafe class Calls
             else
                 window++;
         }
-        TupleObject names = op->D < 0 ? TupleObject.Empty : (TupleObject)machine.Constants[op->D].Ref!;
+        ReadOnlySpan<Value> names = op->D < 0 ? default : ((TupleObject)machine.Constants[op->D].Ref!).Items;
         return callee.Ref switch
         {
-            // Invoke charges for long argument lists, but the engines' fast paths for functions do not.
             FunctionObject function => Enter(machine, ReturnKind.Store, function, window, count, names),
             NativeFunction native when op->D < 0 => NativeCalls.CallNative(machine, native, window, count),
             ClassObject type when op->D < 0 => Constructors.CallClass(machine, type, window, count),
@@ -77,46 +73,56 @@ internal static unsafe class Calls
             && small.NeedsOnlyDefaults(count, NativeCalls.FewArguments.Count)
         )
             return NativeCalls.RunWithFewArguments(machine, kind, small, arguments);
+        machine.Meter.Work(count / 8);
         machine.Stack.EnsureRoom(window + count);
         machine.Stack.PlaceArguments(arguments, window);
-        if (count < FreeArguments && callee.Ref is FunctionObject function)
-            return Enter(machine, kind, function, window, count, TupleObject.Empty);
-        if (count < FreeArguments && callee.Ref is NativeFunction native)
-            return NativeCalls.Run(machine, kind, native, window, count, TupleObject.Empty);
-        return Invoke(machine, kind, callee, window, count, TupleObject.Empty);
+        return callee.Ref is FunctionObject function
+            ? Enter(machine, kind, function, window, count, [])
+            : Invoke(machine, kind, callee, window, count, []);
     }
 
-    [Prepaid("It charges for each name, and the callee does not keep their array.")]
     public static bool Invoke(
         ValueMachine machine,
         ReturnKind kind,
         Value callee,
         ReadOnlySpan<Value> arguments,
         DictObject? keywords
+    ) =>
+        keywords is { Count: > 0 }
+            ? InvokeWithKeywords(machine, kind, callee, arguments, keywords)
+            : Invoke(machine, kind, callee, arguments);
+
+    private static bool InvokeWithKeywords(
+        ValueMachine machine,
+        ReturnKind kind,
+        Value callee,
+        ReadOnlySpan<Value> arguments,
+        DictObject keywords
     )
     {
-        if (keywords is not { Count: > 0 and var named })
-            return Invoke(machine, kind, callee, arguments);
         int window = machine.Stack.Current.Top;
-        machine.Stack.EnsureRoom(window + arguments.Length + named);
-        // Each name is hashed, or compared with the parameters.
-        machine.Meter.Work(
-            named
-                * (1L + (callee.Ref is FunctionObject { Code.Parameters.Length: var parameters } ? parameters / 16 : 4))
-        );
-        var names = new Value[named];
+        int count = arguments.Length + keywords.Count;
+        // Binding moves the keyword arguments above all others.
+        machine.Stack.EnsureRoom(window + count + keywords.Count);
+        machine.Meter.Work(arguments.Length / 8 + HashTable.LookupFuel * keywords.Count);
+        NativeCalls.FewArguments few = default;
+        Span<Value> names =
+            keywords.Count <= NativeCalls.FewArguments.Count
+                ? few[..keywords.Count]
+                : machine.Meter.Scratch<Value>(keywords.Count);
         keywords.ChargeForDeletedEntries(machine.Meter);
         for (int index = 0, at = 0; index < keywords.End; index++)
         {
             if (!keywords.IsAt(index))
                 continue;
-            names[at] = PlainData.Unwrap(keywords.KeyAt(index));
-            if (names[at].String is null)
+            if (PlainData.Unwrap(keywords.KeyAt(index)).String is not { } name)
                 return machine.Throw(ErrorKind.TypeError, "keywords must be strings");
-            machine.Stack.Values[window + arguments.Length + at++] = keywords.ItemAt(index);
+            machine.Meter.Debt += name.Length / 64;
+            names[at] = name;
+            FastPaths.Put(ref machine.Stack.Values[window + arguments.Length + at++], keywords.ItemAt(index));
         }
         machine.Stack.PlaceArguments(arguments, window);
-        return Invoke(machine, kind, callee, window, arguments.Length + named, new TupleObject(names));
+        return Invoke(machine, kind, callee, window, count, names);
     }
 
     /// <param name="kind">How the instruction at <see cref="ValueMachine.Next"/> consumes the result.</param>
@@ -130,14 +136,16 @@ internal static unsafe class Calls
         Value callee,
         int window,
         int count,
-        TupleObject names
+        ReadOnlySpan<Value> names
     )
     {
         for (int step = 0; ; step++)
         {
             if (step > Meter.MaxNesting)
                 return machine.Throw(ErrorKind.RecursionError, "maximum recursion depth exceeded");
-            machine.Meter.Work((step + count) / FreeArguments);
+            // A method or a callable object takes two steps. Only a chain of them moves the arguments again and again.
+            if (step > 2)
+                machine.Meter.Work(1 + count / 8);
             switch (callee.Ref)
             {
                 case FunctionObject function:
@@ -188,13 +196,13 @@ internal static unsafe class Calls
         FunctionObject function,
         int window,
         int count,
-        TupleObject names
+        ReadOnlySpan<Value> names
     )
     {
         FunctionBody body = function.Body;
         body.Prepare();
         machine.Stack.EnsureRoom(window + Math.Max(body.Registers, count));
-        if (count != body.FirstCell || count != body.Positional || names.Count != 0)
+        if (count != body.FirstCell || count != body.Positional || names.Length != 0)
         {
             if (
                 !body.BindsFreely
@@ -214,12 +222,18 @@ internal static unsafe class Calls
     /// <returns>False if the arguments do not match, after raising a TypeError.</returns>
     /// <remarks>It is not inlined, because every call would then have to clear its many locals.</remarks>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static bool Bind(ValueMachine machine, FunctionObject function, int window, int count, TupleObject names)
+    private static bool Bind(
+        ValueMachine machine,
+        FunctionObject function,
+        int window,
+        int count,
+        ReadOnlySpan<Value> names
+    )
     {
         ParameterList parameters = function.Body.Parameters;
-        int outcome = parameters.BindOnStack(machine, window, count, names.Items);
+        int outcome = parameters.BindOnStack(machine, window, count, names);
         Span<Value> bound = machine.Stack.Values.AsSpan(window);
-        int given = count - names.Count;
+        int given = count - names.Length;
         if (
             outcome == ParameterList.Fits
             && FastPaths.FillDefaults(bound, function, Math.Min(given, function.Body.Positional))
@@ -228,7 +242,7 @@ internal static unsafe class Calls
         int optional = function.Defaults.Count;
         return machine.Throw(
             ErrorKind.TypeError,
-            parameters.Explain(machine, function.QualifiedName, outcome, given, names.Items, bound, optional)
+            parameters.Explain(machine, function.QualifiedName, outcome, given, names, bound, optional)
         );
     }
 

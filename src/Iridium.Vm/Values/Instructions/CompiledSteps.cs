@@ -69,33 +69,7 @@ internal static unsafe class CompiledSteps
             native.NeedsOnlyDefaults(count, room)
             && !(native.FastPath == FastPath.Next && first->Ref is GeneratorObject)
             ? RunInLocals(machine, op, native, callee, first, count)
-            : PerformWithRest(machine, op, native, callee, first, count, room);
-    }
-
-    /// <summary>
-    /// Continues <see cref="PerformNative"/> for a function such as <c>max</c> or <c>str.format</c>, if collecting its
-    /// arguments is free.
-    /// </summary>
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    private static bool PerformWithRest(
-        ValueMachine machine,
-        Op* op,
-        NativeFunction native,
-        Value* callee,
-        Value* first,
-        int count,
-        int room
-    )
-    {
-        int named = native.Parameters.Positional;
-        bool collectsRest = native.Parameters.CollectsOnlyRest && !native.TakesClass;
-        bool argumentsFit = count >= named && count < Calls.FreeArguments && native.ParameterCount <= room;
-        if (!collectsRest || !argumentsFit || !machine.Meter.HasRoom(TupleObject.BytesFor(count - named)))
-            return PerformCall(machine, op);
-        BeginInstruction(machine, op);
-        machine.Meter.Take(TupleObject.BytesFor(count - named));
-        Locals.Store(first + named, new TupleObject(Locals.Range(first + named, count - named)));
-        return CompleteInLocals(machine, op, native, callee, first, named + 1);
+            : PerformCall(machine, op);
     }
 
     /// <summary>Like <see cref="PerformNative"/>, for a class.</summary>
@@ -103,7 +77,7 @@ internal static unsafe class CompiledSteps
     public static bool PerformClass(ValueMachine machine, Op* op, Value* callee, Value* first, int count, int room)
     {
         var type = (ClassObject)callee->Ref!;
-        if (Constructors.MakerOf(machine, type, count) is not { } maker)
+        if (Constructors.MakerOf(machine, type) is not { } maker)
             return PerformCall(machine, op);
         if (maker.FastPath != FastPath.None)
         {
@@ -124,6 +98,7 @@ internal static unsafe class CompiledSteps
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    [Bounded("The library declares the parameters.")]
     private static bool RunInLocals(
         ValueMachine machine,
         Op* op,
@@ -134,20 +109,6 @@ internal static unsafe class CompiledSteps
     )
     {
         BeginInstruction(machine, op);
-        return CompleteInLocals(machine, op, native, result, first, count);
-    }
-
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    [Bounded("The library declares the parameters.")]
-    private static bool CompleteInLocals(
-        ValueMachine machine,
-        Op* op,
-        NativeFunction native,
-        Value* result,
-        Value* first,
-        int count
-    )
-    {
         for (; count < native.ParameterCount; count++)
             Locals.Store(first + count, native.Parameters.Defaults[count]);
         machine.DeadRegisters.HoldLocalsUpTo(first + count);
@@ -318,35 +279,29 @@ internal static unsafe class CompiledSteps
             : ((ClassObject)callee).Initializer!;
         int positional = count - names.Length;
         FunctionBody body = function.Body;
-        // Invoke counts the receiver, and the step from a bound method to its function, as arguments.
-        if (self > 0 && count + (callee is BoundMethod ? 2 : 0) >= Calls.FreeArguments)
-            return null;
         if (body.Positional < self)
             return null;
+        ParameterList list = body.Parameters;
+        long bytes = callee is ClassObject made ? InstanceObject.BytesFor(made) : 0;
         if (!body.BindsFreely)
         {
-            // Collecting must cost no fuel and cause no recount. It must not fail either, or it would be charged twice.
-            int rest = self + count - body.Positional;
-            bool isFree = names.IsEmpty && callee is not ClassObject && rest >= 0 && count < Calls.FreeArguments;
-            if (!isFree || !machine.Meter.HasRoom(TupleObject.BytesFor(rest) + HashTable.EmptyBytes))
+            // Adding to a dict with buckets can exceed a limit.
+            if (names.Length > HashTable.WithoutBuckets || CallShortcuts.ShortcutOf(machine, function) is not null)
                 return null;
-            if (CallShortcuts.ShortcutOf(machine, function) is not null)
-                return null;
-            machine.Meter.BeginStep();
+            bytes += list.BytesToCollect(self + positional, names.Length);
         }
         Span<Value> parameters = Locals.Range(locals, body.Registers);
+        // A class holds the place of its instance, so that a keyword cannot take it.
+        if (self > 0)
+            Locals.Store(locals, callee is BoundMethod bound ? bound.Self : new Value(callee, 0));
         if (
-            body.ParametersAfter(self).Bind(machine.Heap, Locals.Range(arguments, count), names, parameters[self..])
-                != ParameterList.Fits
+            list.Bind(machine.Heap, Locals.Range(arguments, count), names, parameters, self) != ParameterList.Fits
             || !FastPaths.FillDefaults(parameters, function, self + positional)
+            || bytes > 0 && !machine.Meter.TryTakeFreely(bytes)
         )
             return null;
-        if (callee is BoundMethod bound)
-            Locals.Store(locals, bound.Self);
-        else if (callee is ClassObject type)
+        if (callee is ClassObject type)
         {
-            if (!machine.Meter.TryTakeFreely(InstanceObject.BytesFor(type)))
-                return null;
             Value instance = new InstanceObject(type);
             Locals.Store(locals, instance);
             machine.Stack.SetRegister(call->A, instance);

@@ -6,10 +6,8 @@ internal static unsafe class Constructors
     /// <summary>CALLV of a class, without keyword arguments.</summary>
     public static bool CallClass(ValueMachine machine, ClassObject type, int window, int count)
     {
-        if (MakerOf(machine, type, count) is not { } maker)
-            return count < Calls.FreeArguments
-                ? Construct(machine, ReturnKind.Store, type, window, count, TupleObject.Empty)
-                : Calls.Invoke(machine, ReturnKind.Store, type, window, count, TupleObject.Empty);
+        if (MakerOf(machine, type) is not { } maker)
+            return Construct(machine, ReturnKind.Store, type, window, count, []);
         if (
             maker.FastPath != FastPath.None
             && CreateInline(machine, maker.FastPath, type, machine.Stack.Values.AsSpan(window, count))
@@ -19,7 +17,7 @@ internal static unsafe class Constructors
         if (!maker.NeedsOnlyDefaults(count + 1, CallStack.Margin))
         {
             machine.Stack.PutFirst(type, window, count);
-            return NativeCalls.Run(machine, ReturnKind.Store, maker, window, count + 1, TupleObject.Empty);
+            return NativeCalls.Run(machine, ReturnKind.Store, maker, window, count + 1, []);
         }
         // The register before the arguments is the callee's or the unbound receiver's.
         FastPaths.Put(ref machine.Stack.Values[--window], type);
@@ -28,11 +26,9 @@ internal static unsafe class Constructors
         return Results.Complete(machine, ReturnKind.Store, NativeCalls.RunOnStack(machine, maker, window, count));
     }
 
-    /// <summary>
-    /// Returns the native <c>__new__</c> of a built-in type, if a call with so many arguments can go straight to it.
-    /// </summary>
-    public static NativeFunction? MakerOf(ValueMachine machine, ClassObject type, int count) =>
-        type.IsBuiltIn && count < Calls.FreeArguments ? machine.LibraryIndex.MembersOf(type).Maker : null;
+    /// <summary>Returns the native <c>__new__</c> of a built-in type, or null.</summary>
+    public static NativeFunction? MakerOf(ValueMachine machine, ClassObject type) =>
+        type.IsBuiltIn ? machine.LibraryIndex.MembersOf(type).Maker : null;
 
     /// <summary>The most frequent calls of built-in types. Returns an unbound value for any other.</summary>
     public static Value CreateInline(
@@ -61,10 +57,8 @@ internal static unsafe class Constructors
                 machine.Meter.Take(ValueMachine.IteratorBytes);
                 return new RangeObject(arguments.Length == 1 ? 0 : arguments[0].Bits, arguments[^1].Bits, 1);
             case FastPath.NewSuper
-                when arguments is [{ Ref: ClassObject after }, { Ref: InstanceObject self }]
-                    && self.Class.IsSubclassOf(after):
-                machine.Meter.Take(ValueMachine.IteratorBytes);
-                return new SuperObject(after, self, self.Class);
+                when arguments is [{ Ref: ClassObject after }, var self] && SuperMembers.Of(after, self) is { } super:
+                return machine.Meter.TakeObject(super);
             case FastPath.TypeOf
                 when type == Classes.Type
                     && arguments is [var value]
@@ -133,7 +127,7 @@ internal static unsafe class Constructors
         ClassObject type,
         int window,
         int count,
-        TupleObject names
+        ReadOnlySpan<Value> names
     )
     {
         machine.DeadRegisters.HoldArguments(machine, window, count + 1);
@@ -171,15 +165,15 @@ internal static unsafe class Constructors
             case Instantiation.Dict:
                 instance = new DictObject(machine.Heap, type);
                 break;
-            case Instantiation.Exception when initializer is not null || count < 2 && names.Count == 0:
+            case Instantiation.Exception when initializer is not null || count < 2 && names.Length == 0:
                 machine.Meter.Take(ExceptionObject.Bytes + 16L * count);
-                instance = new ExceptionObject(type, machine.Stack.Values.AsSpan(window, count - names.Count));
+                instance = new ExceptionObject(type, machine.Stack.Values.AsSpan(window, count - names.Length));
                 break;
             default:
                 // __new__ and __init__ get the same arguments.
                 machine.Stack.PutFirst(type, window, count);
                 if (
-                    ShortcutOfNew(machine, type) is { } shortcut
+                    type is { Instantiation: Instantiation.General, Shortcut: { } shortcut }
                     && CallShortcuts.TryShortcut(machine, shortcut, kind, window, count + 1, names) is { } isDone
                 )
                     return isDone;
@@ -191,13 +185,6 @@ internal static unsafe class Constructors
         machine.Register(machine.Next->A) = instance;
         return Calls.Enter(machine, ReturnKind.Construct, initializer, window, count + 1, names);
     }
-
-    /// <summary>Returns a class's shortcut for <c>__new__</c>, unless <c>__init__</c> must run too.</summary>
-    private static CallShortcut? ShortcutOfNew(ValueMachine machine, ClassObject type) =>
-        machine.Members.FindMember(type, "__new__").Ref is CallShortcut shortcut
-        && !machine.Members.FindOverride(type, "__init__").IsBound
-            ? shortcut
-            : null;
 
     private static bool ThrowAbout(ValueMachine machine, string before, ClassObject type, string after) =>
         machine.Throw(ErrorKind.TypeError, $"{before}{type.Name}{after}");

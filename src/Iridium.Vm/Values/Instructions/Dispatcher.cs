@@ -125,6 +125,20 @@ internal static unsafe class Dispatcher
                 return Displays.MakeSet(machine, op);
             case Opcode.Dict:
                 return Displays.MakeDict(machine, op);
+            case Opcode.Raise:
+                return machine.Exceptions.Raise(op);
+            case Opcode.Reraise:
+                return machine.Exceptions.Reraise(op);
+            case Opcode.Handle:
+                return machine.Exceptions.Handle(op);
+            case Opcode.Handled:
+                machine.Exceptions.SetHandled(
+                    ref machine.Stack.Current,
+                    machine.Register(op->A).Ref as ExceptionObject
+                );
+                return true;
+            case Opcode.Matches:
+                return machine.Exceptions.Matches(op);
             default:
                 return ExecuteRare(machine, op);
         }
@@ -179,20 +193,6 @@ internal static unsafe class Dispatcher
             case Opcode.Release:
                 return machine.Register(op->A).Ref is not GeneratorObject { Identity: GeneratorObject.Anonymous } left
                     || Calls.Invoke(machine, ReturnKind.Discard, machine.Prelude.Get("close_quietly"), [left]);
-            case Opcode.Raise:
-                return machine.Exceptions.Raise(op);
-            case Opcode.Reraise:
-                return machine.Exceptions.Reraise(op);
-            case Opcode.Handle:
-                return machine.Exceptions.Handle(op);
-            case Opcode.Handled:
-                machine.Exceptions.SetHandled(
-                    ref machine.Stack.Current,
-                    machine.Register(op->A).Ref as ExceptionObject
-                );
-                return true;
-            case Opcode.Matches:
-                return machine.Exceptions.Matches(op);
             case Opcode.Import:
                 return Imports.Import(machine, op);
             case Opcode.Importfrom:

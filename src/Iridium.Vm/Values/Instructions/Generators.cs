@@ -272,59 +272,6 @@ internal static unsafe class Generators
     }
 
     /// <summary>
-    /// YIELD without suspending, if the resumer is a <see cref="LoopBody"/> that can take the item on its fast path.
-    /// </summary>
-    /// <param name="r">The generator's registers.</param>
-    /// <param name="op">The YIELD.</param>
-    /// <param name="budget">The slice must not end before the generator would have been resumed.</param>
-    /// <returns>
-    /// The fuel of the loop's instructions, scaled by <see cref="Op.Bytes"/>, or 0 if nothing has been done.
-    /// </returns>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static int TryYieldInPlace(ValueMachine machine, ref Value r, Op* op, long budget)
-    {
-        ref Frame frame = ref machine.Stack.Current;
-        return frame.Kind == ReturnKind.Next && (LoopBody)frame.Call->C != LoopBody.Other
-            ? YieldInPlace(machine, ref frame, ref r, op, budget)
-            : 0;
-    }
-
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    private static int YieldInPlace(ValueMachine machine, ref Frame frame, ref Value r, Op* op, long budget)
-    {
-        Op* loop = frame.Call;
-        if (budget - loop->E <= (long)(op + 1) || frame.Handled is not null)
-            return 0;
-        if (frame.Generator is not { Body.MayYieldInPlace: true, Handled: null } generator)
-            return 0;
-        Value* locals = machine.Stack.Frames[machine.Stack.Depth - 1].Locals;
-        Span<Value> caller = machine.Stack.RegistersOf(
-            ref machine.Stack.Frames[machine.Stack.Depth - 1],
-            frame.CallerBase
-        );
-        if (caller[loop->B / Op.Bytes].Ref != generator)
-            return 0;
-        ref Value item = ref caller[loop->A / Op.Bytes];
-        // If the body declines, the regular YIELD stores the same item.
-        if (locals is null)
-            FastPaths.Copy(ref item, ref FastPaths.At(ref r, op->B));
-        else
-            Locals.Store(locals + loop->A / Op.Bytes, FastPaths.At(ref r, op->B));
-        bool isDone = (LoopBody)loop->C switch
-        {
-            LoopBody.Append => caller[loop[1].A / Op.Bytes].Ref is ListObject list
-                && FastPaths.TryAppend(machine, list, ref item),
-            LoopBody.Add => FastPaths.Add(ref caller[loop[1].A / Op.Bytes], ref caller[loop[1].B / Op.Bytes], ref item),
-            var test => FastPaths.Truth(ref item) == (test == LoopBody.WhileTrue ? 1 : 0),
-        };
-        if (!isDone)
-            return 0;
-        generator.Instruction = (int)(op - generator.Body.Start);
-        FastPaths.At(ref r, op->A) = Value.None;
-        return loop->E;
-    }
-
-    /// <summary>
     /// The fast path of YIELD, when the resumer is a loop or <c>next</c>, directly or through <c>yield from</c>.
     /// </summary>
     [MethodImpl(MethodImplOptions.NoInlining)]

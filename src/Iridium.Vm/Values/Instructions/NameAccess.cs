@@ -181,13 +181,15 @@ internal static unsafe class NameAccess
         string name = machine.NameOf(op);
         ClassObject type = Classes.Of(target);
         bool isSpecial = op->Plain == Opcode.Special;
-        if (target.Ref is SuperObject super && !isSpecial && super.Self.Ref != super.Start)
+        if (target.Ref is SuperObject super && !isSpecial)
         {
             Value inherited = machine.Members.FindInherited(super, name);
-            if (inherited.Ref is FunctionObject or NativeFunction { IsMethod: true })
+            if (inherited.Ref is FunctionObject or NativeFunction)
             {
+                // Neither __new__ nor the function of a class method's super() gets a receiver.
+                bool binds = super.Self.Ref != super.Start && inherited.Ref is not NativeFunction { IsMethod: false };
                 callee[0] = inherited;
-                callee[1] = super.Self;
+                callee[1] = binds ? super.Self : default;
                 return true;
             }
         }

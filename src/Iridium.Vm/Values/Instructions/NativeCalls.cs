@@ -26,7 +26,7 @@ internal static unsafe class NativeCalls
             return Generators.Resume(machine, ReturnKind.Store, generator, Value.None);
         return native.Parameters.TryComplete(machine.Stack.Values.AsSpan(window), ref count)
             ? Results.Complete(machine, ReturnKind.Store, RunOnStack(machine, native, window, count))
-            : Calls.Invoke(machine, ReturnKind.Store, native, window, count, TupleObject.Empty);
+            : Run(machine, ReturnKind.Store, native, window, count, []);
     }
 
     /// <summary>
@@ -66,7 +66,7 @@ internal static unsafe class NativeCalls
         NativeFunction native,
         int window,
         int count,
-        TupleObject names
+        ReadOnlySpan<Value> names
     )
     {
         // The last line of defense: every unmetered call cycle passes through here.
@@ -82,13 +82,13 @@ internal static unsafe class NativeCalls
         // The library retries calls with all arguments by position, including keyword-only ones.
         bool needsBinding =
             parameters.Count != count
-            || names.Count > 0
+            || names.Length > 0
             || parameters.Collects
             || count > parameters.Positional && machine.IsInUserCode;
         if (needsBinding)
         {
             bool isBound =
-                names.Count == 0 && parameters.TryComplete(machine.Stack.Values.AsSpan(window), ref count)
+                names.Length == 0 && parameters.TryComplete(machine.Stack.Values.AsSpan(window), ref count)
                 || new NativeBinder(machine, native).Bind(window, count, names);
             if (!isBound)
                 return Results.Complete(machine, kind, default);
@@ -107,24 +107,24 @@ internal static unsafe class NativeCalls
         NativeFunction maker,
         ClassObject subclass,
         ref int count,
-        ref TupleObject names
+        ref ReadOnlySpan<Value> names
     )
     {
-        int positional = count - names.Count;
+        int positional = count - names.Length;
         if (maker.Owner is "list" or "set" or "deque" or "bytearray" or "property")
         {
             count = 1;
-            names = TupleObject.Empty;
+            names = [];
         }
         else if (maker.Owner is "classmethod" or "staticmethod" && positional > 1)
         {
             count = 2;
-            names = TupleObject.Empty;
+            names = [];
         }
-        else if (names.Count > 0 && LeavesKeywordsToInitializer(machine, maker, subclass))
+        else if (names.Length > 0 && LeavesKeywordsToInitializer(machine, maker, subclass))
         {
             count = positional;
-            names = TupleObject.Empty;
+            names = [];
         }
     }
 

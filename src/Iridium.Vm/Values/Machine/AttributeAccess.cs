@@ -19,7 +19,7 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
     {
         ClassObject type = Classes.Of(target);
         bool interceptsAll =
-            !type.IsBuiltIn
+            type.Has(ClassTraits.GetAttribute)
             && machine.Members.FindMember(type, "__getattribute__") is { Ref: FunctionObject or InstanceObject };
         if (interceptsAll)
         {
@@ -48,6 +48,12 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
             if (maker.IsBound)
                 return machine.Call(maker, name);
         }
+        // Asking a method's __getattr__ would raise an exception for each attribute that its function lacks.
+        if (
+            machine.Outcome == NativeOutcome.Nothing
+            && target.Ref is BoundMethod { Function.Ref: FunctionObject } method
+        )
+            return FindAttribute(method.Function, name);
         Value fallback = machine.Members.FindSpecial(type, "__getattr__");
         if (!fallback.IsBound)
             return found;
@@ -55,6 +61,33 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
         return machine.Outcome == NativeOutcome.Deferred
             ? machine.TryDeferred("attribute_or_ask", fallback, target, name)
             : machine.Call(fallback, target, name);
+    }
+
+    /// <summary>
+    /// The fast path of <c>getattr</c> and <c>hasattr</c>, for an instance or for built-in data without attributes.
+    /// </summary>
+    /// <param name="exists">Whether there certainly is such an attribute.</param>
+    /// <returns>An unbound value if getting the attribute needs a call, an allocation or the general lookup.</returns>
+    public Value FindPlain(Value target, string name, Value ifMissing, out bool exists)
+    {
+        exists = false;
+        ClassObject type = Classes.Of(target);
+        var instance = target.Ref as InstanceObject;
+        bool isData = target.Object is null || type == Classes.Dict || type == Classes.List || type == Classes.Tuple;
+        if (instance is null ? !isData : type.Has(ClassTraits.GetAttribute))
+            return default;
+        Value member = machine.Members.FindMember(type, name);
+        if (member.IsBound && machine.Members.IsData(member))
+            return default;
+        Value own = instance?.GetAttribute(name) ?? default;
+        exists = own.IsBound || member.Ref is FunctionObject or NativeFunction;
+        if (own.IsBound || member.IsBound)
+            return own;
+        bool maySupply =
+            name is "__class__" or "__dict__" or "__doc__" or "__weakref__"
+            || OptionalAttributes.GetterOf(name) is not null
+            || instance is not null && machine.Members.FindMember(type, "__getattr__").IsBound;
+        return maySupply ? default : ifMissing;
     }
 
     /// <summary>Like <see cref="FindAttribute"/>, but raises AttributeError for a missing attribute.</summary>
@@ -68,24 +101,36 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
                 return member;
         }
         Value found = FindAttribute(target, name);
-        return found.IsBound || machine.Outcome != NativeOutcome.Nothing ? found : RaiseNoAttribute(target, name);
+        return found.IsBound || machine.Outcome != NativeOutcome.Nothing
+            ? found
+            : RaiseNoAttribute(target.Ref is BoundMethod method ? method.Function : target, name);
     }
 
+    [Bounded("The message quotes a class and a truncated name.")]
     public Value RaiseNoAttribute(Value target, string name)
     {
-        ErrorText message = $"{DescribeMissing(target, name)}{machine.Library.NoteOnAttribute(target, name)}";
-        var exception = new ExceptionObject(Classes.Of(ErrorKind.AttributeError), message.ToString());
-        return machine.Raise(machine.With(machine.With(exception, "name", name), "obj", target));
+        string message = DescribeMissing(target, name) + machine.Library.NoteOnAttribute(target, name);
+        var exception = new ExceptionObject(Classes.Of(ErrorKind.AttributeError), message);
+        Meter.Take(HashTable.EmptyBytes + 2 * HashTable.EntryBytes);
+        exception.Details = new DictObject(Heap.Seed);
+        exception.Details.AddKeyword("name", name, room: 2);
+        exception.Details.AddKeyword("obj", target, room: 1);
+        return machine.Raise(exception);
     }
 
-    private static ErrorText DescribeMissing(Value target, string name) =>
-        target.Ref switch
+    /// <remarks>Programs often catch this error, so its message is made in one piece.</remarks>
+    [Bounded("It quotes a class or a module, and a truncated name.")]
+    private static string DescribeMissing(Value target, string name)
+    {
+        string shown = ((ErrorText)$"{name}").ToString();
+        return target.Ref switch
         {
-            ClassObject type => (ErrorText)$"type object '{type.FullName}' has no attribute '{name}'",
-            ModuleObject module => (ErrorText)$"module '{module.Name}' has no attribute '{name}'",
-            SuperObject => (ErrorText)$"'super' object has no attribute '{name}'",
-            _ => (ErrorText)$"'{Classes.Of(target).FullName}' object has no attribute '{name}'",
+            ClassObject type => $"type object '{type.FullName}' has no attribute '{shown}'",
+            ModuleObject module => $"module '{module.Name}' has no attribute '{shown}'",
+            SuperObject => $"'super' object has no attribute '{shown}'",
+            _ => string.Concat(["'", Classes.Of(target).FullName, "' object has no attribute '", shown, "'"]),
         };
+    }
 
     /// <summary>Implements <c>object.__getattribute__</c>.</summary>
     public Value FindInObject(Value target, ClassObject type, string name)

@@ -10,6 +10,7 @@ internal struct Continuation()
 {
     private ExceptionObject? _raised;
     private Value _callee;
+    private Value _sent;
     private Value[] _arguments = [];
     private DictObject? _keywords;
 
@@ -72,6 +73,7 @@ internal struct Continuation()
         {
             _raised = null;
             _callee = default;
+            _sent = default;
             _arguments = [];
             _keywords = null;
         }
@@ -215,7 +217,7 @@ internal struct Continuation()
     public Value ResumeWith(GeneratorObject generator, Value sent, ExceptionObject? exception = null)
     {
         _callee = generator;
-        _arguments = [sent];
+        _sent = sent;
         _raised = exception;
         Outcome = NativeOutcome.Resumed;
         return default;
@@ -225,9 +227,9 @@ internal struct Continuation()
     {
         var generator = (GeneratorObject)_callee.Ref!;
         if (_raised is not { } exception)
-            return Generators.Resume(machine, kind, generator, _arguments[0]);
+            return Generators.Resume(machine, kind, generator, _sent);
         // close() raises a GeneratorExit that must not propagate to the caller.
-        bool closes = exception.Class == Classes.Of(ErrorKind.GeneratorExit) && !_arguments[0].IsBound;
+        bool closes = exception.Class == Classes.Of(ErrorKind.GeneratorExit) && !_sent.IsBound;
         // Close stores its result, so any other use of it needs a frame in between.
         if (closes && kind != ReturnKind.Store && machine.Prelude.Has("call_special"))
             return Calls.Invoke(machine, kind, machine.Prelude.Get("call_special"), ["close", generator]);

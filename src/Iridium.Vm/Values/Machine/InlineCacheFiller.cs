@@ -83,7 +83,8 @@ internal sealed unsafe class InlineCacheFiller(ValueMachine machine)
                 }
                 break;
             case ModuleObject module:
-                if (type.IsBuiltIn && name is not ['_', ..])
+                // The module type has only special names, and the private ones of a native module can be hidden.
+                if (type.IsBuiltIn && (module.IsLibrary ? name is not ['_', ..] : name is not ['_', '_', ..]))
                     ResolveInModule(cache, module, name);
                 break;
             case not SuperObject:
@@ -121,6 +122,8 @@ internal sealed unsafe class InlineCacheFiller(ValueMachine machine)
         cache.Place = MemberPlace.Own;
         ResolveInClass(cache, shape.Class, found, hasReceiver: true);
         // The general lookup supplies some special names, such as __class__, that no class has as members.
+        if (name == "__class__" && !member.IsBound && target.Ref is InstanceObject)
+            (cache.Place, cache.Member) = (MemberPlace.Constant, shape.Class);
         bool isAbsent = !member.IsBound && target.Ref is InstanceObject && name is not ['_', '_', ..];
         if (
             isAbsent

@@ -66,7 +66,7 @@ internal sealed unsafe class Introspector(ValueMachine machine)
     public Value TopLevelNamespaceOf(int depth) =>
         depth == 0 ? machine.Modules.Main
         : machine.FrameAt(depth).Body.Code is not { IsTopLevel: true } code ? default
-        : code.FindsGlobalsByName ? machine.Stack.RegisterOf(depth, 1)
+        : code.FindsGlobalsByName ? machine.Stack.RegisterOf(depth, ValueMachine.LocalsRegister)
         : machine.Modules.At(code.Module);
 
     /// <summary>Returns the <c>__name__</c> in a global namespace.</summary>

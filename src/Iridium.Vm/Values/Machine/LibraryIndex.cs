@@ -29,7 +29,7 @@ internal sealed class LibraryIndex
             if (member.Ref is NativeFunction { Name: not "__new__" } method)
                 method.IsMethod = true;
         SetReceivers(library);
-        SetFastPath(library.Members.GetValueOrDefault(Classes.List), "append", FastPath.Append);
+        SetFastPath(library.Members.GetValueOrDefault(Classes.List), "append", FastPath.ListAppend);
         SetFastPath(library.Members.GetValueOrDefault(Classes.Dict), "get", FastPath.DictGet);
         SetFastPath(library.Members.GetValueOrDefault(Classes.Set), "add", FastPath.SetAdd);
         SetFastPath(library.Members.GetValueOrDefault(Classes.Str), "__new__", FastPath.NewString);
@@ -47,6 +47,11 @@ internal sealed class LibraryIndex
         SetFastPath(library.BuiltIns, "min", FastPath.Minimum);
         SetFastPath(library.BuiltIns, "max", FastPath.Maximum);
         SetFastPath(library.BuiltIns, "next", FastPath.Next);
+        SetFastPath(library.BuiltIns, "getattr", FastPath.GetAttribute);
+        SetFastPath(library.BuiltIns, "hasattr", FastPath.HasAttribute);
+        SetFastPath(library.BuiltIns, "hash", FastPath.Hash);
+        SetFastPath(library.BuiltIns, "_hasher", FastPath.Hasher);
+        SetFastPath(library.BuiltIns, "_get_name", FastPath.GetName);
         SetFastPath(library.BuiltIns, "len", FastPath.Length);
         SetFastPath(library.BuiltIns, "isinstance", FastPath.IsInstance);
         foreach ((string module, IReadOnlyDictionary<string, Value> members) in library.Modules)

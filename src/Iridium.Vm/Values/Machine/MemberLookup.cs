@@ -40,8 +40,6 @@ internal sealed unsafe class MemberLookup(ValueMachine machine)
     {
         if (type.IsBuiltIn)
             return machine.LibraryIndex.Find(type, name);
-        // A computed name can have any length. Filling an instruction's cache must be free, so that uses Locate.
-        machine.Meter.Debt += (long)type.Mro.Length * (name.Length / 64);
         return type.TryGetCached(name, out Value known) ? known : FindAndCache(type, name);
     }
 

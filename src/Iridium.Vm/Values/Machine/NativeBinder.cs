@@ -7,9 +7,9 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
 
     /// <returns>False if the arguments do not match, after raising a TypeError.</returns>
     [Bounded("The library declares the parameters.")]
-    public bool Bind(int window, int count, TupleObject names)
+    public bool Bind(int window, int count, ReadOnlySpan<Value> names)
     {
-        int outcome = _parameters.List.BindOnStack(machine, window, count, names.Items);
+        int outcome = _parameters.List.BindOnStack(machine, window, count, names);
         if (outcome != ParameterList.Fits)
             return Reject(outcome, count, names);
         Span<Value> bound = machine.Stack.Values.AsSpan(window, _parameters.Count);
@@ -27,13 +27,13 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
     /// <summary>
     /// CPython words these errors differently for a native function, and finds them in another order.
     /// </summary>
-    private bool Reject(int outcome, int count, TupleObject names)
+    private bool Reject(int outcome, int count, ReadOnlySpan<Value> names)
     {
         int most = _parameters.Count - Self;
         if (HasTooMany(count, names))
             return Fail($"{Name}() takes at most {most} argument{(most == 1 ? "" : "s")} ({count - Self} given)");
-        if (count - names.Count > _parameters.Positional && !_parameters.TakesRest)
-            return InvalidArgumentCount(count - names.Count);
+        if (count - names.Length > _parameters.Positional && !_parameters.TakesRest)
+            return InvalidArgumentCount(count - names.Length);
         string name = names[outcome].String!;
         if (_parameters.List.PlaceOf(name) is >= 0 and var place)
             return Fail($"argument for {Name}() given by name ('{name}') and position ({place + 1 - Self})");
@@ -55,8 +55,8 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
     private int Self => _parameters.Names is ["self" or "cls", ..] ? 1 : 0;
 
     /// <summary>CPython checks the total before it looks at any keyword.</summary>
-    private bool HasTooMany(int count, TupleObject names) =>
-        names.Count > 0
+    private bool HasTooMany(int count, ReadOnlySpan<Value> names) =>
+        names.Length > 0
         && count > _parameters.Count
         && !_parameters.Collects
         && _parameters.Count > _parameters.PositionalOnly

@@ -27,51 +27,102 @@ internal readonly ref struct ParameterList(
 
     private int End => _names.Length - (takesKeywords ? 1 : 0);
 
+    /// <summary>
+    /// The memory to charge for <c>*args</c> and <c>**kwargs</c>. It costs no fuel, because each argument already has.
+    /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public long BytesToCollect(int given, int keywords) =>
+        (takesRest ? TupleObject.BytesFor(given - positional) : 0)
+        + (takesKeywords ? HashTable.EmptyBytes + HashTable.EntryBytes * keywords : 0);
+
     /// <summary>Binds arguments that are on the machine's stack, and leaves the parameters in their place.</summary>
     /// <inheritdoc cref="Bind"/>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public int BindOnStack(ValueMachine machine, int window, int count, ReadOnlySpan<Value> keywords)
     {
+        int given = count - keywords.Length;
         if (takesRest | takesKeywords)
+        {
+            // The charge can cause a recount, which clears every register but the arguments.
             machine.DeadRegisters.HoldArguments(machine, window, count);
+            machine.Meter.TakeWithoutFuel(BytesToCollect(given, keywords.Length));
+        }
         Span<Value> stack = machine.Stack.Values.AsSpan(window);
-        if (keywords.IsEmpty)
-            return Bind(machine.Heap, stack[..count], keywords, stack);
-        // The margin above the arguments has room for any parameters.
-        int outcome = Bind(machine.Heap, stack[..count], keywords, stack[count..]);
-        FastPaths.CopyRange(stack, stack.Slice(count, _names.Length));
-        return outcome;
+        // The keyword arguments move out of the way of the parameters, into the margin above both.
+        Span<Value> named = stack.Slice(Math.Max(count, _names.Length), keywords.Length);
+        FastPaths.CopyRange(named, stack[given..count]);
+        return BindOthers(machine.Heap, stack[Math.Min(given, positional)..given], named, keywords, stack, given);
     }
 
     /// <summary>Puts each argument in the place of its parameter. The other places become unbound.</summary>
-    /// <param name="heap">Is charged for <c>*args</c> and <c>**kwargs</c>. Without them, binding is free.</param>
+    /// <param name="heap">The caller charges it <see cref="BytesToCollect"/>.</param>
     /// <param name="arguments">The positional arguments, followed by one for each keyword.</param>
-    /// <param name="bound">Can begin at the arguments only if there are no keywords.</param>
+    /// <param name="bound">Must not overlap the arguments.</param>
+    /// <param name="self">1 if the caller has bound the first parameter, which must be positional.</param>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public int Bind(Heap heap, ReadOnlySpan<Value> arguments, ReadOnlySpan<Value> keywords, Span<Value> bound)
+    public int Bind(
+        Heap heap,
+        ReadOnlySpan<Value> arguments,
+        ReadOnlySpan<Value> keywords,
+        Span<Value> bound,
+        int self = 0
+    )
     {
         int given = arguments.Length - keywords.Length;
-        // These come first, because a charge can cause a recount, which clears every register but the arguments.
-        TupleObject? rest = takesRest ? CollectRest(heap.Meter, arguments[Math.Min(given, positional)..given]) : null;
-        DictObject? others = takesKeywords ? CollectKeywords(heap, arguments[given..], keywords) : null;
-        int place = 0;
-        for (; place < Math.Min(given, positional); place++)
-            FastPaths.Initialize(ref bound[place], arguments[place]);
-        for (; place < _names.Length; place++)
+        int placed = Math.Min(given, positional - self);
+        for (int index = 0; index < placed; index++)
+            FastPaths.Initialize(ref bound[self + index], arguments[index]);
+        return BindOthers(heap, arguments[placed..given], arguments[given..], keywords, bound, self + given);
+    }
+
+    /// <summary>Completes a binding whose positional parameters have their arguments.</summary>
+    /// <param name="rest">The positional arguments that are left over.</param>
+    /// <param name="named">The value of each keyword.</param>
+    /// <param name="given">The number of all positional arguments.</param>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private int BindOthers(
+        Heap heap,
+        ReadOnlySpan<Value> rest,
+        ReadOnlySpan<Value> named,
+        ReadOnlySpan<Value> keywords,
+        Span<Value> bound,
+        int given
+    )
+    {
+        // The rest can be in the places that are cleared next.
+        TupleObject? collected = takesRest && !rest.IsEmpty ? new TupleObject(rest) : null;
+        for (int place = given - rest.Length; place < _names.Length; place++)
             bound[place] = default;
-        if (rest is not null)
-            bound[positional] = rest;
+        if (takesRest)
+            bound[positional] = collected ?? TupleObject.Empty;
+        int outcome = keywords.IsEmpty && !takesKeywords ? Fits : BindKeywords(heap, named, keywords, bound, given);
+        return outcome != Fits || rest.IsEmpty || takesRest ? outcome : TooMany;
+    }
+
+    /// <remarks>It is not inlined, because most calls have no keywords.</remarks>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private int BindKeywords(
+        Heap heap,
+        ReadOnlySpan<Value> named,
+        ReadOnlySpan<Value> keywords,
+        Span<Value> bound,
+        int given
+    )
+    {
+        DictObject? others = takesKeywords ? new DictObject(heap.Seed) : null;
         if (others is not null)
             bound[End] = others;
-        for (int index = 0; index < keywords.Length && others?.Count != keywords.Length; index++)
+        for (int index = 0; index < keywords.Length; index++)
         {
-            place = PlaceOf(keywords[index].String, likely: given + index);
+            int place = PlaceOf(keywords[index].String, likely: given + index);
             if (place >= 0 ? bound[place].IsBound : others is null)
                 return index;
             if (place >= 0)
-                FastPaths.Initialize(ref bound[place], arguments[given + index]);
+                FastPaths.Initialize(ref bound[place], named[index]);
+            else
+                others!.AddKeyword(keywords[index].String!, named[index], room: keywords.Length - index);
         }
-        return given > positional && !takesRest ? TooMany : Fits;
+        return Fits;
     }
 
     /// <summary>Returns the place of a parameter that can be passed by keyword, or -1.</summary>
@@ -92,26 +143,6 @@ internal readonly ref struct ParameterList(
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool IsAt(int place, string keyword) =>
         _names[place].Ref is string name && FastPaths.AreEqual(name, keyword);
-
-    private static TupleObject CollectRest(Meter meter, ReadOnlySpan<Value> rest)
-    {
-        meter.Take(TupleObject.BytesFor(rest.Length));
-        return rest.IsEmpty ? TupleObject.Empty : new TupleObject(rest);
-    }
-
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private DictObject CollectKeywords(Heap heap, ReadOnlySpan<Value> values, ReadOnlySpan<Value> keywords)
-    {
-        var others = new DictObject(heap);
-        for (int index = 0; index < keywords.Length; index++)
-        {
-            if (PlaceOf(keywords[index].String) >= 0)
-                continue;
-            others.Reserve(heap.Meter, keywords.Length - index);
-            others.Set(heap, keywords[index].String!, values[index]);
-        }
-        return others;
-    }
 
     /// <summary>
     /// Returns the message of CPython's TypeError for a call of a Python function that has not been bound.

@@ -343,8 +343,7 @@ internal sealed unsafe class Unwinder(ValueMachine machine)
                     + ValueMachine.StringBytes(length)
             );
             Meter.TakeWithoutFuel(
-                TupleObject.BytesFor(Math.Min(caught.Arguments.Count, Calls.FreeArguments))
-                    + (caught.Details?.Size ?? 0)
+                TupleObject.BytesFor(Math.Min(caught.Arguments.Count, 8)) + (caught.Details?.Size ?? 0)
             );
         }
         ref Frame frame = ref machine.Stack.Current;
@@ -381,7 +380,6 @@ internal sealed unsafe class Unwinder(ValueMachine machine)
                     ErrorKind.TypeError,
                     "catching classes that do not inherit from BaseException is not allowed"
                 );
-            Meter.Work((type.Mro.Length + @class.Mro.Length) / 32);
             matches |= type.IsSubclassOf(@class);
         }
         machine.Register(op->A) = matches;

@@ -39,6 +39,8 @@ internal sealed unsafe class ValueMachine
     /// <summary>The second parameter of compiled top-level code, which holds its local namespace.</summary>
     internal const string LocalsVariable = ".locals";
 
+    internal const int LocalsRegister = 1;
+
     /// <summary>The current instruction.</summary>
     internal Op* Next;
 
@@ -217,7 +219,7 @@ internal sealed unsafe class ValueMachine
     /// <summary>Drops what keeps uncounted objects alive, marks the live ones, and returns their bytes.</summary>
     internal long CountLiveBytes()
     {
-        ChargeForFrames();
+        Meter.Work(2L * Stack.Depth);
         DeadRegisters.Clear(this);
         Continuation.Release();
         Members.InvalidateLookups();
@@ -380,27 +382,6 @@ internal sealed unsafe class ValueMachine
         Continuation.HasPending = false;
         Stopped = Execution.Stop.OutOfFuel;
         Exceptions.Throw(new ExceptionObject(Classes.Of(ErrorKind.KeyboardInterrupt)));
-    }
-
-    /// <summary>
-    /// Charges for a pass over the registers of all frames, which a count of objects misses if they hold none. A
-    /// shallow stack is free.
-    /// </summary>
-    internal void ChargeForFrames()
-    {
-        const int FuelPerFrame = 2,
-            RegistersPerFuel = 8,
-            Step = 4096;
-        Meter.Work((FuelPerFrame * Stack.Depth + SumOfRegisters() / RegistersPerFuel) / Step * Step);
-
-        [Amortized("The charge that it computes covers it.")]
-        long SumOfRegisters()
-        {
-            long sum = 0;
-            for (int depth = 1; depth <= Stack.Depth; depth++)
-                sum += Stack.Frames[depth].Top - Stack.BaseOf(depth);
-            return sum;
-        }
     }
 
     /// <summary>

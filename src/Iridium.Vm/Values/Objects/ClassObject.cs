@@ -19,6 +19,7 @@ internal sealed class ClassObject : HeapObject
         ("__ge__", ClassTraits.Ordering),
         ("__class__", ClassTraits.ClassOverride),
         ("__getattribute__", ClassTraits.ClassOverride),
+        ("__getattribute__", ClassTraits.GetAttribute),
         ("__bool__", ClassTraits.Truth),
         ("__len__", ClassTraits.Length),
         ("__contains__", ClassTraits.Contains),
@@ -368,8 +369,6 @@ internal sealed class ClassObject : HeapObject
 
     private void InvalidateCaches(Meter meter, bool isSpecial)
     {
-        // Covers the lookups that refill the caches.
-        meter.Work(Mro.Length / 16 * 64);
         _found = null;
         LibraryCache = null;
         _generatedMethods = null;
@@ -437,5 +436,10 @@ internal sealed class ClassObject : HeapObject
     }
 
     private static bool MayComeFromMixin(ClassTraits trait) =>
-        trait is ClassTraits.Call or ClassTraits.Truth or ClassTraits.Length or ClassTraits.DataDescriptor;
+        trait
+            is ClassTraits.Call
+                or ClassTraits.Truth
+                or ClassTraits.Length
+                or ClassTraits.DataDescriptor
+                or ClassTraits.GetAttribute;
 }

@@ -27,6 +27,9 @@ internal enum ClassTraits
     Iteration = 4096,
     Call = 8192,
 
+    /// <summary><c>__getattribute__</c>.</summary>
+    GetAttribute = 16_384,
+
     /// <summary>See <see cref="Hashing.ByName"/>.</summary>
     HashByName = 1 << 20,
 

@@ -1,8 +1,15 @@
 namespace Iridium.Vm.Values;
 
 /// <summary>A <c>dict</c> or an instance of a <c>dict</c> subclass.</summary>
-internal sealed class DictObject(Heap heap, ClassObject? @class = null) : HashTable(heap, @class ?? Classes.Dict)
+internal sealed class DictObject : HashTable
 {
+    public DictObject(Heap heap, ClassObject? @class = null)
+        : base(heap, @class ?? Classes.Dict) { }
+
+    /// <summary>Creates a plain dict that the caller charges for.</summary>
+    internal DictObject(int seed)
+        : base(seed, Classes.Dict) { }
+
     /// <summary>Copies to a plain dict.</summary>
     internal static DictObject CopyOf(Heap heap, DictObject dict)
     {

@@ -15,14 +15,9 @@ internal abstract partial class HashTable
     private const int FreeItems = 3,
         FreeItemLength = 24;
 
-    /// <summary>
-    /// In a large table, a string in a tuple and its counterpart in the entry can each miss the processor's caches.
-    /// </summary>
-    private const int FuelPerStringItem = 2;
-
     /// <returns>The index, -1 if the key is absent, or <see cref="Undecided"/>.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal int FindFast(ref Value key) => Probe(key, meter: null, needsHash: false, out _);
+    internal int FindFast(ref Value key) => Probe(key, needsHash: false, out _);
 
     /// <summary>
     /// Like <see cref="FindFast"/>, but first looks where the key was in the previous table, since records have the
@@ -49,7 +44,7 @@ internal abstract partial class HashTable
     /// </summary>
     internal bool TryPutFast(Meter meter, ref Value key, Value item)
     {
-        int index = Probe(key, meter: null, needsHash: true, out int hash);
+        int index = Probe(key, needsHash: true, out int hash);
         if ((uint)index < (uint)_items.Length)
             FastPaths.Put(ref _items[index], item);
         if (index != -1)
@@ -65,16 +60,13 @@ internal abstract partial class HashTable
         return true;
     }
 
-    /// <param name="meter">Null for a search that must be free.</param>
     /// <param name="needsHash">Whether the caller will add an absent key.</param>
     /// <param name="hash">The folded hash, if the key is absent and the caller needs it.</param>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private int Probe(Value key, Meter? meter, bool needsHash, out int hash)
+    private int Probe(Value key, bool needsHash, out int hash)
     {
         if (!key.IsInteger)
-            return key.Ref is string text
-                ? ProbeString(text, needsHash, out hash)
-                : ProbeObject(key.Ref, meter, out hash);
+            return key.Ref is string text ? ProbeString(text, needsHash, out hash) : ProbeObject(key.Ref, out hash);
         int index = FirstNearby(hash = Fold(PlainData.HashInteger(key.Bits)));
         return index < 0 || _entries[index].Key.IsInteger && _entries[index].Key.Bits == key.Bits ? index : Undecided;
     }
@@ -114,11 +106,11 @@ internal abstract partial class HashTable
         return -1;
     }
 
-    private int ProbeObject(object? key, Meter? meter, out int hash)
+    private int ProbeObject(object? key, out int hash)
     {
         hash = 0;
         if (key is TupleObject tuple)
-            return ProbeTuple(tuple, meter, out hash);
+            return ProbeTuple(tuple, out hash);
         if (key is not InstanceObject instance)
             return Undecided;
         if (instance.Class.Has(ClassTraits.HashByName))
@@ -145,7 +137,7 @@ internal abstract partial class HashTable
     }
 
     [Bounded("The key has at most FreeItems items of FreeItemLength characters.")]
-    private int ProbeTuple(TupleObject key, Meter? meter, out int hash)
+    private int ProbeTuple(TupleObject key, out int hash)
     {
         hash = 0;
         ReadOnlySpan<Value> items = key.Items;
@@ -156,14 +148,10 @@ internal abstract partial class HashTable
         {
             if (item.IsInteger)
                 all.Add(PlainData.HashInteger(item.Bits));
-            else if (item.Ref is not string { Length: <= FreeItemLength } text || meter is null && _used > FreeSteps)
-                return Undecided;
-            else
-            {
-                if (_used > FreeSteps)
-                    meter!.Work(FuelPerStringItem);
+            else if (item.Ref is string { Length: <= FreeItemLength } text)
                 all.Add(PlainData.HashString(text, _seed));
-            }
+            else
+                return Undecided;
         }
         int index = FirstNearby(hash = Fold(all.Finish()));
         if (index < 0)
@@ -197,7 +185,7 @@ internal abstract partial class HashTable
         for (int steps = 0; index >= 0 && entries[index].Hash != hash; index = entries[index].Next - 1)
         {
             steps++;
-            if (steps >= FreeStepsInLarge && steps == FreeChain)
+            if (steps == FreeSteps)
                 return Undecided;
         }
         return index;

@@ -13,16 +13,10 @@ namespace Iridium.Vm.Values;
 /// </remarks>
 internal abstract partial class HashTable : HeapObject
 {
-    private const int WithoutBuckets = 8;
+    internal const int WithoutBuckets = 8;
 
-    /// <summary>No search for a short string costs fuel in a table with at most this many entries in use.</summary>
+    /// <summary>A search that passes more entries costs fuel, because keys can be crafted to collide.</summary>
     private const int FreeSteps = 16;
-
-    /// <summary>
-    /// In a larger table, longer chains cost fuel: keys can be crafted to collide, and each step can miss the
-    /// processor's caches.
-    /// </summary>
-    private const int FreeStepsInLarge = 4;
 
     /// <summary>Hashing a longer string costs fuel.</summary>
     private const int FreeLength = 63;
@@ -43,11 +37,10 @@ internal abstract partial class HashTable : HeapObject
     private int _seed;
 
     private protected HashTable(Heap heap, ClassObject @class)
-        : base(@class)
-    {
-        heap.Meter.Take(EmptyBytes);
-        _seed = heap.Seed;
-    }
+        : this(heap.Seed, @class) => heap.Meter.Take(EmptyBytes);
+
+    private protected HashTable(int seed, ClassObject @class)
+        : base(@class) => _seed = seed;
 
     /// <summary>The bytes charged for an empty table.</summary>
     public const long EmptyBytes = 96;
@@ -72,8 +65,6 @@ internal abstract partial class HashTable : HeapObject
     internal override DictObject? Attributes { get; set; }
 
     private long BytesPerEntry => this is DictObject ? EntryBytes : KeyBytes;
-
-    private int FreeChain => _used > FreeSteps ? FreeStepsInLarge : FreeSteps;
 
     /// <summary>
     /// The exclusive upper bound of entry indexes. To enumerate, go from 0 to this value and skip indexes where
@@ -104,7 +95,7 @@ internal abstract partial class HashTable : HeapObject
     /// <exception cref="ProgramError">A part of the key is unhashable.</exception>
     public bool TryFind(Heap heap, Value key, out int index)
     {
-        index = Probe(key, heap.Meter, needsHash: false, out _);
+        index = Probe(key, needsHash: false, out _);
         if (index != Undecided)
             return true;
         index = -1;
@@ -173,7 +164,7 @@ internal abstract partial class HashTable : HeapObject
         for (int steps = 0; index >= 0 && _entries[index].Hash != folded; index = _entries[index].Next - 1)
         {
             steps++;
-            if (steps > FreeChain)
+            if (steps > FreeSteps)
                 meter.Work(1);
         }
         return index;
@@ -420,13 +411,28 @@ internal abstract partial class HashTable : HeapObject
     /// <summary>Adds a key that is known to be absent.</summary>
     internal void Add(Meter meter, Value key, long hash, Value item) => AddFolded(meter, key, Fold(hash), item);
 
+    /// <summary>Adds an absent name to a new dict of keyword arguments, whose entries have been charged for.</summary>
+    /// <param name="room">The most names that are left to add, including this one.</param>
+    [ChargedByCaller("The room.")]
+    internal void AddKeyword(string name, Value item, int room)
+    {
+        if (_entries.Length == 0)
+        {
+            _entries = new Entry[room];
+            _items = new Value[room];
+            if (room > WithoutBuckets)
+                Index();
+        }
+        Append(name, Fold(PlainData.HashString(name, _seed)), item);
+    }
+
     /// <summary>Adds a key from another table without rehashing it. The key must be absent.</summary>
     internal void AddFrom(Meter meter, HashTable other, int index, Value item = default) =>
         AddFolded(meter, other._entries[index].Key, other._entries[index].Hash, item);
 
     private protected bool TryPut(Heap heap, Value key, Value item, bool replace)
     {
-        int index = Probe(key, heap.Meter, needsHash: true, out int hash);
+        int index = Probe(key, needsHash: true, out int hash);
         if (index == Undecided)
         {
             if (!PlainData.TryHash(heap, key, _seed, out long full))
@@ -509,7 +515,7 @@ internal abstract partial class HashTable : HeapObject
         int at = buckets is null ? Scan(0, hash) : buckets[hash & (buckets.Length - 1)] - 1;
         for (int steps = 1; at >= 0; steps++, at = buckets is null ? Scan(at + 1, hash) : entries[at].Next - 1)
         {
-            if (steps > FreeChain)
+            if (steps > FreeSteps)
                 heap.Meter.Work(1);
             if (entries[at].Hash != hash)
                 continue;
@@ -550,6 +556,12 @@ internal abstract partial class HashTable : HeapObject
         if (_used == _entries.Length)
             MakeRoom(meter);
         OwnKeys(meter);
+        Append(key, hash, item);
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private void Append(Value key, int hash, Value item)
+    {
         if (_buckets is not null && key.Ref is string)
         {
             LinkAfterStrings(hash, out int strings);
@@ -619,7 +631,7 @@ internal abstract partial class HashTable : HeapObject
         for (int steps = 0; link - 1 != index; link = ref _entries[link - 1].Next)
         {
             steps++;
-            if (steps > FreeChain)
+            if (steps > FreeSteps)
                 meter.Work(1);
         }
         link = _entries[index].Next;

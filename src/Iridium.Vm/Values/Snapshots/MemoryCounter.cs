@@ -63,7 +63,7 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
     /// <summary>Passes every reachable object to a callback, at the program's expense.</summary>
     public static void Search(ValueMachine machine, Action<HeapObject> met)
     {
-        machine.ChargeForFrames();
+        machine.Meter.Work(2L * machine.Stack.Depth);
         machine.Meter.Work(Count(machine, met) / 64);
     }
 

@@ -6,6 +6,9 @@ namespace Iridium.Palladium.Library.Modules.Mathematics;
 /// <summary>Wraps float functions as native functions that raise the errors of Python's <c>math</c>.</summary>
 internal static class FloatFunctions
 {
+    /// <summary>The price of a function that is computed from long series, such as <c>gamma</c>.</summary>
+    public const int SlowFuel = 40;
+
     /// <param name="function">Returns NaN outside its domain.</param>
     /// <param name="mayOverflow">Whether an infinite result for a finite argument means overflow.</param>
     public static Native Of(Func<double, double> function, bool mayOverflow = false) =>
@@ -35,20 +38,11 @@ internal static class FloatFunctions
             return Check(ref call, result, isFinite, double.IsNaN(left) || double.IsNaN(right), mayOverflow);
         };
 
-    /// <summary>Adds a price to a function of floats. It is computed from the argument.</summary>
-    public static Native Priced(Func<double, int> price, Native function) =>
+    /// <summary>Adds <see cref="SlowFuel"/> to the price of a function.</summary>
+    public static Native Slow(Native function) =>
         (ref NativeCall call) =>
         {
-            if (!NeedsMethod(ref call, 0))
-                call.Work(price(call.Float(0)));
-            return function(ref call);
-        };
-
-    /// <summary>Adds a fixed price to a function.</summary>
-    public static Native Priced(int price, Native function) =>
-        (ref NativeCall call) =>
-        {
-            call.Work(price);
+            call.Work(SlowFuel);
             return function(ref call);
         };
 

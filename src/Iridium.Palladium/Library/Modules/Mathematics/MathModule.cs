@@ -1,7 +1,6 @@
 using System.Numerics;
 using Iridium.Palladium.Library.Arithmetic;
 using Iridium.Vm.Values;
-using static Iridium.Palladium.Library.FloatPrices;
 using static Iridium.Palladium.Library.Modules.Mathematics.FloatFunctions;
 
 namespace Iridium.Palladium.Library.Modules.Mathematics;
@@ -20,36 +19,34 @@ internal static class MathModule
                 { "inf", double.PositiveInfinity },
                 { "nan", Math.Abs(double.NaN) },
                 { "sqrt", "x, /", Of(Math.Sqrt) },
-                { "cbrt", "x, /", Priced(Elementary, Of(Cbrt)) },
-                { "exp", "x, /", Priced(Elementary, Of(Exponentials.Exp, mayOverflow: true)) },
-                { "exp2", "x, /", Priced(Elementary, Of(static x => Exponentials.Pow(2, x), mayOverflow: true)) },
-                { "expm1", "x, /", Priced(Elementary, Of(Exponentials.Expm1, mayOverflow: true)) },
-                { "log", "x, base=None, /", Priced(Elementary, Log) },
-                { "log2", "x, /", Priced(Elementary, (ref NativeCall call) => Log(ref call, Exponentials.Log2)) },
-                { "log10", "x, /", Priced(Elementary, (ref NativeCall call) => Log(ref call, Exponentials.Log10)) },
-                { "log1p", "x, /", Priced(Elementary, Of(Exponentials.Log1p)) },
-                { "sin", "x, /", Priced(OfAngle, Of(Trigonometry.Sin)) },
-                { "cos", "x, /", Priced(OfAngle, Of(Trigonometry.Cos)) },
-                { "tan", "x, /", Priced(OfAngle, Of(Trigonometry.Tan)) },
-                { "asin", "x, /", Priced(Elementary, Of(Trigonometry.Asin)) },
-                { "acos", "x, /", Priced(Elementary, Of(Trigonometry.Acos)) },
-                { "atan", "x, /", Priced(Elementary, Of(Trigonometry.Atan)) },
-                { "sinh", "x, /", Priced(Elementary, Of(Exponentials.Sinh, mayOverflow: true)) },
-                { "cosh", "x, /", Priced(Elementary, Of(Exponentials.Cosh, mayOverflow: true)) },
-                { "tanh", "x, /", Priced(Elementary, Of(Exponentials.Tanh)) },
-                { "asinh", "x, /", Priced(Elementary, Of(Asinh)) },
-                { "acosh", "x, /", Priced(Elementary, Of(Acosh)) },
-                { "atanh", "x, /", Priced(Elementary, Of(Atanh)) },
-                { "gamma", "x, /", Priced(FloatPrices.Special, Of(SpecialFunctions.Gamma, mayOverflow: true)) },
+                { "cbrt", "x, /", Of(Cbrt) },
+                { "exp", "x, /", Of(Exponentials.Exp, mayOverflow: true) },
+                { "exp2", "x, /", Of(static x => Exponentials.Pow(2, x), mayOverflow: true) },
+                { "expm1", "x, /", Of(Exponentials.Expm1, mayOverflow: true) },
+                { "log", "x, base=None, /", Log },
+                { "log2", "x, /", (ref NativeCall call) => Log(ref call, Exponentials.Log2) },
+                { "log10", "x, /", (ref NativeCall call) => Log(ref call, Exponentials.Log10) },
+                { "log1p", "x, /", Of(Exponentials.Log1p) },
+                { "sin", "x, /", Of(Trigonometry.Sin) },
+                { "cos", "x, /", Of(Trigonometry.Cos) },
+                { "tan", "x, /", Of(Trigonometry.Tan) },
+                { "asin", "x, /", Of(Trigonometry.Asin) },
+                { "acos", "x, /", Of(Trigonometry.Acos) },
+                { "atan", "x, /", Of(Trigonometry.Atan) },
+                { "sinh", "x, /", Of(Exponentials.Sinh, mayOverflow: true) },
+                { "cosh", "x, /", Of(Exponentials.Cosh, mayOverflow: true) },
+                { "tanh", "x, /", Of(Exponentials.Tanh) },
+                { "asinh", "x, /", Of(Asinh) },
+                { "acosh", "x, /", Of(Acosh) },
+                { "atanh", "x, /", Of(Atanh) },
+                { "gamma", "x, /", Slow(Of(SpecialFunctions.Gamma, mayOverflow: true)) },
                 {
                     "lgamma",
                     "x, /",
-                    Priced(FloatPrices.Special, (ref call) =>
-                        Of(SpecialFunctions.Lgamma, mayOverflow: call.Float(0) > 0)(ref call)
-                    )
+                    Slow((ref call) => Of(SpecialFunctions.Lgamma, mayOverflow: call.Float(0) > 0)(ref call))
                 },
-                { "erf", "x, /", Priced(FloatPrices.Special, Of(SpecialFunctions.Erf)) },
-                { "erfc", "x, /", Priced(FloatPrices.Special, Of(SpecialFunctions.Erfc)) },
+                { "erf", "x, /", Slow(Of(SpecialFunctions.Erf)) },
+                { "erfc", "x, /", Slow(Of(SpecialFunctions.Erfc)) },
                 { "fabs", "x, /", Of(Math.Abs) },
                 { "degrees", "x, /", Of(static x => x * (180 / Math.PI)) },
                 { "radians", "x, /", Of(static x => x * (Math.PI / 180)) },
@@ -57,18 +54,14 @@ internal static class MathModule
                 {
                     "pow",
                     "x, y, /",
-                    Priced(
-                        Elementary,
-                        Of(
-                            static (x, y) =>
-                                x == 0 && y < 0 && double.IsFinite(y) ? double.NaN : Exponentials.Pow(x, y),
-                            mayOverflow: true
-                        )
+                    Of(
+                        static (x, y) => x == 0 && y < 0 && double.IsFinite(y) ? double.NaN : Exponentials.Pow(x, y),
+                        mayOverflow: true
                     )
                 },
-                { "atan2", "y, x, /", Priced(Elementary, Of(Trigonometry.Atan2)) },
-                { "fmod", "x, y, /", Priced(Elementary, Of(static (x, y) => x % y)) },
-                { "remainder", "x, y, /", Priced(Elementary, Of(Math.IEEERemainder)) },
+                { "atan2", "y, x, /", Of(Trigonometry.Atan2) },
+                { "fmod", "x, y, /", Of(static (x, y) => x % y) },
+                { "remainder", "x, y, /", Of(Math.IEEERemainder) },
                 { "copysign", "x, y, /", Of(Math.CopySign) },
                 { "fma", "x, y, z, /", MultiplyAndAdd },
                 { "nextafter", "x, y, /, *, steps=None", NextAfter },

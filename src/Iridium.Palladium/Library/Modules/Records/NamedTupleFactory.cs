@@ -38,11 +38,7 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
             return default;
         if (fields.Length > FieldSlots.MaxFields || !type.IsSubclassOf(Classes.Tuple))
             return default;
-        machine.Meter.Work(
-            1
-                + keywords.Length
-                + (arguments.Length - 1 == fields.Length && keywords.IsEmpty ? 0 : RecordsModule.WorkFor(fields))
-        );
+        machine.Meter.Work(1 + keywords.Length);
         machine.Meter.Take(TupleObject.BytesFor(fields.Length));
         if (arguments.Length - 1 == fields.Length && keywords.IsEmpty)
             return new TupleObject(type, arguments[1..]);
@@ -88,7 +84,7 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
     {
         var maker = call.Object<NamedTupleFactory>(0);
         ReadOnlySpan<Value> values = call[1].IsNone ? [] : call.Object<TupleObject>(1).Items;
-        call.Work(values.Length + RecordsModule.WorkFor(maker._fields!.Items));
+        call.Work(values.Length);
         maker._defaults = new DictObject(call.Heap);
         for (int back = Math.Min(values.Length, maker._fields!.Count); back > 0; back--)
             maker._defaults.Set(call.Heap, maker._fields.Items[^back].String!, values[^back]);

@@ -92,7 +92,7 @@ internal static class RecordsModule
             && call.Machine.Program.Modules[make.Code.Module].IsLibrary;
         if (!usesLibraryMake)
             return Value.None;
-        call.Work(changes.End * (1 + WorkFor(fields.Items)));
+        call.Work(changes.End);
         Value[] items = call.Meter.Copy(tuple.Items);
         return TryChange(fields.Items, changes, items) ? new TupleObject(items, tuple.Class) : Value.None;
     }
@@ -145,7 +145,7 @@ internal static class RecordsModule
         DictObject named
     )
     {
-        machine.Meter.Work(WorkFor(names) * (8 + named.End) / 8 + named.End / 2);
+        machine.Meter.Work(names.Length * (8L + named.End) / 8 + named.End);
         machine.Meter.Take(TupleObject.BytesFor(names.Length));
         Value[] keywords = machine.Meter.Scratch<Value>(named.Count);
         Value[] arguments = machine.Meter.Scratch<Value>(given.Count + named.Count);
@@ -172,16 +172,6 @@ internal static class RecordsModule
         );
     }
 
-    /// <summary>Returns the fuel for searching the names. A typical number of names is free.</summary>
-    [Bounded("Callers charge its result, which covers this loop too.")]
-    public static long WorkFor(ReadOnlySpan<Value> names)
-    {
-        long work = names.Length;
-        foreach (Value name in names)
-            work += (name.String?.Length ?? 0) / 8;
-        return work / 64 * 64;
-    }
-
     /// <summary>
     /// Sets the attributes of a new object. If <c>raw</c> is true, a frozen class's <c>__setattr__</c> is bypassed.
     /// </summary>
@@ -195,7 +185,7 @@ internal static class RecordsModule
         CheckNames(call.Meter, names);
         if (values.Length != names.Length)
             throw ProgramErrors.Value("the numbers of names and values differ");
-        call.Work(names.Length + WorkFor(names));
+        call.Work(names.Length);
         foreach (Value name in names)
             if (!PlainAttributes.CanSet(call.Machine, instance.Class, name.String!, isRaw: call[3].Bits != 0))
                 return false;

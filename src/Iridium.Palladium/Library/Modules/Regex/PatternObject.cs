@@ -65,8 +65,6 @@ internal sealed class PatternObject : LibraryObject
         long weight = WeightOf(source, flags);
         meter.Work(20 + (weight > MaxKeptWeight ? 20L * weight : 2 * weight) - length);
         meter.Reserve(BytesFor(weight));
-        // An error leaves a few frames of the parser for each open group.
-        meter.Reach(Math.Min(length, 900));
         return Compile(source, flags);
     }
 

@@ -51,7 +51,7 @@ internal static class ComplexMembers
         Complex Apply(Meter meter, Complex left, Complex right)
         {
             if (name == "pow")
-                meter.Work(FloatPrices.OfPower(right));
+                meter.Work(Modules.Mathematics.FloatFunctions.SlowFuel);
             return operation(left, right);
         }
     }

@@ -57,7 +57,7 @@ internal static class FloatMembers
             static (left, right) => FloatArithmetic.DivMod(left, right).Remainder,
             byZero: "float modulo by zero"
         );
-        AddOperation(table, "pow", FloatArithmetic.Power, FloatPrices.OfPower);
+        AddOperation(table, "pow", FloatArithmetic.Power);
         AddOperation(
             table,
             "divmod",
@@ -82,7 +82,6 @@ internal static class FloatMembers
         MemberTable table,
         [Bounded("A literal.")] string name,
         Operation operation,
-        Func<double, double, int>? price = null,
         string? byZero = null
     )
     {
@@ -98,8 +97,6 @@ internal static class FloatMembers
         {
             if (right == 0 && byZero is not null)
                 return call.Raise(ErrorKind.ZeroDivisionError, byZero);
-            if (price is not null)
-                call.Work(price(left, right));
             return operation(left, right);
         }
     }

@@ -78,8 +78,7 @@ internal static class IntegerMembers
             "integer modulo by zero"
         );
         AddOperation(table, "lshift", IntegerArithmetic.ShiftLeft);
-        table.Add("__rshift__", "self, value, /", static (ref call) => ShiftRight(ref call, call[0], call[1]));
-        table.Add("__rrshift__", "self, value, /", static (ref call) => ShiftRight(ref call, call[1], call[0]));
+        AddOperation(table, "rshift", IntegerArithmetic.ShiftRight);
         table.Add("__and__", "self, value, /", And);
         table.Add("__rand__", "self, value, /", And);
         AddOperation(table, "or", Or);
@@ -121,32 +120,19 @@ internal static class IntegerMembers
                 : Value.Of(operation(call.Meter, left, right));
     }
 
-    private static Value ShiftRight(ref NativeCall call, Value left, Value right)
-    {
-        if (!IsInteger(left) || !IsInteger(right))
-            return SingletonObject.NotImplemented;
-        (BigInteger number, BigInteger count) = PlainData.Unwrap(left).Ref is BigIntegerObject big
-            ? ContentCache.HighPart(call.Heap, big, Integer(right))
-            : (Integer(left), Integer(right));
-        return Value.Of(IntegerArithmetic.ShiftRight(call.Meter, number, count));
-    }
-
-    /// <summary>A nonnegative mask selects only as many digits of the other operand as it has itself.</summary>
+    /// <summary>A nonnegative mask of one word selects only that word of the other operand.</summary>
     private static Value And(ref NativeCall call)
     {
         if (!IsInteger(call[1]))
             return SingletonObject.NotImplemented;
         BigInteger left = Peek(ref call);
         BigInteger right = Integer(call[1]);
-        (left, right) = (Masked(call.Heap, call[0], right), Masked(call.Heap, call[1], left));
+        (left, right) = (Masked(left, right), Masked(right, left));
         ChargeBitwise(call.Meter, left, right);
         return Value.Of(left & right);
 
-        [Bounded("It truncates to one word, or takes a part that ContentCache keeps.")]
-        static BigInteger Masked(Heap heap, Value value, BigInteger mask) =>
-            mask.Sign < 0 || PlainData.Unwrap(value).Ref is not BigIntegerObject big ? Integer(value)
-            : mask <= long.MaxValue ? long.CreateTruncating(big.Number)
-            : ContentCache.LowPart(heap, big, mask.GetBitLength());
+        static BigInteger Masked(BigInteger value, BigInteger mask) =>
+            mask.Sign >= 0 && mask <= long.MaxValue ? long.CreateTruncating(value) : value;
     }
 
     private static BigInteger Or(Meter meter, BigInteger left, BigInteger right)
