@@ -8,8 +8,6 @@ namespace Iridium.Analyzers;
 internal static class Annotations
 {
     public const string Bounded = "BoundedAttribute";
-    public const string Amortized = "AmortizedAttribute";
-    public const string Prepaid = "PrepaidAttribute";
     public const string ChargedByCaller = "ChargedByCallerAttribute";
 
     /// <summary>

@@ -22,23 +22,14 @@ internal static class Charges
             _ => false,
         };
 
-    /// <summary>
-    /// Whether a loop charges as it runs. Appending to a metered buffer does, because the buffer has to grow.
-    /// </summary>
-    public static bool AnyIn(IOperation loop) =>
-        loop.Descendants()
-            .Any(operation =>
-                Is(operation)
-                || operation
-                    is IInvocationOperation
-                    {
-                        TargetMethod: { ContainingType.Name: "TextBuffer" or "MeteredList" or "Parts" } method
-                    }
-                    && (
-                        method.Name.StartsWith("Append", StringComparison.Ordinal)
-                        || method.Name.StartsWith("Add", StringComparison.Ordinal)
-                    )
-            );
+    /// <summary>Whether it charges for memory that the function then allocates itself.</summary>
+    public static bool IsForMemory(IOperation operation) =>
+        operation is IInvocationOperation { TargetMethod: var method }
+        && (OwnerOf(method), method.Name)
+            is ("Meter", "Take" or "TryTake" or "TakeScratch" or "TryTakeFreely" or "TakeFromRoom")
+                or ("Metered", "Reserve")
+                or ("NativeCall", "Memory")
+                or ("IntegerArithmetic", "Charge");
 
     /// <summary>The members of an extension block belong to a nested type without a name.</summary>
     private static string OwnerOf(IMethodSymbol method) =>

@@ -4,20 +4,17 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace Iridium.Analyzers;
 
-/// <summary>What a program can make an operation take.</summary>
+/// <summary>How an operation takes memory of a size that depends on its operands.</summary>
 internal enum Cost
 {
-    /// <summary>Memory of a size that depends on the operands.</summary>
+    /// <summary>It allocates.</summary>
     Allocation,
 
-    /// <summary>Time that is known before the operation begins.</summary>
-    Work,
-
-    /// <summary>Time that is not known before the operation begins.</summary>
-    OpenLoop,
+    /// <summary>It calls a function that leaves the charge to its caller.</summary>
+    Delegated,
 }
 
-/// <summary>Finds the operations whose cost depends on a program's data.</summary>
+/// <summary>Finds the operations whose memory depends on a program's data.</summary>
 internal static class Costs
 {
     public static readonly ImmutableArray<OperationKind> Kinds =
@@ -32,7 +29,6 @@ internal static class Costs
         OperationKind.Invocation,
         OperationKind.ObjectCreation,
         OperationKind.PropertyReference,
-        OperationKind.Loop,
     ];
 
     /// <returns>The cost and a name for the operation, or null if its cost has a bound.</returns>
@@ -68,28 +64,18 @@ internal static class Costs
                 Annotations.ChargedByCaller,
                 property
             )
-                ? (Cost.Work, property.Name)
+                ? (Cost.Delegated, property.Name)
                 : null,
-            ILoopOperation loop => OfLoop(loop),
             _ => null,
         };
 
-    /// <summary>
-    /// The result of a linear operator is no larger than its operands, so a charge for their time also bounds it.
-    /// </summary>
+    /// <summary>The result of any other operator of big integers is no larger than its operands.</summary>
     private static (Cost, string)? OfOperator(ITypeSymbol? type, BinaryOperatorKind kind) =>
         IsString(type) ? (Cost.Allocation, "String concatenation")
-        : !Sizes.IsBigInteger(type) ? null
-        : (
-            kind
-                is BinaryOperatorKind.Multiply
-                    or BinaryOperatorKind.Divide
-                    or BinaryOperatorKind.Remainder
-                    or BinaryOperatorKind.LeftShift
-                ? Cost.Allocation
-                : Cost.Work,
-            $"BigInteger.{kind}"
-        );
+        : Sizes.IsBigInteger(type)
+        && kind is BinaryOperatorKind.Multiply or BinaryOperatorKind.Divide or BinaryOperatorKind.Remainder or BinaryOperatorKind.LeftShift
+            ? (Cost.Allocation, $"BigInteger.{kind}")
+        : null;
 
     private static (Cost, string)? OfCall(
         IMethodSymbol method,
@@ -104,7 +90,7 @@ internal static class Costs
             // A function that is given data is charged for by the size of that data.
             bool takesData = arguments.Any(argument => Sizes.Varies(argument.Parameter?.Type));
             return Annotations.Applies(Annotations.ChargedByCaller, method) && !(takesData && isBounded)
-                ? (Cost.Work, name)
+                ? (Cost.Delegated, name)
                 : null;
         }
         // Calls that the compiler generates are reported as the interpolation that they stand for.
@@ -113,77 +99,8 @@ internal static class Costs
             || isBounded && !Framework.Amplifies(method)
         )
             return null;
-        if (
-            method.Name is "StartsWith" or "EndsWith" or "SequenceEqual" or "Equals"
-            && Sizes.IsBounded(arguments.LastOrDefault(IsData))
-        )
-            return null;
-        return Framework.CostOf(method) is { } cost ? (cost, name) : null;
-
-        static bool IsData(IArgumentOperation argument) => Sizes.Varies(argument.Parameter?.Type);
+        return Framework.Allocates(method) ? (Cost.Allocation, name) : null;
     }
-
-    private static (Cost, string)? OfLoop(ILoopOperation loop) =>
-        loop switch
-        {
-            IForEachLoopOperation each => Sizes.IsBounded(each.Collection) && Sizes.Varies(each.Collection.Type)
-                ? null
-                : (Cost.Work, "A loop"),
-            IForLoopOperation { Condition: { } condition } when Limits(loop, condition) is { Length: > 0 } limits =>
-                limits.Any(IsFixedLimit) ? null : (Cost.Work, "A loop"),
-            IWhileLoopOperation { Condition: { } condition } when Limits(loop, condition).Length > 0 => (
-                Cost.Work,
-                "A loop"
-            ),
-            _ => (Cost.OpenLoop, "A loop without a counter"),
-        };
-
-    /// <summary>The comparisons of which each can end the loop.</summary>
-    private static IEnumerable<IBinaryOperation> Comparisons(IOperation condition) =>
-        condition switch
-        {
-            IBinaryOperation { OperatorKind: BinaryOperatorKind.ConditionalAnd } both => Comparisons(both.LeftOperand)
-                .Concat(Comparisons(both.RightOperand)),
-            IBinaryOperation
-            {
-                OperatorKind: BinaryOperatorKind.LessThan
-                    or BinaryOperatorKind.LessThanOrEqual
-                    or BinaryOperatorKind.GreaterThan
-                    or BinaryOperatorKind.GreaterThanOrEqual,
-            } comparison => [comparison],
-            _ => [],
-        };
-
-    /// <summary>The comparisons that read a variable which the loop counts with.</summary>
-    private static IBinaryOperation[] Limits(ILoopOperation loop, IOperation condition)
-    {
-        HashSet<string?> counters =
-        [
-            .. loop.Descendants()
-                .Select(step =>
-                    (
-                        (step as IIncrementOrDecrementOperation)?.Target
-                        ?? (step as ICompoundAssignmentOperation)?.Target
-                    )?.Syntax.ToString()
-                ),
-        ];
-        return
-        [
-            .. Comparisons(condition)
-                .Where(comparison =>
-                    comparison.Descendants().Any(operand => counters.Contains(operand.Syntax.ToString()))
-                ),
-        ];
-    }
-
-    private static bool IsFixedLimit(IBinaryOperation comparison) =>
-        comparison.OperatorKind is BinaryOperatorKind.LessThan or BinaryOperatorKind.LessThanOrEqual
-        && (
-            comparison.RightOperand.ConstantValue.HasValue
-            || comparison.RightOperand is IPropertyReferenceOperation { Property.Name: "Length", Instance: { } items }
-                && Sizes.Varies(items.Type)
-                && Sizes.IsBounded(items)
-        );
 
     /// <summary>The handlers of the VM charge or truncate, so only text that the framework builds counts.</summary>
     private static bool IsUnboundedText(IInterpolatedStringOperation text)

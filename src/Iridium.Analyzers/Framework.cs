@@ -31,28 +31,8 @@ internal static class Framework
         "RuntimeHelpers",
     ];
 
-    private static readonly HashSet<string> CheapMethods =
-    [
-        "AsSpan",
-        "Slice",
-        "GetEnumerator",
-        "GetPinnableReference",
-        "ReferenceEquals",
-        "GetType",
-        "Overlaps",
-        "Empty",
-        "Invoke",
-        "GetBitLength",
-        "GetByteCount",
-        "TryFormat",
-        "TryGetValue",
-        "ContainsKey",
-        "Pop",
-        "TryPop",
-        "Peek",
-        "Abs",
-        "EnumerateRunes",
-    ];
+    /// <summary>Methods that return what exists, although its size varies.</summary>
+    private static readonly HashSet<string> CheapMethods = ["Empty", "Invoke", "Pop", "Peek", "Abs", "EnumerateRunes", "GetEnumerator"];
 
     private static readonly HashSet<string> GrowingMethods =
     [
@@ -88,23 +68,20 @@ internal static class Framework
     public static bool IsGiven(IOperation lambda) =>
         lambda.Parent?.Parent is IArgumentOperation { Parameter: { } parameter } && Declares(parameter);
 
-    /// <summary>The cost of a call whose operands have no bound, or null if it is constant.</summary>
-    public static Cost? CostOf(IMethodSymbol method)
+    /// <summary>Whether a call whose operands have no bound can allocate without one.</summary>
+    public static bool Allocates(IMethodSymbol method)
     {
         INamedTypeSymbol owner = method.ContainingType;
         if (CheapTypes.Contains(owner.Name) || CheapMethods.Contains(method.Name))
-            return null;
+            return false;
         if (method.MethodKind == MethodKind.Constructor)
-            return Sizes.Varies(owner) && !Sizes.IsSpan(owner) || owner.Name == "Regex" ? Cost.Allocation : null;
+            return Sizes.Varies(owner) && !Sizes.IsSpan(owner) || owner.Name == "Regex";
         if (GrowingMethods.Contains(method.Name) && owner.IsReferenceType || SortingOrGrouping.Contains(method.Name))
-            return Cost.Allocation;
-        if (Sizes.IsBigInteger(owner) && method.Name is "Min" or "Max" or "Clamp")
-            return Cost.Work;
+            return true;
         ITypeSymbol result = method.OriginalDefinition.ReturnType;
         bool isView = Sizes.IsSpan(result) || result.TypeKind == TypeKind.Interface;
-        if (Sizes.Varies(result) && !isView)
-            return Cost.Allocation;
-        return owner.Name is "HashSet" or "FrozenSet" && method.Name == "Contains" ? null : Cost.Work;
+        bool isOperand = Sizes.IsBigInteger(owner) && method.Name is "Min" or "Max" or "Clamp";
+        return Sizes.Varies(result) && !isView && !isOperand;
     }
 
     /// <summary>

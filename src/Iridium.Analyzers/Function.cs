@@ -51,15 +51,12 @@ internal sealed class Function
     /// <summary>
     /// Whether the operation follows a charge in the source, or is in a lambda that a metered primitive calls.
     /// </summary>
-    public bool ChargesBefore(IOperation operation) =>
+    public bool ChargesBefore(IOperation operation, Func<IOperation, bool> isCharge) =>
         _body
             .Descendants()
             .Any(other =>
-                Charges.Is(other)
-                && (
-                    other.Syntax.Span.End <= operation.Syntax.Span.End
-                    || other.Syntax.Span.Contains(operation.Syntax.Span) && IsInLambda(operation, other)
-                )
+                isCharge(other) && other.Syntax.Span.End <= operation.Syntax.Span.End
+                || Charges.Is(other) && other.Syntax.Span.Contains(operation.Syntax.Span) && IsInLambda(operation, other)
             );
 
     private static bool IsInLambda(IOperation? inner, IOperation outer) =>

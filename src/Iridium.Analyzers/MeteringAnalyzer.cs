@@ -6,8 +6,8 @@ using Microsoft.CodeAnalysis.Operations;
 namespace Iridium.Analyzers;
 
 /// <summary>
-/// Reports code that runs on behalf of a program, and allocates or loops without charging it. The rules are off by
-/// default; <c>.editorconfig</c> files say where they apply.
+/// Reports code that runs on behalf of a program, and allocates without charging it. The rule is off by default;
+/// <c>.editorconfig</c> files say where it applies.
 /// </summary>
 /// <remarks>
 /// The analyzer knows whether a function charges, but not whether the amount is right. The sweep tests that.
@@ -15,33 +15,17 @@ namespace Iridium.Analyzers;
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class MeteringAnalyzer : DiagnosticAnalyzer
 {
-    private static readonly DiagnosticDescriptor Allocation = Rule(
+    private static readonly DiagnosticDescriptor Rule = new(
         "IR0001",
         "Allocate through the meter",
-        "{0} allocates without charging; use a primitive of Metered, or mark the function [Bounded], [Prepaid] "
-            + "or [ChargedByCaller]"
+        "{0} allocates without charging; use a primitive of Metered, charge for the memory first, or mark the function "
+            + "[Bounded] or [ChargedByCaller]",
+        "Metering",
+        DiagnosticSeverity.Error,
+        isEnabledByDefault: false
     );
 
-    private static readonly DiagnosticDescriptor Work = Rule(
-        "IR0002",
-        "Charge for work before doing it",
-        "{0} takes time that depends on its data; charge first, or mark the function [Bounded] or [ChargedByCaller]"
-    );
-
-    private static readonly DiagnosticDescriptor OpenLoop = Rule(
-        "IR0003",
-        "Charge inside a loop that has no counter",
-        "{0} might never end; charge inside it, or mark the function [Bounded], [Prepaid] or [ChargedByCaller]"
-    );
-
-    private static readonly DiagnosticDescriptor NotPrepaid = Rule(
-        "IR0004",
-        "A prepaid function must charge",
-        "{0} is in a [Prepaid] function, but nothing is charged before it"
-    );
-
-    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics =>
-        [Allocation, Work, OpenLoop, NotPrepaid];
+    public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics => [Rule];
 
     public override void Initialize(AnalysisContext context)
     {
@@ -55,33 +39,12 @@ public sealed class MeteringAnalyzer : DiagnosticAnalyzer
         IOperation operation = context.Operation;
         if (Costs.Of(operation) is not var (cost, what))
             return;
-        if (RuleBrokenBy(operation, cost, new Function(operation, context.ContainingSymbol)) is { } rule)
-            context.ReportDiagnostic(Diagnostic.Create(rule, operation.Syntax.GetLocation(), what));
-    }
-
-    private static DiagnosticDescriptor? RuleBrokenBy(IOperation operation, Cost cost, Function function)
-    {
+        var function = new Function(operation, context.ContainingSymbol);
         if (function.RunsOnce || function.VisitsFields)
-            return null;
-        bool isExempt =
-            function.Has(Annotations.Bounded)
-            || function.Has(Annotations.Amortized)
-            || function.Has(Annotations.ChargedByCaller);
-        if (isExempt)
-            return null;
-        if (operation is ILoopOperation && Charges.AnyIn(operation))
-            return null;
-        bool isCharged = function.ChargesBefore(operation);
-        if (function.Has(Annotations.Prepaid))
-            return isCharged ? null : NotPrepaid;
-        return cost switch
-        {
-            Cost.Allocation => Allocation,
-            Cost.OpenLoop => OpenLoop,
-            _ => isCharged ? null : Work,
-        };
+            return;
+        if (function.Has(Annotations.Bounded) || function.Has(Annotations.ChargedByCaller))
+            return;
+        if (!function.ChargesBefore(operation, cost == Cost.Allocation ? Charges.IsForMemory : Charges.Is))
+            context.ReportDiagnostic(Diagnostic.Create(Rule, operation.Syntax.GetLocation(), what));
     }
-
-    private static DiagnosticDescriptor Rule(string id, string title, string message) =>
-        new(id, title, message, "Metering", DiagnosticSeverity.Error, isEnabledByDefault: false);
 }

@@ -187,7 +187,6 @@ internal sealed class StandardLibrary : ILibrary
             .. ChoiceIterator.Types,
         ];
 
-    [Bounded("It builds a static table.")]
     private static void Add(
         Dictionary<ClassObject, Dictionary<string, Value>> members,
         ClassObject type,

@@ -163,7 +163,7 @@ internal sealed partial class FunctionCompiler
 
     private static bool IsNamed(Argument argument) => argument.Kind is ArgumentKind.Keyword or ArgumentKind.DoubleStar;
 
-    /// <summary>Creates a list or a dict from the first few arguments without stars, and then adds the others.</summary>
+    /// <summary>Creates a list or a dict from the first few plain arguments, and then adds the others.</summary>
     private void Collect(Argument[] arguments, Opcode display, int target)
     {
         const int MaxLeading = 4;

@@ -16,7 +16,6 @@ internal static class Repetition
     }
 
     /// <summary>Fills a span with a repeated pattern by doubling.</summary>
-    [ChargedByCaller("The room.")]
     public static void Fill<T>(Span<T> room, ReadOnlySpan<T> pattern)
     {
         if (room.IsEmpty)

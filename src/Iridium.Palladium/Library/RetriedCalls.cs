@@ -10,7 +10,6 @@ internal static class RetriedCalls
     /// The prelude function that converts the argument and retries the call with positional arguments.
     /// </param>
     /// <param name="place">The index of the argument.</param>
-    [Bounded("Its loops run over the parameters of a native function.")]
     public static Value After(ref NativeCall call, string prelude, int place)
     {
         int count = call.Count;

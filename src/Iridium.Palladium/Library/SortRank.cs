@@ -30,7 +30,6 @@ internal static class SortRank
     /// <summary>Determines how keys are ranked.</summary>
     /// <param name="keys">At least one key.</param>
     /// <param name="isExact">Whether keys of equal rank are equal.</param>
-    [ChargedByCaller("The number of keys.")]
     public static Kind KindOf(ReadOnlySpan<Value> keys, out bool isExact)
     {
         Kind kinds = 0;
@@ -85,7 +84,6 @@ internal static class SortRank
         };
 
     /// <summary>Packs the first nine characters. One that is not ASCII ends the rank.</summary>
-    [Bounded("It reads at most nine characters.")]
     private static long OfString(string text)
     {
         const int Characters = 9,

@@ -63,7 +63,6 @@ internal static class Sorting
         return true;
     }
 
-    [ChargedByCaller("The number of keys.")]
     private static bool HasNaN(ReadOnlySpan<Value> keys)
     {
         foreach (Value key in keys)
@@ -72,7 +71,6 @@ internal static class Sorting
         return false;
     }
 
-    [ChargedByCaller("The number of items.")]
     private static void Permute(Span<Value> items, Span<Entry> sorted)
     {
         // Each cycle of the permutation is followed in place, which saves a copy of the items.
@@ -88,7 +86,6 @@ internal static class Sorting
     }
 
     /// <summary>Merges adjacent sorted runs until one remains.</summary>
-    [ChargedByCaller("The number of entries times its logarithm.")]
     private static void Merge(Meter meter, Span<Entry> entries, in Order order)
     {
         var ends = new MeteredList<int>(meter);
@@ -121,7 +118,6 @@ internal static class Sorting
     }
 
     /// <returns>The end of the sorted run that starts at an index. A short run is extended.</returns>
-    [ChargedByCaller("The entries of the run.")]
     private static int ExtendRun(Span<Entry> entries, int start, in Order order)
     {
         int end = start + 1;
@@ -154,7 +150,6 @@ internal static class Sorting
         return end;
     }
 
-    [Bounded("It searches at most ShortRun entries, and each comparison of keys charges.")]
     private static int FindAmongEqualRanks(ReadOnlySpan<Entry> sorted, int low, Entry entry, in Order order)
     {
         for (int high = sorted.Length; low < high; )
@@ -168,7 +163,6 @@ internal static class Sorting
         return low;
     }
 
-    [ChargedByCaller("The entries of both runs.")]
     private static void Merge(ReadOnlySpan<Entry> left, ReadOnlySpan<Entry> right, Span<Entry> to, in Order order)
     {
         if (!right.IsEmpty && order.IsLess(right[0], left[^1]))

@@ -32,10 +32,8 @@ internal static class UnsupportedApis
     public static IReadOnlyList<string> OwnersOf(string member) =>
         Owners.TryGetValue(member, out List<string>? owners) ? owners : Array.Empty<string>();
 
-    [Bounded("A member has few owners in the static table.")]
     public static bool Has(string owner, string member) => OwnersOf(member).Contains(owner);
 
-    [Bounded("It looks up short names, for at most MaxAncestors classes.")]
     public static bool HasAttribute(Value target, string name)
     {
         if (target.Ref is ModuleObject module)

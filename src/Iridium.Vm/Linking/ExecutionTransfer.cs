@@ -10,7 +10,6 @@ internal static unsafe class ExecutionTransfer
     /// <summary>Takes the frames and the pending request.</summary>
     /// <param name="other">It is not changed.</param>
     /// <param name="relocation">Null if both machines run the same image.</param>
-    [Bounded("Only the host calls it, for an upgrade, and the memory limit bounds what it copies.")]
     public static void Take(ValueMachine machine, ValueMachine other, Relocation? relocation)
     {
         Drop(machine);
@@ -55,7 +54,6 @@ internal static unsafe class ExecutionTransfer
     /// <summary>
     /// Discards the frames. Unlike <see cref="HostControl.Abandon"/>, this leaves their generators as they are.
     /// </summary>
-    [Bounded("Only the host calls it, and the stack has at most half the memory limit.")]
     public static void Drop(ValueMachine machine)
     {
         machine.Stack.Values.AsSpan().Clear();

@@ -36,7 +36,6 @@ internal sealed class CodePoints(Meter meter)
         _earlierSimple;
 
     /// <summary>Whether every code point in the string is a single UTF-16 code unit. It costs no fuel.</summary>
-    [Bounded("It scans at most Long code units, except once for each longer string, whose creation has paid for that.")]
     public bool IsSimple(string text)
     {
         if (text.Length <= 16)
@@ -52,7 +51,6 @@ internal sealed class CodePoints(Meter meter)
         return isSimple;
     }
 
-    [ChargedByCaller("The length of the text.")]
     public static bool HasSurrogates(ReadOnlySpan<char> text) => text.IndexOfAnyInRange('\uD800', '\uDFFF') >= 0;
 
     /// <summary>Returns the number of code points, like <c>len</c>.</summary>
@@ -120,7 +118,6 @@ internal sealed class CodePoints(Meter meter)
         return strings;
     }
 
-    [Bounded("Callers pass a string of at most Long code units, or one block of a longer one.")]
     private static int CountPairs(ReadOnlySpan<char> text)
     {
         int pairs = 0;

@@ -18,7 +18,6 @@ internal sealed class ContentCache
     private readonly ConditionalWeakTable<object, Facts> _facts = [];
 
     /// <summary>Hashes a string or a <see cref="BytesObject"/>, given its content.</summary>
-    [Prepaid("A program has two seeds, and creating a long value has paid for hashing it once with each.")]
     public static long Hash(Heap heap, object owner, ReadOnlySpan<byte> content, int seed)
     {
         heap.Meter.Work(Math.Min(content.Length, MaxUncachedBytes) / 128);

@@ -25,4 +25,5 @@ internal enum FastPath : byte
     GetName,
     Hash,
     Hasher,
+    FindKey,
 }

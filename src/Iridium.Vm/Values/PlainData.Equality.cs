@@ -66,7 +66,6 @@ internal static partial class PlainData
     /// <summary>
     /// Returns -1, 0 or 1, or 2 if either value is NaN. The comparison is exact, even between int and float.
     /// </summary>
-    [ChargedByCaller("The size of the smaller operand, if both are large integers.")]
     internal static int CompareNumbers(Value left, Value right)
     {
         if (left.IsFloat && right.IsFloat)
@@ -228,7 +227,6 @@ internal static partial class PlainData
     /// <summary>
     /// Charges for comparing strings, bytes or large integers, by the length that the comparison reads.
     /// </summary>
-    [Amortized("Charged afterwards: one pass over the common prefix, whose length is the price.")]
     internal static void ChargeForComparison(Meter meter, Value left, Value right)
     {
         if (SizeOf(left) is not (>= 128 and var size))

@@ -25,10 +25,8 @@ internal static partial class PlainData
 
     /// <summary>Hashes a string. The result is deterministic for a seed and hard to predict without it.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    [ChargedByCaller("The length of the string.")]
     public static long HashString(string text, int seed) => HashBytes(MemoryMarshal.AsBytes(text.AsSpan()), seed);
 
-    [ChargedByCaller("The number of bytes.")]
     public static long HashBytes(ReadOnlySpan<byte> bytes, int seed)
     {
         if (bytes.IsEmpty)
@@ -106,7 +104,6 @@ internal static partial class PlainData
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    [Bounded("It hashes only strings of fewer than 64 characters itself.")]
     private static bool TryHash(Heap heap, Value value, int seed, int depth, out long hash)
     {
         if (value.IsInteger)

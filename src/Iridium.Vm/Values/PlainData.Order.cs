@@ -54,7 +54,6 @@ internal static partial class PlainData
             : CompareScalars(left, right);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    [Bounded("It compares only inline numbers, and strings of fewer than 64 characters.")]
     private static int CompareScalars(Value left, Value right)
     {
         if (left.IsInteger && right.IsInteger)
@@ -95,7 +94,6 @@ internal static partial class PlainData
     /// <summary>
     /// Compares by code point, as Python does. An ordinal comparison would put surrogate pairs before U+E000 to U+FFFF.
     /// </summary>
-    [ChargedByCaller("The length of the common prefix.")]
     public static int CompareStrings(string left, string right)
     {
         int common = left.AsSpan().CommonPrefixLength(right);

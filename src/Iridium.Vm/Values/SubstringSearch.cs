@@ -15,7 +15,6 @@ internal static class SubstringSearch
     /// <remarks>
     /// Charges for the distance to the match, so that a loop of searches costs no more than one pass.
     /// </remarks>
-    [Amortized("Charged afterwards: one linear search, whose price is the distance to the match.")]
     public static int IndexOf<T>(Meter meter, ReadOnlySpan<T> whole, ReadOnlySpan<T> part)
         where T : struct, IBinaryInteger<T>
     {
@@ -32,7 +31,6 @@ internal static class SubstringSearch
         meter.Work(partLength == 1 ? distance / 64 : distance / 16);
 
     /// <summary>Returns the index of the last occurrence, or -1.</summary>
-    [Amortized("Charged afterwards: one linear search, whose price is the distance to the match.")]
     public static int LastIndexOf<T>(Meter meter, ReadOnlySpan<T> whole, ReadOnlySpan<T> part)
         where T : struct, IBinaryInteger<T>
     {

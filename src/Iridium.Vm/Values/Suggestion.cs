@@ -23,7 +23,6 @@ internal static class Suggestion
 
     /// <summary>Finds the known name closest to a misspelled one.</summary>
     /// <returns>Null if no name is close enough.</returns>
-    [ChargedByCaller("WorkFor")]
     public static string? For(string name, IEnumerable<string> known)
     {
         if (name.Length > MaxNameLength)
@@ -54,7 +53,6 @@ internal static class Suggestion
     /// <summary>
     /// Returns the edit distance between two names. Neither is much more than twice <see cref="MaxNameLength"/> long.
     /// </summary>
-    [Bounded("For passes only names of about MaxNameLength characters or fewer.")]
     private static int Distance(string from, string to)
     {
         Span<int> costs = stackalloc int[to.Length + 1];

@@ -13,7 +13,6 @@ internal static unsafe partial class ValueInterpreter
     /// <remarks>
     /// It is one method so that the instruction, the budget and the window stay in the processor's registers.
     /// </remarks>
-    [Amortized("Every instruction and every pending call spends fuel, and it returns when the slice has none left.")]
     internal static void Loop(ValueMachine machine)
     {
         Op* op = machine.Next;

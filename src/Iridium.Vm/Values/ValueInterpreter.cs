@@ -18,7 +18,6 @@ internal static unsafe partial class ValueInterpreter
     /// <param name="fuel">The fuel for the slice.</param>
     /// <param name="effects">Receives the program's effects.</param>
     /// <param name="tiering">When hot functions are compiled; null to interpret everything.</param>
-    [Amortized("Every round spends fuel, and the slice ends when that is used up.")]
     public static RunResult Run(PythonMachine machine, long fuel, List<VmEffect> effects, TieringPolicy? tiering)
     {
         ValueMachine values = machine.Values;
@@ -151,7 +150,7 @@ internal static unsafe partial class ValueInterpreter
     /// <summary>
     /// Turns what native code throws into the program's exception, the program's fault, or the host's failure.
     /// </summary>
-    [Amortized("Throw charges for every round, and the message quotes the name of a C# type.")]
+    [Bounded("Throw charges for every round, and the message quotes the name of a C# type.")]
     private static void Contain(ValueMachine machine, Action<ValueMachine> run)
     {
         try

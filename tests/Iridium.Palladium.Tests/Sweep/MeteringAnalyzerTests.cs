@@ -6,7 +6,7 @@ using Microsoft.CodeAnalysis.Diagnostics;
 namespace Iridium.Palladium.Tests.Sweep;
 
 /// <summary>
-/// The analyzer rejects each way of working without a charge, and accepts the metered one. Starting the C# compiler
+/// The analyzer rejects each way of allocating without a charge, and accepts the metered one. Starting the C# compiler
 /// takes seconds.
 /// </summary>
 [Trait("Category", "Long")]
@@ -39,21 +39,12 @@ public sealed class MeteringAnalyzerTests
     [InlineData("_ = $\"{count} of {Classes.Int.Name}\";", "")]
     [InlineData("string name = Classes.Int.Name; name = text; _ = name + \"!\";", "IR0001")]
     [InlineData("_ = meter.NewString(count, text, static (room, text) => text.CopyTo(room));", "")]
-    [InlineData("_ = text.IndexOf('a');", "IR0002")]
-    [InlineData("_ = text.IndexOf('a'); meter.Scan<char>(text.Length);", "IR0002")]
-    [InlineData("meter.Scan<char>(text.Length); _ = text.IndexOf('a');", "")]
-    [InlineData("for (int index = 0; index < count; index++) { }", "IR0002")]
-    [InlineData("for (int index = 0; index < 8; index++) { }", "")]
-    [InlineData("meter.Work(count); while (count != 1) count ^= 2;", "IR0003")]
-    [InlineData("while (count != 1) meter.Work(1);", "")]
-    [InlineData(
-        "Scan(text); [ChargedByCaller(\"the length\")] static int Scan(string part) => part.IndexOf('a');",
-        "IR0002"
-    )]
-    [InlineData("[Prepaid(\"It is not.\")] void Copy() => _ = text[1..];", "IR0004")]
-    [InlineData("[Prepaid(\"It is.\")] void Copy() { meter.Take(text.Length); _ = text[1..]; }", "")]
+    [InlineData("_ = text.IndexOf('a');", "")]
+    [InlineData("meter.Take(text.Length); _ = text[1..];", "")]
+    [InlineData("_ = text[1..]; meter.Take(text.Length);", "IR0001")]
+    [InlineData("Copy(text); [ChargedByCaller(\"the length\")] static string Copy(string part) => part[1..];", "IR0001")]
     [InlineData("[Bounded(\"It builds a table.\")] Native Make() => (ref call) => call.String(0)[1..];", "IR0001")]
-    [InlineData("meter.Work(1); Native native = (ref call) => call.String(0).IndexOf('a');", "IR0002")]
+    [InlineData("meter.Take(1); Native native = (ref call) => call.String(0)[1..];", "IR0001")]
     public async Task Unmetered_code_is_reported(string statements, string expected)
     {
         var analyzer = new MeteringAnalyzer();

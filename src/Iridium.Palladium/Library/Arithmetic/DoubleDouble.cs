@@ -75,7 +75,6 @@ internal readonly record struct DoubleDouble(double High, double Low)
     /// <summary>Converts a fixed-point number.</summary>
     /// <param name="number">The scaled integer.</param>
     /// <param name="bits">The number of fractional bits.</param>
-    [Bounded("Its only caller passes a remainder of 1,300 bits.")]
     public static DoubleDouble FromFixed(BigInteger number, int bits)
     {
         int extra = (int)Math.Max(0, number.GetBitLength() - 160);

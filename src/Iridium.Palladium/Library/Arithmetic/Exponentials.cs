@@ -71,7 +71,6 @@ internal static class Exponentials
     }
 
     /// <summary>Like C's <c>pow</c>, including its special cases.</summary>
-    [Bounded("Floats only.")]
     public static double Pow(double number, double exponent)
     {
         if (exponent == 0 || number == 1)
@@ -107,7 +106,6 @@ internal static class Exponentials
     }
 
     /// <summary>Computes a power by repeated squaring, for results far from overflow and underflow.</summary>
-    [Bounded("One step for each bit of an exponent below 900.")]
     private static double Multiply(double number, int exponent)
     {
         DoubleDouble result = number;
@@ -208,7 +206,6 @@ internal static class Exponentials
     }
 
     /// <summary>Computes <c>log(1 + rest)</c> for a small argument, using the atanh series.</summary>
-    [Bounded("Six terms.")]
     private static DoubleDouble NearOne(double rest)
     {
         DoubleDouble part = (DoubleDouble)rest / DoubleDouble.Sum(2, rest);
@@ -228,7 +225,6 @@ internal static class Exponentials
     }
 
     /// <summary><c>exp(number) - 1</c> for a number below 1.</summary>
-    [Bounded("A fixed number of terms.")]
     public static DoubleDouble Small(DoubleDouble number)
     {
         DoubleDouble part = number.Scale(1.0 / (1 << Halvings));

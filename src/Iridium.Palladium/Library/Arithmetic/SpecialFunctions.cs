@@ -31,7 +31,6 @@ internal static class SpecialFunctions
     ];
 
     /// <summary>NaN at 0 and the negative integers.</summary>
-    [Bounded("At most 171 factors.")]
     public static double Gamma(double number)
     {
         if (double.IsNaN(number) || number == double.PositiveInfinity)
@@ -104,7 +103,6 @@ internal static class SpecialFunctions
         return high + high * number.Low;
     }
 
-    [Bounded("The argument is at least 0.5, so there are at most 24 factors.")]
     private static DoubleDouble LogGamma(DoubleDouble number)
     {
         DoubleDouble product = 1;
@@ -130,7 +128,6 @@ internal static class SpecialFunctions
             : Math.CopySign(Trigonometry.Sin((Pi * (1 - Math.Abs(rest))).High), rest);
     }
 
-    [Bounded("The argument is below 3, so the terms vanish within 80 steps.")]
     private static DoubleDouble ErrorSeries(double number)
     {
         DoubleDouble square = -DoubleDouble.Product(number, number);
@@ -145,7 +142,6 @@ internal static class SpecialFunctions
     }
 
     /// <summary>The complement of the error function for larger numbers, as a continued fraction.</summary>
-    [Bounded("120 terms.")]
     private static double Tail(double number)
     {
         double fraction = 0;

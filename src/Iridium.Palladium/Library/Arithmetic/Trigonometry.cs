@@ -86,7 +86,6 @@ internal static class Trigonometry
     /// <summary>
     /// Returns the angle of a point. One Newton step doubles the precision of the C library's result.
     /// </summary>
-    [Bounded("At most three right angles.")]
     private static double Angle(DoubleDouble y, DoubleDouble x)
     {
         double guess = Math.Atan2(y.High, x.High);
@@ -144,7 +143,6 @@ internal static class Trigonometry
         return -turn & 3;
     }
 
-    [Bounded("A fixed number of terms.")]
     public static DoubleDouble Sine(DoubleDouble number)
     {
         DoubleDouble square = number * number;
@@ -154,7 +152,6 @@ internal static class Trigonometry
         return sum * number;
     }
 
-    [Bounded("A fixed number of terms.")]
     public static DoubleDouble Cosine(DoubleDouble number)
     {
         DoubleDouble square = number * number;

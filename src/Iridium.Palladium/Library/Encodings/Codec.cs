@@ -192,7 +192,6 @@ internal sealed class TableCodec : Codec
     private readonly string _characters;
     private readonly Dictionary<char, byte> _bytes = [];
 
-    [Bounded("It builds a static table.")]
     public TableCodec(string characters)
         : base("charmap")
     {

@@ -195,7 +195,6 @@ internal static class Encodings
     }
 
     /// <returns>False if the handler does not accept the bytes.</returns>
-    [ChargedByCaller("The bytes.")]
     private static bool TryAppendError(ref TextBuffer buffer, scoped ReadOnlySpan<byte> bytes, string errors)
     {
         switch (errors)

@@ -13,7 +13,6 @@ internal sealed class EscapeCodec(bool isRaw) : Codec(isRaw ? "rawunicodeescape"
 
     public override string CannotEncode => "";
 
-    [Bounded("An escape has at most ten characters.")]
     public override int Encode(int code, Span<byte> room) =>
         Encoding.Latin1.GetBytes(
             code switch
@@ -31,7 +30,6 @@ internal sealed class EscapeCodec(bool isRaw) : Codec(isRaw ? "rawunicodeescape"
             room
         );
 
-    [ChargedByCaller("The bytes that it consumes.")]
     public override int Decode(ReadOnlySpan<byte> bytes, out int length, out string? error)
     {
         length = 1;
@@ -101,7 +99,6 @@ internal sealed class EscapeCodec(bool isRaw) : Codec(isRaw ? "rawunicodeescape"
         return 0;
     }
 
-    [ChargedByCaller("The bytes that it consumes.")]
     private static int DecodeName(ReadOnlySpan<byte> bytes, out int length, out string? error)
     {
         error = "malformed \\N character escape";

@@ -145,7 +145,6 @@ internal struct CompoundText
         return false;
     }
 
-    [Amortized("It charges afterwards for what it has read, so at most one pass is unpaid.")]
     private static int SkipDeleted(Meter meter, HashTable table, int start)
     {
         int entry = start;
@@ -199,7 +198,6 @@ internal struct CompoundText
         return parts;
     }
 
-    [Prepaid("The iterator yields one item for each entry, and charges for deleted ones itself.")]
     private static ListObject Collect(Heap heap, DictViewObject view)
     {
         heap.Meter.Work(view.Dict.Count);

@@ -79,7 +79,6 @@ internal readonly record struct Digits(
     }
 
     /// <summary>Rounds to a number of significant digits. Zeros beyond the possible precision are omitted.</summary>
-    [Bounded("There are at most MaxPlaces digits, and the first estimate of the exponent is wrong by at most one.")]
     public static Digits Significant(double number, long max)
     {
         if (number == 0)
@@ -160,7 +159,6 @@ internal readonly record struct Digits(
         return quotient.ToString(CultureInfo.InvariantCulture);
     }
 
-    [Bounded("The power is at most FastPower.")]
     private static UInt128 Power(int power)
     {
         UInt128 result = 1;

@@ -125,7 +125,6 @@ internal readonly record struct FormatSpecification()
         type is > ' ' and < '\x80' ? type.ToString() : string.Create(CultureInfo.InvariantCulture, $"\\x{(int)type:x}");
 
     /// <summary>Parses decimal digits of any script. Returns -1 if there are none.</summary>
-    [Bounded("It reads at most MaxDigits digits.")]
     private static int ParseInteger(string text, ref int index, string tooLarge)
     {
         int start = index;

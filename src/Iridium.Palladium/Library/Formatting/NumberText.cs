@@ -136,7 +136,6 @@ internal static class NumberText
     /// <summary>
     /// Appends a number that is given as its digits and how many of them, at most 18, follow the point.
     /// </summary>
-    [Prepaid("The number fits in 24 characters.")]
     public static void AppendScaled(
         ref TextBuffer buffer,
         bool isNegative,
@@ -166,7 +165,6 @@ internal static class NumberText
     }
 
     /// <summary>Appends text padded to the specified width.</summary>
-    [Amortized("Charged afterwards: one pass over the text, which the buffer then charges for.")]
     public static void AppendAligned(
         ref TextBuffer buffer,
         ReadOnlySpan<char> text,
@@ -204,7 +202,7 @@ internal static class NumberText
             );
 
     /// <summary>The digits of a number in base 2, 8 or 16.</summary>
-    [Prepaid("The temporary bytes are no more than the number has, and fewer than the digits.")]
+    [Bounded("The temporary bytes are no more than the number has, and fewer than the digits.")]
     public static string ToPowerOfTwo(BigInteger size, int bits, Meter meter, bool isUpper = false)
     {
         if (size.IsZero)
@@ -337,7 +335,6 @@ internal static class NumberText
     }
 
     /// <summary>Writes digits from right to left and pads with zeros.</summary>
-    [ChargedByCaller("The room.")]
     private static void AppendGroups(Span<char> room, ReadOnlySpan<char> digits, char separator, int group)
     {
         int digit = digits.Length;

@@ -90,7 +90,6 @@ internal ref struct PercentFormat
             );
     }
 
-    [ChargedByCaller("The characters of the field.")]
     private void WriteField(ref PendingText result)
     {
         _machine.Meter.Work(2);
@@ -228,7 +227,6 @@ internal ref struct PercentFormat
     }
 
     /// <summary>Digits, or a <c>*</c> for the next value; null if there is neither.</summary>
-    [ChargedByCaller("The characters of the field.")]
     private int? TakeInteger(string what)
     {
         if (Current() == '*')

@@ -88,7 +88,6 @@ internal struct TextBuffer(Heap heap)
         Length = length;
     }
 
-    [Prepaid("The buffer was charged for as it grew, and the string replaces it.")]
     public string Finish()
     {
         // A buffer that has grown was charged for all but its first capacity, and becomes garbage now.

@@ -155,7 +155,6 @@ internal ref struct TextTemplate
         return value;
     }
 
-    [ChargedByCaller("The characters of the name.")]
     private bool TryNumber(string name, out int number)
     {
         bool isAutomatic = name.Length == 0;

@@ -67,7 +67,6 @@ internal sealed class UnionType(TupleObject types) : LibraryObject(Type), ICompo
         return types.Count == 1 ? types[0] : heap.Meter.TakeObject(new UnionType(new TupleObject(types.ToArray())));
     }
 
-    [ChargedByCaller("The number of types.")]
     private static bool Contains(Heap heap, ReadOnlySpan<Value> types, Value wanted)
     {
         foreach (Value type in types)

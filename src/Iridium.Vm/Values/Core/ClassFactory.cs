@@ -20,7 +20,7 @@ internal sealed class ClassFactory(ValueMachine machine)
     private const int FuelPerClass = 400;
 
     /// <exception cref="ProgramError">The arguments do not form a valid class.</exception>
-    [Prepaid("FuelPerClass covers the checks of at most MaxBases bases, and the rest is charged by its size.")]
+    [Bounded("FuelPerClass covers the checks of at most MaxBases bases, and the rest is charged by its size.")]
     public ClassObject Make(ClassObject metaclass, string name, TupleObject bases, DictObject body)
     {
         Heap heap = machine.Heap;
@@ -108,7 +108,6 @@ internal sealed class ClassFactory(ValueMachine machine)
             ? name
             : throw new ProgramError(ErrorKind.ValueError, $"a class name can have at most {MaxNameLength} characters");
 
-    [Bounded("It stops after MaxMetaclasses.")]
     public static bool IsNestedTooDeeply(ClassObject metaclass)
     {
         for (int level = 0; level < MaxMetaclasses && !metaclass.IsBuiltIn; level++)
@@ -117,7 +116,6 @@ internal sealed class ClassFactory(ValueMachine machine)
     }
 
     /// <summary>Whether a member has <c>__set_name__</c> or a base class overrides <c>__init_subclass__</c>.</summary>
-    [ChargedByCaller("The number of members, as Make does.")]
     public static bool HasCreationHooks(ValueMachine machine, ClassObject made)
     {
         if (made.Mro.Skip(1).Any(parent => parent.Attributes?.Contains("__init_subclass__") == true))
@@ -150,7 +148,6 @@ internal sealed class ClassFactory(ValueMachine machine)
         };
 
     /// <summary>An object can have only one built-in layout, and slots from only one inheritance chain.</summary>
-    [ChargedByCaller("The slots of all ancestors.")]
     private static void CheckLayout(ClassObject[] parents)
     {
         // A program can hide a slot for a while, so the layouts are compared by themselves.
@@ -170,7 +167,6 @@ internal sealed class ClassFactory(ValueMachine machine)
             : throw Invalid("multiple bases have instance lay-out conflict");
     }
 
-    [ChargedByCaller("The number of slots.")]
     private static bool AddsSlots(ClassObject type) =>
         type.Slots is { } slots
         && slots.Any(name => name != "__weakref__" && type.Attributes!.Get(name).Ref is MemberObject);
@@ -215,7 +211,7 @@ internal sealed class ClassFactory(ValueMachine machine)
     }
 
     /// <summary>Returns the attribute names that instances can have, or null if any name is allowed.</summary>
-    [Prepaid("AddSlot charges for each name, and a long one is rejected before it is read.")]
+    [Bounded("AddSlot charges for each name, and a long one is rejected before it is read.")]
     private HashSet<string>? FindSlots(string type, ClassObject[] order, DictObject members)
     {
         Value slots = members.Get("__slots__");
@@ -265,7 +261,7 @@ internal sealed class ClassFactory(ValueMachine machine)
             throw Invalid($"a name in __slots__ can have at most {MemberObject.MaxNameLength} characters");
     }
 
-    [Prepaid("It charges for the hash, and for the entry if there is a new one.")]
+    [Bounded("It charges for the hash, and for the entry if there is a new one.")]
     private void AddSlot(HashSet<string> names, string name)
     {
         machine.Meter.Work(1 + name.Length / 16);

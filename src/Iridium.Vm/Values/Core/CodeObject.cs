@@ -79,7 +79,6 @@ internal sealed class CodeObject : LibraryObject
     /// <summary>
     /// The image records only the lines of statements, and the <c>def</c> and its decorators precede them.
     /// </summary>
-    [Prepaid("It charges for reading the module's whole source.")]
     private static Value FirstLine(ref NativeCall call)
     {
         FunctionCode code = Of(ref call);
@@ -115,7 +114,7 @@ internal sealed class CodeObject : LibraryObject
     private static FunctionCode Of(ref NativeCall call) => call.Object<CodeObject>(0)._body.Code;
 
     /// <summary>Lists variables in order, with <c>*args</c> after the keyword-only parameters.</summary>
-    [Prepaid("It charges for sorting the variables, and takes the size of the tuple.")]
+    [Bounded("It charges for sorting the variables, and takes the size of the tuple.")]
     private static TupleObject Names(Meter meter, FunctionCode code, bool isFree)
     {
         meter.Work(4 + 2L * code.Variables.Length);
@@ -137,7 +136,7 @@ internal sealed class CodeObject : LibraryObject
     }
 
     /// <summary>The variables that nested functions capture. The code begins by putting each into a cell.</summary>
-    [Prepaid("It charges for each variable, and takes the size of the tuple.")]
+    [Bounded("It charges for each variable, and takes the size of the tuple.")]
     private static Value CellNames(ref NativeCall call)
     {
         FunctionBody body = call.Object<CodeObject>(0)._body;

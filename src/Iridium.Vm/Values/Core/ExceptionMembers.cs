@@ -143,7 +143,6 @@ internal static class ExceptionMembers
             _ => ErrorKind.OSError,
         };
 
-    [Bounded("A location has at most six items, and the fourth keyword is rejected.")]
     private static void Fill(ref NativeCall call, ExceptionObject exception)
     {
         ReadOnlySpan<Value> arguments = (exception.Arguments = call.Object<TupleObject>(1)).Items;
@@ -182,7 +181,6 @@ internal static class ExceptionMembers
         }
     }
 
-    [Bounded("It checks at most five arguments.")]
     private static void CheckUnicodeError(ClassObject type, ReadOnlySpan<Value> arguments)
     {
         ClassObject subject = type == Classes.Of(ErrorKind.UnicodeDecodeError) ? Classes.Bytes : Classes.Str;
@@ -205,7 +203,6 @@ internal static class ExceptionMembers
     private static ProgramError InvalidArgumentCount(string wanted, int given) =>
         new(ErrorKind.TypeError, $"function takes {wanted} arguments ({given} given)");
 
-    [Prepaid("It charges for the entries that it copies.")]
     private static Value SetTraceback(ref NativeCall call)
     {
         if (!call[1].IsNone && call[1].Ref is not TracebackObject)
@@ -282,7 +279,6 @@ internal static class ExceptionMembers
     }
 
     /// <summary>Sets the fields of a SyntaxError from its second argument.</summary>
-    [Bounded("There are six fields.")]
     internal static void SetLocation(ValueMachine machine, ExceptionObject exception, TupleObject place)
     {
         for (int index = 0; index < place.Count; index++)

@@ -355,7 +355,6 @@ internal static class FunctionMembers
 
     /// <summary>Returns the cells with which some code runs in a namespace.</summary>
     /// <exception cref="ProgramError">The code cannot run there, or with that closure.</exception>
-    [Prepaid("It takes the size of the cells, of which there are at most 256.")]
     private static CellObject[] CellsFor(ValueMachine machine, FunctionBody body, Value space, CellObject[] closure)
     {
         FunctionCode code = body.Code;

@@ -159,7 +159,7 @@ internal static class Intrinsics
             ? method
             : default;
 
-    /// <summary>Whether an instance's class has the <c>__init__</c> of <c>object</c>, but another <c>__new__</c>.</summary>
+    /// <summary>Whether an instance's class overrides <c>__new__</c> but not <c>__init__</c>.</summary>
     private static Value NeedsNoInitializer(ref NativeCall call) =>
         call[0].Object is { Class: { IsBuiltIn: false } type }
         && !call.Machine.Members.FindOverride(type, "__init__").IsBound

@@ -132,7 +132,6 @@ internal static class SysMembers
     /// <summary>
     /// Returns (file, line, function, source line or "", start column, end column) for each frame, outermost first.
     /// </summary>
-    [Prepaid("It takes the size of each function's name.")]
     private static ListObject Lines(ref NativeCall call, IEnumerable<TraceLine> trace)
     {
         var lines = new ListObject(call.Meter);

@@ -117,7 +117,7 @@ internal static class TypeMembers
             $"type.__new__() argument {index} must be {wanted}, not {call.TypeNameAt(index)}"
         );
 
-    [Prepaid("It charges for copying the arguments, whose tuple has been charged as memory.")]
+    [Bounded("It charges for copying the arguments, whose tuple has been charged as memory.")]
     private static Value Call(ref NativeCall call)
     {
         ReadOnlySpan<Value> arguments = call.Object<TupleObject>(1).Items;
@@ -159,7 +159,7 @@ internal static class TypeMembers
         return none;
     }
 
-    [Prepaid("It charges for each subclass or, for a built-in type, for each live object.")]
+    [Bounded("It charges for each subclass or, for a built-in type, for each live object.")]
     private static Value Subclasses(ref NativeCall call)
     {
         ClassObject type = Self(ref call);
@@ -184,7 +184,6 @@ internal static class TypeMembers
             : call.Meter.Interpolate($"<class '{module}.{type.QualifiedName}'>");
     }
 
-    [Prepaid("It takes the size of the tuple.")]
     private static TupleObject Tuple(Meter meter, ClassObject[] classes)
     {
         meter.Work(classes.Length / 16);

@@ -35,6 +35,7 @@ internal static unsafe partial class FastPaths
                 FastPath.GetName => GetName(machine, ref first, count),
                 FastPath.Hash => Hash(machine, ref first, count),
                 FastPath.Hasher => Hasher(machine, ref first, count),
+                FastPath.FindKey => FindKey(machine, ref first, count),
                 FastPath.Minimum => Minimum(machine, ref first, count),
                 _ => Maximum(machine, ref first, count),
             };
@@ -47,6 +48,7 @@ internal static unsafe partial class FastPaths
             FastPath.ListAppend or FastPath.IsInstance or FastPath.SetAdd or FastPath.HasAttribute => count == 2,
             FastPath.DictGet or FastPath.GetAttribute => count is 2 or 3,
             FastPath.GetName => count is 3 or 4,
+            FastPath.FindKey => count is 4 or 5,
             FastPath.Minimum or FastPath.Maximum => count is >= 2 and <= FreeArguments,
             _ => false,
         };
@@ -84,7 +86,6 @@ internal static unsafe partial class FastPaths
                 ? item.PlainLength
                 : -1;
 
-    [Bounded("It tests at most FreeArguments classes.")]
     private static Value IsInstance(ValueMachine _, ref Value value, int __)
     {
         ClassObject own = Classes.Of(value);
@@ -148,6 +149,15 @@ internal static unsafe partial class FastPaths
 
     private static Value Hasher(ValueMachine machine, ref Value key, int _) => Intrinsics.FindOwnHasher(machine, key);
 
+    /// <summary>The first step of a search for an instance, if no key of the table has its hash.</summary>
+    private static Value FindKey(ValueMachine machine, ref Value table, int count)
+    {
+        (Value key, Value hash, Value after) = (Unsafe.Add(ref table, 1), Unsafe.Add(ref table, 2), Unsafe.Add(ref table, 3));
+        bool isFirstStep = key.Ref is InstanceObject && hash is { IsInteger: true, Bits: not -1 } && after.Bits == -1;
+        bool adds = count == 5 && Unsafe.Add(ref table, 4).Bits != 0;
+        return isFirstStep && table.Table?.TryMiss(machine.Meter, key, hash.Bits, adds) == true ? -1L : default(Value);
+    }
+
     private static Value SetAdd(ValueMachine machine, ref Value self, int _) =>
         self.Ref is SetObject { IsFrozen: false } set
         && set.TryPutFast(machine.Meter, ref Unsafe.Add(ref self, 1), default)
@@ -175,7 +185,6 @@ internal static unsafe partial class FastPaths
 
     /// <summary><c>min</c> and <c>max</c>: the first argument that no later one beats.</summary>
     [MethodImpl(Inlined)]
-    [Bounded("Accepts allows at most FreeArguments arguments.")]
     private static Value Choose(ref Value first, int count, int better)
     {
         ref Value best = ref first;

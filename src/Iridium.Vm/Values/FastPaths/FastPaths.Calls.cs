@@ -28,7 +28,6 @@ internal static unsafe partial class FastPaths
     /// Sets the registers that follow the parameters: the captured cells, and variables that are not bound yet.
     /// </summary>
     [MethodImpl(Inlined)]
-    [Bounded("A frame has at most 255 registers.")]
     public static void FillFrame(Span<Value> registers, FunctionObject function)
     {
         FunctionBody body = function.Body;
@@ -41,7 +40,6 @@ internal static unsafe partial class FastPaths
 
     /// <summary>Gives the unbound parameters from a place on their defaults.</summary>
     /// <returns>False if one has none.</returns>
-    [Bounded("A function has at most 255 parameters.")]
     [MethodImpl(Inlined)]
     public static bool FillDefaults(Span<Value> parameters, FunctionObject function, int place)
     {

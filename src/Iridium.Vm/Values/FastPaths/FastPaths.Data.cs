@@ -144,7 +144,6 @@ internal static unsafe partial class FastPaths
     /// Takes a slice of a string, list or tuple, if the step is None or -1 and the result is small enough to cost no
     /// fuel.
     /// </summary>
-    [Prepaid("It charges for the result, which has at most MaxBytes.")]
     public static Value Slice(ValueMachine machine, Value source, Value from, Value to, Value step, long extraBytes)
     {
         const int MaxBytes = 500;
@@ -199,14 +198,12 @@ internal static unsafe partial class FastPaths
             });
     }
 
-    [Bounded("The list has at most FreeItems items.")]
     public static ListObject? NewList(ValueMachine machine, ref Value first, int count) =>
         count <= FreeItems && machine.Meter.TryTakeFreely(ListObject.BytesFor(count))
             ? new ListObject(count == 0 ? [] : ToArray(MemoryMarshal.CreateReadOnlySpan(ref first, count)))
             : null;
 
     /// <summary>LIST before a loop that appends one item for each of an iterator's.</summary>
-    [Prepaid("TryTakeFreely charges for the capacity.")]
     public static ListObject? NewListFor(ValueMachine machine, Value iterator) =>
         ListObject.CapacityFor(iterator) is var capacity && machine.Meter.TryTakeFreely(ListObject.BytesFor(capacity))
             ? new ListObject(capacity == 0 ? [] : new Value[capacity]) { Length = 0 }

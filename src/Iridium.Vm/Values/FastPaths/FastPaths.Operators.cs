@@ -228,7 +228,6 @@ internal static unsafe partial class FastPaths
                 : value;
     }
 
-    [Bounded("It compares at most FreeFields items.")]
     private static int RelateTuples(TupleObject left, TupleObject right, bool isEquality)
     {
         if (left.Count > FreeFields || left.Class.Has(Comparisons) || right.Class.Has(Comparisons))
@@ -265,7 +264,6 @@ internal static unsafe partial class FastPaths
                     : Unknown;
 
     [MethodImpl(Inlined)]
-    [Bounded("Callers pass a left operand of at most FreeLength characters.")]
     private static int RelateStrings(string left, string right, bool isEquality) =>
         AreEqual(left, right) ? Equal
         : isEquality ? Unequal
@@ -317,7 +315,6 @@ internal static unsafe partial class FastPaths
         : 0;
 
     /// <summary>IN.</summary>
-    [Bounded("It searches at most FreeSearch characters.")]
     public static int Contains(ref Value item, object? container)
     {
         int place = container switch
@@ -333,7 +330,6 @@ internal static unsafe partial class FastPaths
     }
 
     /// <returns>The index, -1 if the item is absent, or -2 if a comparison needs the machine.</returns>
-    [Bounded("Contains passes at most eight items.")]
     private static int FindAmongFew(ReadOnlySpan<Value> items, ref Value item)
     {
         // A NaN is found by identity, although it equals nothing. Comparing several tuples takes too long to be free.

@@ -22,7 +22,6 @@ internal static unsafe partial class FastPaths
     /// <summary>
     /// Copies between spans that do not overlap. For a few values, a loop is faster than the runtime's bulk copy.
     /// </summary>
-    [ChargedByCaller("The number of values.")]
     public static void CopyAll(ReadOnlySpan<Value> from, Span<Value> to)
     {
         if (from.Length > 6)
@@ -51,7 +50,6 @@ internal static unsafe partial class FastPaths
 
     /// <summary>Copies consecutive registers.</summary>
     [MethodImpl(Inlined)]
-    [Bounded("A frame has at most 255 registers.")]
     public static void CopyRange(ref Value to, ref Value from, int count)
     {
         for (nint index = 0; index < count; index++)

@@ -98,7 +98,6 @@ internal static unsafe class CompiledSteps
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    [Bounded("The library declares the parameters.")]
     private static bool RunInLocals(
         ValueMachine machine,
         Op* op,
@@ -254,6 +253,7 @@ internal static unsafe class CompiledSteps
     /// <summary>
     /// Binds a direct call that has defaults or keyword arguments, or whose callee is a bound method or a class.
     /// </summary>
+    /// <param name="locals">The callee's, which are all unbound.</param>
     /// <returns>
     /// The function whose parameters are now in the locals, or null if the machine must make the call.
     /// </returns>
@@ -267,38 +267,34 @@ internal static unsafe class CompiledSteps
         int entry
     )
     {
-        ReadOnlySpan<Value> names =
-            call->Plain == Opcode.Callv && call->D >= 0
-                ? ((TupleObject)machine.Constants[call->D].Ref!).Items
-                : default;
         var function = callee as FunctionObject;
-        int count = DirectCall.CountOf(entry);
         int self = function is null ? 1 : 0;
         function ??= callee is BoundMethod method
             ? (FunctionObject)method.Function.Ref!
             : ((ClassObject)callee).Initializer!;
-        int positional = count - names.Length;
         FunctionBody body = function.Body;
         if (body.Positional < self)
             return null;
-        ParameterList list = body.Parameters;
-        long bytes = callee is ClassObject made ? InstanceObject.BytesFor(made) : 0;
-        if (!body.BindsFreely)
-        {
-            // Adding to a dict with buckets can exceed a limit.
-            if (names.Length > HashTable.WithoutBuckets || CallShortcuts.ShortcutOf(machine, function) is not null)
-                return null;
-            bytes += list.BytesToCollect(self + positional, names.Length);
-        }
-        Span<Value> parameters = Locals.Range(locals, body.Registers);
         // A class holds the place of its instance, so that a keyword cannot take it.
         if (self > 0)
             Locals.Store(locals, callee is BoundMethod bound ? bound.Self : new Value(callee, 0));
-        if (
-            list.Bind(machine.Heap, Locals.Range(arguments, count), names, parameters, self) != ParameterList.Fits
-            || !FastPaths.FillDefaults(parameters, function, self + positional)
-            || bytes > 0 && !machine.Meter.TryTakeFreely(bytes)
-        )
+        int count = DirectCall.CountOf(entry);
+        long bytes = 0;
+        bool hasNames = call->Plain == Opcode.Callv && call->D >= 0;
+        if (hasNames || !body.BindsFreely || self + count > body.Positional)
+            bytes = BindInLocals(machine, locals, function, Locals.Range(arguments, count), call, self);
+        else
+        {
+            for (int index = 0; index < count; index++)
+                Locals.Store(locals + self + index, arguments[index]);
+            if (self + count < body.FirstCell && !FastPaths.FillDefaults(Locals.Range(locals, body.FirstCell), function, self + count))
+                return null;
+        }
+        if (bytes < 0)
+            return null;
+        if (callee is ClassObject made)
+            bytes += InstanceObject.BytesFor(made);
+        if (bytes > 0 && !machine.Meter.TryTakeFreely(bytes))
             return null;
         if (callee is ClassObject type)
         {
@@ -307,6 +303,28 @@ internal static unsafe class CompiledSteps
             machine.Stack.SetRegister(call->A, instance);
         }
         return function;
+    }
+
+    /// <summary>The part of <see cref="BindDirect"/> for keywords and stars.</summary>
+    /// <returns>The bytes to charge, or -1 if the machine must make the call.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static long BindInLocals(ValueMachine machine, Value* locals, FunctionObject function, ReadOnlySpan<Value> arguments, Op* call, int self)
+    {
+        ReadOnlySpan<Value> names =
+            call->Plain == Opcode.Callv && call->D >= 0
+                ? ((TupleObject)machine.Constants[call->D].Ref!).Items
+                : default;
+        FunctionBody body = function.Body;
+        // Adding to a dict with buckets can exceed a limit.
+        if (!body.BindsFreely && (names.Length > HashTable.WithoutBuckets || CallShortcuts.ShortcutOf(machine, function) is not null))
+            return -1;
+        int given = self + arguments.Length - names.Length;
+        ParameterList parameters = body.Parameters;
+        Span<Value> bound = Locals.Range(locals, body.Registers);
+        return parameters.Bind(machine.Heap, arguments, names, bound, self) == ParameterList.Fits
+            && FastPaths.FillDefaults(bound, function, Math.Min(given, body.Positional))
+            ? parameters.BytesToCollect(given, names.Length)
+            : -1;
     }
 
     /// <summary>

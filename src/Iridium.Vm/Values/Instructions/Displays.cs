@@ -60,7 +60,6 @@ internal static unsafe class Displays
     }
 
     /// <summary>Creates a function that captures cells from the current frame.</summary>
-    [Prepaid("It charges for the function and its cells.")]
     public static bool MakeFunction(ValueMachine machine, Op* op)
     {
         FunctionBody body = machine.Program.Functions[op->D];

@@ -117,7 +117,6 @@ internal static unsafe class Generators
 
     /// <summary>Raises an exception at a generator's suspension point.</summary>
     /// <returns>Whether the current instruction, which need not be the caller's, is complete.</returns>
-    [Amortized("GoTo charges an instruction for each level.")]
     public static bool ThrowInto(
         ValueMachine machine,
         ReturnKind kind,
@@ -211,7 +210,6 @@ internal static unsafe class Generators
 
     /// <summary>The fast path of NEXT: starts a generator, or resumes one that is not handling an exception.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    [Amortized("TryReopen charges an instruction for each level, and the loop ends with the slice.")]
     public static bool TryResume(ValueMachine machine, GeneratorObject generator, Op* op, long budget)
     {
         if (!TryReopen(machine, ReturnKind.Next, generator, op, budget))
@@ -275,7 +273,6 @@ internal static unsafe class Generators
     /// The fast path of YIELD, when the resumer is a loop or <c>next</c>, directly or through <c>yield from</c>.
     /// </summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    [Amortized("It suspends every frame that it passes, and resuming each has cost an instruction.")]
     public static bool TryYield(ValueMachine machine, Op* op, long budget)
     {
         // An asynchronous generator yields only to the frame below it, however many others await that one.
@@ -296,7 +293,6 @@ internal static unsafe class Generators
         return true;
     }
 
-    [Amortized("It suspends every frame that it passes, and resuming each has cost an instruction.")]
     public static bool YieldOut(ValueMachine machine, Value value)
     {
         while (machine.Stack.Current.Kind == ReturnKind.Delegate)

@@ -166,7 +166,6 @@ internal static unsafe class Iteration
     /// <summary>
     /// Reserves memory up front, so that a huge range raises MemoryError instead of aborting the program.
     /// </summary>
-    [Prepaid("It charges for the array and for filling it.")]
     private static Value[]? CollectRange(ValueMachine machine, RangeObject range)
     {
         if (range.Count > Array.MaxLength || !machine.Meter.TryTake(16 * range.Count))

@@ -32,7 +32,6 @@ internal static unsafe class NativeCalls
     /// <summary>
     /// Runs an operator, a getter or a similar function, without copying its arguments to the machine's stack.
     /// </summary>
-    [Bounded("There are at most FewArguments.Count parameters.")]
     public static bool RunWithFewArguments(
         ValueMachine machine,
         ReturnKind kind,
@@ -189,7 +188,6 @@ internal static unsafe class NativeCalls
     }
 
     /// <summary>Returns the position of a rejected argument that has <c>__index__</c>, or -1.</summary>
-    [Bounded("The library declares the parameters.")]
     private static int FindIndexArgument(
         ValueMachine machine,
         NativeFunction native,

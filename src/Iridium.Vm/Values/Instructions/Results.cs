@@ -30,7 +30,6 @@ internal static unsafe class Results
         return true;
     }
 
-    [Prepaid("It charges for the copy.")]
     private static void PrintExitMessage(ValueMachine machine, string message)
     {
         machine.Meter.TakeScratch(ValueMachine.StringBytes(message.Length));

@@ -51,7 +51,6 @@ internal static unsafe class Strings
     }
 
     /// <summary>JOIN: concatenates the parts of an f-string, which FORMAT has converted to strings.</summary>
-    [Prepaid("It charges for the result.")]
     public static bool JoinParts(ValueMachine machine, Op* op)
     {
         ReadOnlySpan<Value> parts = machine.Registers(op->B, op->D);
@@ -65,7 +64,6 @@ internal static unsafe class Strings
     }
 
     /// <returns>-1 if a part is not a string.</returns>
-    [Bounded("The parts are registers, at most 255.")]
     private static long LengthOfParts(ReadOnlySpan<Value> parts)
     {
         long length = 0;
@@ -78,7 +76,6 @@ internal static unsafe class Strings
         return length;
     }
 
-    [Amortized("It only fills a string that has been charged for.")]
     private static void CopyParts(ReadOnlySpan<Value> parts, Span<char> to)
     {
         foreach (Value part in parts)
@@ -145,7 +142,6 @@ internal static unsafe class Strings
         return true;
     }
 
-    [Prepaid("It charges for the result, unless that is one of the operands.")]
     public static bool Join(ValueMachine machine, Op* op, string left, string right)
     {
         long length = (long)left.Length + right.Length;

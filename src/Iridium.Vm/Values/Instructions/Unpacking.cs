@@ -45,7 +45,6 @@ internal static unsafe class Unpacking
         return true;
     }
 
-    [Bounded("The targets are registers, at most 255, and the list of the other items charges for itself.")]
     private static void Distribute(ValueMachine machine, Op* op, Value[] items, int before, int behind)
     {
         Span<Value> to = machine.Registers(op->A, before + behind + (op->Plain == Opcode.Unpack ? 0 : 1));
@@ -92,7 +91,6 @@ internal static unsafe class Unpacking
         return true;
     }
 
-    [Bounded("Extend passes at most 16 items.")]
     private static void AddFew(ValueMachine machine, ListObject list, ReadOnlySpan<Value> items)
     {
         foreach (Value item in items)

@@ -387,7 +387,6 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
         (bool, bool) RoleOf(Value member) =>
             (machine.Members.IsData(member), machine.Members.FindMember(member, "__get__").IsBound);
 
-        [Amortized("The charge that it computes covers it.")]
         static long WorkToCompare(HashSet<string>? slots) => slots?.Sum(slot => 1L + slot.Length / 16) / 4 ?? 0;
     }
 

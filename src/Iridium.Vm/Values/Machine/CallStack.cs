@@ -64,7 +64,6 @@ internal unsafe struct CallStack
     private readonly long _maxRegisters;
 
     /// <param name="heapBytes">The program's memory limit.</param>
-    [Bounded("The lengths of the arrays are constants.")]
     public CallStack(long heapBytes)
     {
         Values = new Value[InitialRegisters + Margin];
@@ -195,7 +194,6 @@ internal unsafe struct CallStack
     }
 
     /// <summary>Moves a frame's registers back to the machine's stack, because its compiled code exits.</summary>
-    [Bounded("A frame has at most 255 registers.")]
     public void Spill(int depth)
     {
         ref Frame frame = ref Frames[depth];
@@ -208,10 +206,6 @@ internal unsafe struct CallStack
 
     /// <summary>Spills all compiled frames, because a .NET exception is about to unwind them.</summary>
     /// <returns>False, for use as an exception filter.</returns>
-    [Amortized(
-        "Compiled frames fit in MaxStackBytes of the thread's stack, and each interpreted one between them has "
-            + "cost a call."
-    )]
     public bool SpillAll()
     {
         for (int depth = LowestCompiled; depth <= Depth; depth++)
@@ -224,7 +218,6 @@ internal unsafe struct CallStack
     /// Call when all compiled code has returned. A frame that still had locals would point into the unused part of the
     /// thread's stack.
     /// </summary>
-    [Amortized("Each of these frames has cost a call since compiled code was entered.")]
     public void CheckSpilled()
     {
         for (int depth = LowestCompiled; depth <= Depth; depth++)
@@ -244,12 +237,10 @@ internal unsafe struct CallStack
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    [Amortized("From FreeArguments on, the Invoke that follows at once charges for them.")]
     public void PlaceArguments(ReadOnlySpan<Value> arguments, int window) =>
         FastPaths.CopyAll(arguments, Values.AsSpan(window));
 
     /// <summary>Inserts an argument before the others.</summary>
-    [Amortized("From FreeArguments on, Invoke has charged for each step that moves the arguments.")]
     public void PutFirst(Value value, int window, int count)
     {
         EnsureRoom(window + count + 1);

@@ -56,7 +56,6 @@ internal sealed unsafe class CodeLoader(ValueMachine machine)
 
     /// <summary>Adds a unit without charging for it.</summary>
     /// <inheritdoc cref="LoadedCode.Add"/>
-    [ChargedByCaller("The image.")]
     public CodeUnit Load(byte[] image, bool isModule, IEnumerable<string> strings)
     {
         CodeUnit unit = OwnTables().Add(image, isModule, strings);
@@ -73,7 +72,6 @@ internal sealed unsafe class CodeLoader(ValueMachine machine)
             : machine.Library.FindSource(Program.Files, name);
     }
 
-    [Prepaid("It takes the size of the unit, and charges for reading it.")]
     private CodeUnit ChargeAndLoad(byte[] image, bool isModule)
     {
         Meter.Take(CodeUnit.BytesFor(image));
@@ -84,7 +82,6 @@ internal sealed unsafe class CodeLoader(ValueMachine machine)
     /// <summary>
     /// Gives a new module the built-ins that the program has replaced; see <see cref="ModuleTable.ReplaceBuiltIn"/>.
     /// </summary>
-    [Amortized("Loading the module has charged for each of its names.")]
     private void ApplyBuiltIns(ModuleCode module, DictObject replaced)
     {
         foreach ((string name, int slot) in module.Globals)
@@ -92,7 +89,6 @@ internal sealed unsafe class CodeLoader(ValueMachine machine)
     }
 
     /// <summary>Replaces the tables that all machines of the image share by a copy that can grow.</summary>
-    [Bounded("It runs once, and the image decides the lengths of the tables.")]
     public LoadedCode OwnTables()
     {
         if (Program.Loaded is null)
@@ -103,7 +99,7 @@ internal sealed unsafe class CodeLoader(ValueMachine machine)
         return Program.Loaded!;
     }
 
-    [Amortized("The tables of constants and caches double, and LoadModule charges for the others.")]
+    [Bounded("The tables of constants and caches double, and LoadModule charges for the others.")]
     private void FitTables()
     {
         machine.Constants = Program.Constants;
@@ -120,7 +116,6 @@ internal sealed unsafe class CodeLoader(ValueMachine machine)
     }
 
     /// <summary>Visits the loaded modules. Other units are visited with the first reference to their code.</summary>
-    [Amortized("A recount or a search charges for it, and the memory limit bounds a snapshot.")]
     public void VisitLoadedCode(ObjectVisitor fields)
     {
         int count = Program.Loaded?.Modules.Count ?? -1;
@@ -138,7 +133,6 @@ internal sealed unsafe class CodeLoader(ValueMachine machine)
         }
     }
 
-    [Amortized("A recount or a search charges for it, and the memory limit bounds a snapshot.")]
     public void VisitLoadedModules(ObjectVisitor fields)
     {
         foreach (CodeUnit unit in Program.Loaded?.Modules ?? [])

@@ -88,7 +88,7 @@ internal struct Continuation()
     }
 
     /// <summary>Ends a native function with a call, whose result becomes the function's own.</summary>
-    [Amortized("From FreeArguments on, Invoke charges for the arguments before the instruction ends.")]
+    [Bounded("The copy is garbage once Invoke has charged for the arguments.")]
     public Value CallWith(Value callee, DictObject? keywords, ReadOnlySpan<Value> arguments)
     {
         _callee = callee;
@@ -99,7 +99,6 @@ internal struct Continuation()
     }
 
     /// <summary>Like <see cref="CallWith"/>, but unbound arguments become None.</summary>
-    [Bounded("The source decides the number of arguments.")]
     public Value CallPrelude(Value function, ReadOnlySpan<Value> arguments)
     {
         CallWith(function, null, arguments);

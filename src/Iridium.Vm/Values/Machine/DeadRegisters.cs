@@ -16,7 +16,6 @@ internal unsafe struct DeadRegisters
     private Op* _nativeCaller;
 
     /// <summary>Clears stale registers so that they keep no objects alive.</summary>
-    [ChargedByCaller("The frames.")]
     public void Clear(ValueMachine machine)
     {
         if (_nativeCaller != machine.Next)

@@ -25,7 +25,6 @@ internal static class HostControl
     /// <summary>
     /// Drops the program's variables, so that they can be collected before a replacement for this machine is restored.
     /// </summary>
-    [Bounded("Only the host calls it, and the stack has at most half the memory limit.")]
     public static void Discard(ValueMachine machine)
     {
         machine.Globals.AsSpan().Clear();
@@ -37,7 +36,6 @@ internal static class HostControl
     /// Drops the references by which dead registers and caches keep unreachable objects alive. A snapshot holds none of
     /// them, so the program cannot observe this. Call it only between slices.
     /// </summary>
-    [Bounded("Only the host calls it, and the stack has at most half the memory limit.")]
     public static void ReleaseGarbage(ValueMachine machine)
     {
         machine.DeadRegisters.ForgetArguments();
@@ -49,7 +47,6 @@ internal static class HostControl
     }
 
     /// <summary>Drops the call in progress. No handler runs, and the variables stay as they are.</summary>
-    [Bounded("Only the host calls it, and the stack has at most half the memory limit.")]
     public static void Abandon(ValueMachine machine)
     {
         if (machine.Exceptions.IsReporting)
@@ -68,7 +65,6 @@ internal static class HostControl
     /// Tells the library's objects in live registers that their call is dropped, innermost first, as <c>with</c> blocks
     /// would end.
     /// </summary>
-    [Bounded("Only the host causes it, and the stack has at most half the memory limit.")]
     private static void NotifyAborted(ValueMachine machine)
     {
         // An exception has already run the handlers.

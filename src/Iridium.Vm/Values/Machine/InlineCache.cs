@@ -121,7 +121,6 @@ internal sealed class InlineCache
         Place == MemberPlace.Property ? ((PropertyObject)Member.Ref!).Getter.Ref as FunctionObject : null;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    [Bounded("A chain has at most MaxShapes caches.")]
     public InlineCache? For(Shape shape)
     {
         InlineCache? cache = this;

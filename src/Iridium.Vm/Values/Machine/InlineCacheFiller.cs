@@ -213,7 +213,6 @@ internal sealed unsafe class InlineCacheFiller(ValueMachine machine)
         DropInlineCaches();
     }
 
-    [Bounded("There is one page for every 64 caches of the image and of the code that the memory limit allows.")]
     public void DropInlineCaches()
     {
         Array.Fill(machine.Caches, InlineCache.EmptyPage);

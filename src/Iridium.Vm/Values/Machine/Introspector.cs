@@ -145,7 +145,7 @@ internal sealed unsafe class Introspector(ValueMachine machine)
         return declared.Concat(added).OfType<string>().Where(name => name.Length <= 2 * Suggestion.MaxNameLength);
     }
 
-    [Prepaid(
+    [Bounded(
         "It charges for each class and each table of names. "
             + "Without a payer, it takes at most MaxCandidates from tables."
     )]
@@ -205,7 +205,7 @@ internal sealed unsafe class Introspector(ValueMachine machine)
             AddKeys(names, payer: null, attributes);
     }
 
-    [Prepaid("It charges for each name and its length.")]
+    [Bounded("It charges for each name and its length.")]
     private static void AddKeys(SortedSet<string> names, Meter? payer, DictObject from)
     {
         int end = payer is null ? Math.Min(from.End, Suggestion.MaxCandidates - names.Count) : from.End;
@@ -222,7 +222,6 @@ internal sealed unsafe class Introspector(ValueMachine machine)
     }
 
     /// <summary>Returns an exception's traceback, outermost first, without library frames.</summary>
-    [ChargedByCaller("The entries of the traceback.")]
     public IEnumerable<TraceLine> TraceOf(ExceptionObject exception)
     {
         for (int index = exception.Traceback.Count - 1; index >= 0; index--)

@@ -51,6 +51,7 @@ internal sealed class LibraryIndex
         SetFastPath(library.BuiltIns, "hasattr", FastPath.HasAttribute);
         SetFastPath(library.BuiltIns, "hash", FastPath.Hash);
         SetFastPath(library.BuiltIns, "_hasher", FastPath.Hasher);
+        SetFastPath(library.BuiltIns, "_find_key", FastPath.FindKey);
         SetFastPath(library.BuiltIns, "_get_name", FastPath.GetName);
         SetFastPath(library.BuiltIns, "len", FastPath.Length);
         SetFastPath(library.BuiltIns, "isinstance", FastPath.IsInstance);

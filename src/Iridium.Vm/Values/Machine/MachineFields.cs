@@ -8,7 +8,6 @@ internal static unsafe class MachineFields
     /// <summary>
     /// Visits every part of the state in a fixed order. When reading, the values are not yet validated.
     /// </summary>
-    [Amortized("A recount or a search charges for it, and the memory limit bounds a snapshot.")]
     public static void Visit(ValueMachine machine, ObjectVisitor fields)
     {
         machine.Loader.VisitLoadedCode(fields);
@@ -57,7 +56,6 @@ internal static unsafe class MachineFields
     /// <summary>
     /// Whether each generator's frame runs that generator's code. This can be checked only after all objects are read.
     /// </summary>
-    [Bounded("It checks a snapshot once, whose frames have been read.")]
     public static bool GeneratorsFitFrames(ValueMachine machine)
     {
         for (int depth = 1; depth <= machine.Stack.Depth; depth++)
@@ -75,7 +73,6 @@ internal static unsafe class MachineFields
     /// Visits the index of the next bound slot, or the length. It is encoded as a distance, which usually takes one
     /// byte.
     /// </summary>
-    [Amortized("A recount or a search charges for it, and the memory limit bounds a snapshot.")]
     private static int NextBound(ObjectVisitor fields, int from, int length, Func<int, bool> isBound)
     {
         int distance = 0;
@@ -137,7 +134,6 @@ internal static unsafe class MachineFields
     }
 
     /// <summary>Visits the live registers of each frame, up to the start of the next frame.</summary>
-    [Amortized("A recount or a search charges for it, and the memory limit bounds a snapshot.")]
     private static void VisitRegisters(ValueMachine machine, ObjectVisitor fields)
     {
         for (int depth = 1; depth <= machine.Stack.Depth; depth++)

@@ -52,7 +52,6 @@ internal sealed unsafe class MemberLookup(ValueMachine machine)
         return type.Cache(name, FindFromMroIndex(type, name, 0));
     }
 
-    [Bounded("There are at most MaxLookups entries.")]
     public void InvalidateLookups()
     {
         foreach (ClassObject type in _lookups)
@@ -83,7 +82,6 @@ internal sealed unsafe class MemberLookup(ValueMachine machine)
     public readonly record struct ClassMember(Value Value, ClassObject? Owner = null, int Entry = 0);
 
     /// <summary>Searches the MRO without the class's cache, which an instruction's cache makes redundant.</summary>
-    [Bounded("A class has at most 128 ancestors, and FindMember charges for a name that is not from source code.")]
     public ClassMember Locate(ClassObject type, string name, int place = 0)
     {
         if (type.IsBuiltIn && place == 0)
@@ -109,7 +107,6 @@ internal sealed unsafe class MemberLookup(ValueMachine machine)
         return default;
     }
 
-    [Bounded("A class has at most 128 ancestors.")]
     public Value FindInherited(SuperObject super, string name)
     {
         ClassObject[] order = super.Start.Mro;

@@ -236,7 +236,6 @@ internal sealed class ModuleTable(ValueMachine machine)
 
     /// <summary>Creates a module and adds it to its package.</summary>
     /// <returns>Its top-level code, which the caller runs.</returns>
-    [Bounded("The image names its modules.")]
     public FunctionObject BeginImport(int number)
     {
         ModuleObject module = At(number);
@@ -248,7 +247,6 @@ internal sealed class ModuleTable(ValueMachine machine)
     }
 
     /// <summary>Sets the variables that a module has before its first statement.</summary>
-    [Bounded("The image names its modules.")]
     public void NameModule(int number)
     {
         foreach (
@@ -264,7 +262,6 @@ internal sealed class ModuleTable(ValueMachine machine)
             machine.Globals[builtIns] = number == 0 ? Find("builtins")! : GlobalsOf(Find("builtins")!);
     }
 
-    [Bounded("The library declares its modules, and a snapshot's length bounds a corrupt count.")]
     public void VisitLibraryModules(ObjectVisitor fields)
     {
         int count = LibraryModules.Count;
@@ -295,7 +292,6 @@ internal sealed class ModuleTable(ValueMachine machine)
     /// which.
     /// </summary>
     /// <param name="numbers">For each module of the other machine, its number in this image, or -1.</param>
-    [Bounded("Only the host calls it, for an upgrade, and the memory limit bounds what it copies.")]
     public void TakeFrom(ValueMachine other, int[] numbers, Dictionary<HeapObject, HeapObject> replacements)
     {
         foreach (

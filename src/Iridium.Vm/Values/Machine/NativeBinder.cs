@@ -6,7 +6,6 @@ internal readonly ref struct NativeBinder(ValueMachine machine, NativeFunction f
     private readonly NativeParameters _parameters = function.Parameters;
 
     /// <returns>False if the arguments do not match, after raising a TypeError.</returns>
-    [Bounded("The library declares the parameters.")]
     public bool Bind(int window, int count, ReadOnlySpan<Value> names)
     {
         int outcome = _parameters.List.BindOnStack(machine, window, count, names);

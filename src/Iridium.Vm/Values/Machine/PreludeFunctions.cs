@@ -31,7 +31,6 @@ internal sealed class PreludeFunctions(ValueMachine machine)
     }
 
     /// <summary>Forgets the function objects, with whatever a program has attached to them.</summary>
-    [Bounded("The prelude has a fixed number of functions.")]
     public void Clear()
     {
         _functions.Clear();

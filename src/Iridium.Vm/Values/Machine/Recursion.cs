@@ -48,7 +48,6 @@ internal static unsafe class Recursion
             CountLibraryFrames(machine);
     }
 
-    [Bounded("The depth is at most twice MaxRecursion, and a program's own calls charge for it.")]
     private static void CountLibraryFrames(ValueMachine machine)
     {
         for (int depth = 2; depth <= machine.Stack.Depth; depth++)

@@ -51,7 +51,6 @@ internal sealed unsafe class Unwinder(ValueMachine machine)
     /// <summary>The program's own description of its uncaught exception, or an unbound value.</summary>
     public Value Report { get; set; }
 
-    [Bounded("Only the host asks, and the depth is at most twice MaxRecursion.")]
     public bool IsReporting =>
         Array.FindIndex(machine.Stack.Frames, 0, machine.Stack.Depth + 1, static frame =>
             frame.Kind == ReturnKind.Report
@@ -151,7 +150,7 @@ internal sealed unsafe class Unwinder(ValueMachine machine)
     /// Adds a frame to a traceback. A program can keep an exception that no handler receives, such as one that ends a
     /// loop.
     /// </summary>
-    [Amortized("It adds one entry, and charges for it.")]
+    [Bounded("It adds one entry, and charges for it.")]
     private void Trace(ExceptionObject exception, FunctionBody body, int instruction)
     {
         Meter.Receive(ExceptionObject.EntryBytes);

@@ -234,7 +234,6 @@ internal sealed unsafe class ValueMachine
     }
 
     /// <summary>Pops the frames that an uncaught exception left in place.</summary>
-    [Amortized("Pushing each frame has cost a call.")]
     internal void LeaveFrames()
     {
         while (Stack.Depth > 0)
@@ -277,7 +276,6 @@ internal sealed unsafe class ValueMachine
     }
 
     /// <summary>Exceeding the output limit aborts the program, and none of the last string is written.</summary>
-    [Amortized("The text was charged for when it was built, and the output limit bounds its repetition.")]
     internal void Print(string text, bool isError = false)
     {
         if (text.Length == 0)
@@ -295,7 +293,7 @@ internal sealed unsafe class ValueMachine
 
     internal void Log(VmEffect.Log record) => AddEffect(record);
 
-    [Amortized("Each effect has cost a call, and the host takes them after every slice.")]
+    [Bounded("Each effect has cost a call, and the host takes them after every slice.")]
     private void AddEffect(VmEffect effect) => Effects.Add(effect);
 
     /// <summary>Ends the slice at the next jump or call, so that the host can deliver the pending output.</summary>

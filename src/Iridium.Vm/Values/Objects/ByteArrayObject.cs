@@ -11,7 +11,6 @@ internal sealed class ByteArrayObject : HeapObject
     /// </summary>
     private int _start;
 
-    [Prepaid("It takes the size of the copy.")]
     public ByteArrayObject(Meter meter, ReadOnlySpan<byte> bytes, ClassObject? type = null)
         : base(type ?? Classes.ByteArray)
     {

@@ -268,7 +268,6 @@ internal sealed class ClassObject : HeapObject
     internal bool DefinesUnequal => !IsBuiltIn && Has(ClassTraits.Inequality);
 
     /// <summary>Removes unreachable subclasses. The newest one might still be under construction.</summary>
-    [ChargedByCaller("The number of subclasses.")]
     internal void KeepSubclasses(int mark)
     {
         if (_subclasses is [.., var newest])
@@ -285,7 +284,6 @@ internal sealed class ClassObject : HeapObject
     }
 
     /// <summary>Removes this class from the subclasses of its bases.</summary>
-    [ChargedByCaller("The number of subclasses of each base.")]
     internal void LeaveBases()
     {
         foreach (ClassObject parent in Bases)
@@ -347,7 +345,7 @@ internal sealed class ClassObject : HeapObject
     /// <summary>Invalidates everything derived from members, in this class and all its subclasses.</summary>
     /// <param name="meter">Is charged for each class.</param>
     /// <param name="name">The member that has changed.</param>
-    [Prepaid("Each class that is queued is charged for when it is taken from the queue.")]
+    [Bounded("Each class that is queued is charged for when it is taken from the queue.")]
     internal void OnMembersChanged(Meter meter, string name)
     {
         bool isSpecial = name is ['_', '_', .., '_', '_'];

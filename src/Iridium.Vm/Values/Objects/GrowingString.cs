@@ -44,7 +44,6 @@ internal sealed class GrowingString(string head) : HeapObject(Classes.Object)
         variable.Ref is GrowingString growing ? growing.Copy(payer) : variable;
 
     /// <summary>Returns the number of code points.</summary>
-    [Amortized("Each code unit is scanned once, and appending it has paid for that.")]
     public int Length(Heap heap)
     {
         ReadOnlySpan<char> tail = Tail;

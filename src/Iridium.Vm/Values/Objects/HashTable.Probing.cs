@@ -60,6 +60,17 @@ internal abstract partial class HashTable
         return true;
     }
 
+    /// <summary>Whether a free search finds no key with the hash. With <paramref name="adds"/>, the key is then added.</summary>
+    /// <returns>False, with no change, if there can be such a key or adding needs room.</returns>
+    internal bool TryMiss(Meter meter, Value key, long hash, bool adds)
+    {
+        if (FirstNearby(Fold(hash)) != -1 || adds && (_used == _entries.Length || Mark == Shared))
+            return false;
+        if (adds)
+            AddFolded(meter, key, Fold(hash), Value.None);
+        return true;
+    }
+
     /// <param name="needsHash">Whether the caller will add an absent key.</param>
     /// <param name="hash">The folded hash, if the key is absent and the caller needs it.</param>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -71,7 +82,6 @@ internal abstract partial class HashTable
         return index < 0 || _entries[index].Key.IsInteger && _entries[index].Key.Bits == key.Bits ? index : Undecided;
     }
 
-    [Bounded("The key has at most FreeLength characters.")]
     private int ProbeString(string key, bool needsHash, out int hash)
     {
         hash = 0;
@@ -90,7 +100,6 @@ internal abstract partial class HashTable
     /// <summary>Finds a string by direct comparison, which is faster than hashing in a small table.</summary>
     /// <returns><see cref="Undecided"/> if the table is large or a key is not a plain string.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    [Bounded("A table without buckets has at most WithoutBuckets entries.")]
     private int FindSame(string key)
     {
         if (_buckets is not null)
@@ -127,7 +136,6 @@ internal abstract partial class HashTable
     }
 
     /// <summary>Finds a member of an enum by its identity, which saves looking up and hashing its name.</summary>
-    [Bounded("It reads at most FreeSteps entries.")]
     private int FindMember(InstanceObject member)
     {
         for (int index = 0; _used <= FreeSteps && index < _used; index++)
@@ -136,7 +144,6 @@ internal abstract partial class HashTable
         return Undecided;
     }
 
-    [Bounded("The key has at most FreeItems items of FreeItemLength characters.")]
     private int ProbeTuple(TupleObject key, out int hash)
     {
         hash = 0;
@@ -175,7 +182,6 @@ internal abstract partial class HashTable
     /// to cost fuel.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    [Bounded("It gives up after FreeSteps entries.")]
     private int FirstNearby(int hash)
     {
         if (_buckets is not { } buckets)

@@ -22,7 +22,6 @@ internal abstract partial class HashTable
     internal long BytesOfKeys => KeyBytes * _entries.Length;
 
     /// <summary>Whether this is a small dict of short strings, without deleted entries.</summary>
-    [Bounded("It reads at most MaxSharedKeys entries.")]
     internal bool CanShareKeys
     {
         get
@@ -42,7 +41,6 @@ internal abstract partial class HashTable
     internal int SampleOfKeys => _entries[0].Hash * 31 + _entries[_used - 1].Hash + _used;
 
     /// <summary>A hash of the keys that no program can predict. They must be strings.</summary>
-    [Bounded("It reads at most MaxSharedKeys short strings.")]
     internal int HashOfKeys()
     {
         var hash = new HashCode();
@@ -56,7 +54,6 @@ internal abstract partial class HashTable
     }
 
     /// <summary>Whether two tables that <see cref="CanShareKeys"/> have equal keys in the same places.</summary>
-    [Bounded("It compares at most MaxSharedKeys short strings.")]
     internal bool HasKeysOf(HashTable other)
     {
         if (_entries == other._entries)
@@ -142,7 +139,6 @@ internal abstract partial class HashTable
     /// <summary>
     /// The keys of a dict with their hashes and chains, for the next dict that has the very same strings.
     /// </summary>
-    [Bounded("A layout has at most MaxSharedKeys keys.")]
     internal sealed class Layout
     {
         private readonly Entry[] _entries;

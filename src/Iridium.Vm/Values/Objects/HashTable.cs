@@ -125,12 +125,10 @@ internal abstract partial class HashTable : HeapObject
     public bool Contains(string key) => Find(key) >= 0;
 
     /// <summary>Returns the index of a string key, or -1.</summary>
-    [Bounded("The key is a name from source code, or its length was charged for on entry, as by NativeCall.Name.")]
     public int Find(string key) =>
         FindSame(key) is >= -1 and var same ? same : Find(key, PlainData.HashString(key, _seed));
 
     /// <summary>The same for a key that has been hashed with <see cref="Seed"/>.</summary>
-    [Bounded("It compares the key with at most MaxStringsInBucket others.")]
     internal int Find(string key, long keyHash)
     {
         int hash = Fold(keyHash);
@@ -171,7 +169,6 @@ internal abstract partial class HashTable : HeapObject
     }
 
     /// <summary>Removes the entry at an index. Other indexes do not change.</summary>
-    [Amortized("Each deleted entry is trimmed once, and a long run of them is charged afterwards.")]
     public void RemoveAt(Meter meter, int index)
     {
         OwnKeys(meter);
@@ -231,7 +228,6 @@ internal abstract partial class HashTable : HeapObject
     }
 
     /// <summary>Centers the entries in a table that they fill at most half of.</summary>
-    [Prepaid("It charges for the growth and for each entry.")]
     private void MakeRoomInFront(Meter meter)
     {
         int capacity = Math.Max(_entries.Length, (int)System.Numerics.BitOperations.RoundUpToPowerOf2(2 * (uint)Count));
@@ -368,7 +364,6 @@ internal abstract partial class HashTable : HeapObject
         (fields as SnapshotReader)?.NoteKeys(this);
     }
 
-    [Bounded("It runs only for a snapshot, whose lengths are validated.")]
     private void PrepareToRead(IFieldVisitor fields, int capacity, int count)
     {
         _hasUncountedKeys = count < 0;
@@ -386,7 +381,6 @@ internal abstract partial class HashTable : HeapObject
         _items = this is DictObject && _entries.Length > 0 ? new Value[_entries.Length] : [];
     }
 
-    [Amortized("A recount charges for it.")]
     private void VisitToCount(MemoryCounter counter)
     {
         bool areKeysCounted = CanShareKeys && counter.TryShareKeys(this);
@@ -449,7 +443,6 @@ internal abstract partial class HashTable : HeapObject
     }
 
     /// <summary>Gives an empty table room for a number of keys, so that it does not grow step by step.</summary>
-    [Prepaid("It takes the size of the entries.")]
     internal void Reserve(Meter meter, int capacity)
     {
         if (_used > 0 || capacity <= _entries.Length)
@@ -477,7 +470,6 @@ internal abstract partial class HashTable : HeapObject
     /// </summary>
     /// <param name="room">The number of keys that will be added next.</param>
     /// <returns>False, with no change, if this table is not new or the other is mostly empty.</returns>
-    [Prepaid("It takes the size of the entries, which includes their buckets.")]
     internal bool TryCopyFrom(Meter meter, HashTable other, int room = 0)
     {
         bool isOtherDense = other._used == other.Count && other.Count * 2 >= other._entries.Length;
@@ -535,14 +527,12 @@ internal abstract partial class HashTable : HeapObject
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private ref int BucketOf(int hash) => ref _buckets![hash & (_buckets.Length - 1)];
 
-    [Amortized("Each deleted entry is skipped once.")]
     private void SkipDeletedEntries()
     {
         while (Start < _used && !_entries[Start].Key.IsBound)
             Start++;
     }
 
-    [Bounded("A table without buckets has at most WithoutBuckets entries.")]
     private int Scan(int index, int hash)
     {
         for (; index < _used; index++)
@@ -579,7 +569,6 @@ internal abstract partial class HashTable : HeapObject
     }
 
     /// <summary>Compacts the table if many entries are deleted; otherwise enlarges it.</summary>
-    [Prepaid("It charges for the growth and for each entry.")]
     private void MakeRoom(Meter meter)
     {
         // Many records have a few more than eight keys, and programs keep many records. A presized table joins the same
@@ -616,7 +605,6 @@ internal abstract partial class HashTable : HeapObject
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    [Bounded("AddFolded admits MaxStringsInBucket strings to a bucket.")]
     private ref int LinkAfterStrings(int hash, out int strings)
     {
         ref int link = ref BucketOf(hash);

@@ -104,7 +104,6 @@ internal sealed class InstanceObject : HeapObject
     /// Sets or adds an instance attribute, bypassing the class's descriptors. The name must be one of the image's
     /// strings.
     /// </summary>
-    [Prepaid("It takes the size of the new slots.")]
     public void SetAttribute(Heap heap, string name, Value value)
     {
         if (Shape.IsOpen || !Shape.HasRoomFor(name))
@@ -158,7 +157,6 @@ internal sealed class InstanceObject : HeapObject
     /// Returns <c>__dict__</c>, which excludes <c>__slots__</c> attributes. Those move to the dict's own attributes,
     /// prefixed with a dot so that they cannot hide its methods.
     /// </summary>
-    [Prepaid("It takes the size of each new key.")]
     internal DictObject ToDictionaryWithoutSlots(Heap heap)
     {
         DictObject attributes = ToDictionary(heap);
@@ -192,7 +190,6 @@ internal sealed class InstanceObject : HeapObject
     internal override long Size => BytesFor(Capacity);
 
     /// <remarks>The visitor has already handled the shape.</remarks>
-    [Bounded("Shape.MaxAttributes limits the number of slots, and a snapshot's length is validated.")]
     internal override void Visit(IFieldVisitor fields)
     {
         int used = Shape.IsOpen ? 1 : Shape.Count;

@@ -356,7 +356,6 @@ internal sealed class IteratorObject : HeapObject
         return true;
     }
 
-    [Amortized("Charged afterwards: one pass over deleted entries, whose number only the pass finds out.")]
     private bool TryNextKey(Meter meter, HashTable table, out Value item)
     {
         item = default;

@@ -12,7 +12,6 @@ internal sealed class ListObject : HeapObject
     /// <param name="meter">The meter to charge.</param>
     /// <param name="capacity">The initial capacity.</param>
     /// <param name="class">The <c>list</c> subclass, or null for a plain list.</param>
-    [Prepaid("It takes the size of the array.")]
     public ListObject(Meter meter, int capacity = 0, ClassObject? @class = null)
         : base(@class ?? Classes.List)
     {
@@ -20,7 +19,6 @@ internal sealed class ListObject : HeapObject
         Array = capacity == 0 ? [] : new Value[capacity];
     }
 
-    [Amortized("It only fills the array that the other constructor has charged for.")]
     public ListObject(Meter meter, ReadOnlySpan<Value> items)
         : this(meter, items.Length)
     {
@@ -73,7 +71,6 @@ internal sealed class ListObject : HeapObject
         Length = length + 1;
     }
 
-    [Amortized("It fills room that was charged for when the list grew, or when items were removed.")]
     public void AddRange(Heap heap, ReadOnlySpan<Value> items)
     {
         int length = Length;

@@ -37,7 +37,7 @@ internal sealed class TracebackObject(ExceptionObject exception) : LibraryObject
     }
 
     /// <summary>Returns the traceback without its outermost frame.</summary>
-    [Prepaid("A unit of fuel for each entry covers its copy.")]
+    [Bounded("A unit of fuel for each entry covers its copy.")]
     private static Value Next(ref NativeCall call)
     {
         var rest = new ExceptionObject(Of(ref call).Class);
@@ -55,7 +55,6 @@ internal sealed class TracebackObject(ExceptionObject exception) : LibraryObject
     /// <summary>
     /// Replaces all frames but the outermost. The exception changes only if it is given this traceback.
     /// </summary>
-    [Prepaid("A unit of fuel for each entry covers its copy.")]
     private static Value SetNext(ref NativeCall call)
     {
         List<TracebackEntry> inner = call[1].IsNone ? [] : call.Object<TracebackObject>(1).Exception.Traceback;

@@ -5,7 +5,6 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Binary;
 
 /// <summary>BLAKE2b (RFC 7693), keyed or unkeyed.</summary>
-[Bounded("It works on one block, and its key and result have at most 64 bytes.")]
 internal sealed class Blake2b() : Digest("blake2b", 64, 128, blockFuel: 16)
 {
     private static readonly ulong[] Start =

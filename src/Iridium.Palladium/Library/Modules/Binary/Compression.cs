@@ -33,7 +33,6 @@ internal static class Compression
         return (long)Crc32(bytes, (uint)(ulong)(PlainData.Integer(call[1]) & uint.MaxValue));
     }
 
-    [ChargedByCaller("The number of bytes.")]
     private static uint Crc32(ReadOnlySpan<byte> bytes, uint start)
     {
         uint sum = ~start;
@@ -63,7 +62,6 @@ internal static class Compression
         return (long)Adler32(bytes, (uint)(ulong)(PlainData.Integer(call[1]) & uint.MaxValue));
     }
 
-    [ChargedByCaller("The number of bytes.")]
     private static uint Adler32(ReadOnlySpan<byte> bytes, uint start)
     {
         uint low = start & 0xFFFF;

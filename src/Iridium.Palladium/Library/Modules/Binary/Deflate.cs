@@ -115,7 +115,6 @@ internal static class Deflate
         return (best, distance);
     }
 
-    [Bounded("A table has at most 30 steps.")]
     private static int WriteStep((int Base, int Bits)[] steps, int value, out int bits, out int rest)
     {
         int code = steps.Length - 1;
@@ -174,7 +173,6 @@ internal static class Deflate
         }
 
         /// <summary>Huffman codes are written most significant bit first.</summary>
-        [Bounded("A code has at most nine bits.")]
         public void WriteReversed(int code, int bits)
         {
             int reversed = 0;

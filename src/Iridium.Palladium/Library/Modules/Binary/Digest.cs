@@ -48,6 +48,5 @@ internal abstract class Digest(string name, int size, int blockSize, int blockFu
     /// <param name="block">
     /// A whole block, of which the first <paramref name="used"/> bytes, possibly all, are input; the rest is zero.
     /// </param>
-    [ChargedByCaller("The length of the result.")]
     public abstract void Finish(Span<ulong> words, Span<byte> block, int used, long length, Span<byte> result);
 }

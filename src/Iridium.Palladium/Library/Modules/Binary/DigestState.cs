@@ -32,7 +32,6 @@ internal sealed class DigestState
     public bool IsKeyed => _memory[^1] != 0;
 
     /// <summary>Begins an HMAC (RFC 2104).</summary>
-    [Amortized("It works on one block, and Update charges for a longer key.")]
     public static DigestState Keyed(Meter meter, Digest digest, ReadOnlySpan<byte> key)
     {
         Span<byte> pad = stackalloc byte[MaxBlockSize];
@@ -58,7 +57,6 @@ internal sealed class DigestState
         return state;
     }
 
-    [Bounded("A state has a fixed size.")]
     public void CopyFrom(DigestState other) => other._memory.CopyTo(_memory, 0);
 
     public void Visit(IFieldVisitor fields) => fields.VisitNumbers(ref _memory);
@@ -90,7 +88,6 @@ internal sealed class DigestState
 
     private Span<byte> BlockOf(Span<ulong> hash) => MemoryMarshal.AsBytes(hash[StateWords..])[..Digest.BlockSize];
 
-    [ChargedByCaller("The number of blocks.")]
     private void Update(Span<ulong> hash, ReadOnlySpan<byte> bytes)
     {
         Span<byte> block = BlockOf(hash);
@@ -111,7 +108,6 @@ internal sealed class DigestState
         hash[^1] = (ulong)length;
     }
 
-    [ChargedByCaller("The length of the result.")]
     private void Finish(Span<ulong> hash, Span<byte> result)
     {
         long length = (long)hash[^1];

@@ -108,7 +108,6 @@ internal sealed class HashObject(ClassObject type, DigestState? state, int size)
         byte[] bytes = Finish(ref call);
         return call.Meter.NewString(2L * bytes.Length, bytes, WriteDigits);
 
-        [ChargedByCaller("The length of the text.")]
         static void WriteDigits(Span<char> text, byte[] bytes) => Convert.TryToHexStringLower(bytes, text, out _);
     }
 

@@ -123,7 +123,6 @@ internal ref struct Inflater(Meter meter, ReadOnlySpan<byte> input, ReadOnlySpan
         return Outcome.LimitReached;
     }
 
-    [Bounded("A block has at most 320 code lengths.")]
     private bool TryReadLengths(scoped Span<byte> lengths, out int literalCount)
     {
         literalCount = Bits(5) + 257;
@@ -176,7 +175,6 @@ internal ref struct Inflater(Meter meter, ReadOnlySpan<byte> input, ReadOnlySpan
     }
 
     /// <summary>At least the next 17 bits.</summary>
-    [Bounded("It reads three bytes.")]
     private readonly int Peek()
     {
         int bits = 0;
@@ -205,7 +203,6 @@ internal ref struct Inflater(Meter meter, ReadOnlySpan<byte> input, ReadOnlySpan
     /// <summary>
     /// A canonical Huffman code: how many symbols have each length, and the symbols ordered by length.
     /// </summary>
-    [Bounded("A code has at most LiteralCodes symbols.")]
     private readonly ref struct Code
     {
         public const int TableSize = MaxCodeLength + 1 + LiteralCodes;

@@ -11,7 +11,6 @@ internal sealed class Keccak(string name, int size, int rate, byte suffix) : Dig
 
     public override void Begin(Span<ulong> words) { }
 
-    [ChargedByCaller("The length of the result.")]
     public override void Finish(Span<ulong> words, Span<byte> block, int used, long length, Span<byte> result)
     {
         if (used == block.Length)
@@ -30,7 +29,6 @@ internal sealed class Keccak(string name, int size, int rate, byte suffix) : Dig
         }
     }
 
-    [Bounded("It works on one block.")]
     public override void Absorb(Span<ulong> state, ReadOnlySpan<byte> block, long length)
     {
         for (int word = 0; word < block.Length / 8; word++)
@@ -38,7 +36,6 @@ internal sealed class Keccak(string name, int size, int rate, byte suffix) : Dig
         Permute(state);
     }
 
-    [Bounded("It has 24 rounds.")]
     private static void Permute(Span<ulong> state)
     {
         Span<ulong> column = stackalloc ulong[5];

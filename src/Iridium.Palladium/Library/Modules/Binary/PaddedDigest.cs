@@ -173,7 +173,6 @@ internal sealed class Sha256(string name, int size) : PaddedDigest(name, size, 6
 /// <summary>FIPS 180-4, sections 6.4 and 6.5.</summary>
 internal sealed class Sha512(string name, int size) : PaddedDigest(name, size, 128, blockFuel: 8)
 {
-    [Bounded("It copies eight words.")]
     public override void Begin(Span<ulong> words) => SquareRoots.AsSpan(Size == 64 ? 0 : 8, 8).CopyTo(words);
 
     public override void Absorb(Span<ulong> words, ReadOnlySpan<byte> block, long length)

@@ -74,7 +74,6 @@ internal sealed class Pbkdf2 : LibraryObject
         fields.Visit(ref _round);
     }
 
-    [Amortized("It takes RoundsPerStep rounds, and the digest charges for each.")]
     private Value Run(ref NativeCall call)
     {
         var state = new DigestState(_keyed.Digest);

@@ -6,7 +6,6 @@ namespace Iridium.Palladium.Library.Modules.Binary;
 /// <summary>A parsed <c>struct</c> format, such as <c>&lt;HI4s</c>.</summary>
 internal sealed class StructFormat
 {
-    [ChargedByCaller("The number of fields.")]
     private StructFormat(bool isBig, MeteredList<Field> fields, long size)
     {
         IsBig = isBig;
@@ -32,7 +31,6 @@ internal sealed class StructFormat
     public static ProgramError Fail(string message) => new(new ExceptionObject(Error, message));
 
     /// <exception cref="ProgramError">The format is invalid.</exception>
-    [ChargedByCaller("The length of the format.")]
     public static StructFormat Parse(Meter meter, string format)
     {
         int index = 0;
@@ -99,7 +97,6 @@ internal sealed class StructFormat
             : Repeats;
     }
 
-    [ChargedByCaller("The size of the room.")]
     public void Write(Span<byte> room, Field field, Value value)
     {
         char letter = field.Letter;

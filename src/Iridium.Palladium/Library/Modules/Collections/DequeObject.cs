@@ -216,7 +216,6 @@ internal sealed class DequeObject(ClassObject @class) : LibraryObject(@class), I
 
     internal override ReadOnlySpan<Value> CopiedItems(Meter meter) => ToArray(meter);
 
-    [ChargedByCaller("The array.")]
     private Value[] CopyTo(Value[] items)
     {
         int behind = Math.Min(Count, _ring.Length - _first);

@@ -126,7 +126,6 @@ internal sealed class DateParser
                 .Select(one => (char)(one.IsAscii ? one.Value : '0' + (int)Rune.GetNumericValue(one)))
         );
 
-    [Prepaid("Expanding the directives makes the format at most ten times as long.")]
     private static string MakePattern(Heap heap, string format)
     {
         heap.Meter.TakeScratch(32L * format.Length);
@@ -232,7 +231,6 @@ internal sealed class DateParser
         : _found.ContainsKey('w') ? (Number('w', 0) + 6) % 7
         : FindName('A', DateFormat.Weekdays, FindName('a', DateFormat.Weekdays, -1));
 
-    [Bounded("No pattern of a directive matches more than 16 characters.")]
     private int FindName(char letter, string[] names, int otherwise) =>
         !_found.TryGetValue(letter, out string? text)
             ? otherwise

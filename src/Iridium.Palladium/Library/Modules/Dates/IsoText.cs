@@ -100,7 +100,6 @@ internal static class IsoText
 
     /// <summary>Reads <c>10:11:12.5+01:00</c> and shorter forms.</summary>
     /// <exception cref="ProgramError">There is no such time.</exception>
-    [Bounded("It rejects more than 1,000 characters, and scans them with vector instructions.")]
     public static bool TryParseTime(ReadOnlySpan<char> text, out long microseconds, out ZoneObject? zone)
     {
         zone = null;
@@ -168,7 +167,6 @@ internal static class IsoText
             : 8;
     }
 
-    [Bounded("TryParseTime limits the length.")]
     private static bool TryParseParts(
         ReadOnlySpan<char> text,
         out long fraction,
@@ -207,7 +205,6 @@ internal static class IsoText
         return true;
     }
 
-    [Bounded("Callers read at most four digits.")]
     private static bool TryRead(ReadOnlySpan<char> text, int start, int count, out int number)
     {
         number = 0;

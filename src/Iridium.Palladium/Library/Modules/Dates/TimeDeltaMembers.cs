@@ -94,7 +94,7 @@ internal static class TimeDeltaMembers
                 call.Work(big.Size);
     }
 
-    [Prepaid("Each argument is multiplied by one word, and a float has at most 1,024 bits.")]
+    [Bounded("Each argument is multiplied by one word, and a float has at most 1,024 bits.")]
     private static Value Make(ref NativeCall call)
     {
         if (SumOfSmallIntegers(ref call) is { } duration)
@@ -168,7 +168,7 @@ internal static class TimeDeltaMembers
         return TimeDeltaObject.Of(Self(ref call).Days + sign * other.Days, Self(ref call).OfDay + sign * other.OfDay);
     }
 
-    [Prepaid("A duration has at most 67 bits, so the work is linear.")]
+    [Bounded("A duration has at most 67 bits, so the work is linear.")]
     private static Value Multiply(ref NativeCall call)
     {
         Value factor = PlainData.Unwrap(call[1]);
@@ -186,7 +186,7 @@ internal static class TimeDeltaMembers
             : SingletonObject.NotImplemented;
     }
 
-    [Prepaid("A duration has at most 67 bits, so the work is linear.")]
+    [Bounded("A duration has at most 67 bits, so the work is linear.")]
     private static Value Divide(ref NativeCall call)
     {
         if (

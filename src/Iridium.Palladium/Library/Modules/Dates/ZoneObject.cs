@@ -122,7 +122,6 @@ internal sealed class RegionZone : ZoneObject
     private ZoneTable Table => _table ??= ZoneTable.Of(DateTimeZoneProviders.Tzdb[Key]);
 
     /// <summary>The region of a name such as <c>Europe/Berlin</c>, or null.</summary>
-    [ChargedByCaller("The length of the key.")]
     public static RegionZone? Find(string key) =>
         DateTimeZoneProviders.Tzdb.GetZoneOrNull(key) is { } zone && zone.Id == key ? new RegionZone(key) : null;
 

@@ -61,7 +61,6 @@ internal sealed class ZoneTable
     /// For a local time that is skipped or repeated, the first occurrence is before the transition and the second is
     /// after it (PEP 495).
     /// </summary>
-    [Bounded("A binary search of a few hundred periods.")]
     public Period AtLocal(long local, bool isSecond)
     {
         local = InTable(local);
@@ -81,7 +80,6 @@ internal sealed class ZoneTable
     }
 
     /// <param name="isSecond">Whether the instant's local time has occurred before.</param>
-    [Bounded("A binary search of a few hundred periods.")]
     public long OffsetAtUtc(long utc, out bool isSecond)
     {
         utc = InTable(utc);

@@ -214,7 +214,6 @@ internal static class ContextMembers
     }
 
     /// <summary>Sets exactly the signals in a list.</summary>
-    [ChargedByCaller("The length of a list.")]
     private static void SetSignals(DictObject signals, Value given)
     {
         ReadOnlySpan<Value> items = given.Ref is ListObject list ? list.Items : default;

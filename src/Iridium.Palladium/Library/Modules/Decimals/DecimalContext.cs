@@ -149,7 +149,6 @@ internal sealed class DecimalContext : LibraryObject
     }
 
     /// <returns>The index in <see cref="RoundingNames"/>, or -1.</returns>
-    [Bounded("It compares with eight short names.")]
     public static int FindRounding(string? name) => Array.IndexOf(RoundingNames, name);
 
     public static bool IsSet(DictObject signals, string name) =>
@@ -168,7 +167,6 @@ internal sealed class DecimalContext : LibraryObject
     /// <summary>Searches linearly, because each program hashes types differently and there are only a few.</summary>
     private static int IndexOf(DictObject signals, string name) => IndexOf(signals, DecimalSignals.Types[name]);
 
-    [Bounded("It looks at 32 entries at most.")]
     private static int IndexOf(DictObject signals, ClassObject signal)
     {
         const int maxEntries = 32;

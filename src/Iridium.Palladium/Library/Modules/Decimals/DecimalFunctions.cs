@@ -227,7 +227,6 @@ internal static class DecimalFunctions
     }
 
     /// <summary>Near 1, the logarithm has many leading zeros.</summary>
-    [ChargedByCaller("The operand, with DecimalObject.Charge.")]
     private static int LogarithmPlaces(Meter meter, DecimalContext context, DecimalObject number)
     {
         int places = (int)ChargeSeries(meter, context.Precision) + Guard;

@@ -514,7 +514,7 @@ internal static class DecimalMembers
         }
     }
 
-    [Prepaid("The price of a greatest common divisor also covers the divisions by it.")]
+    [Bounded("The price of a greatest common divisor also covers the divisions by it.")]
     private static Value Ratio(ref NativeCall call)
     {
         DecimalObject number = ChargedExpansion(ref call);

@@ -62,7 +62,6 @@ internal static class DecimalModule
         };
     }
 
-    [Bounded("There are nine signals.")]
     private static DecimalContext NineDigits(Heap heap, DecimalRounding rounding, params string[] traps)
     {
         var context = new DecimalContext(heap) { Precision = 9, Rounding = rounding };

@@ -195,7 +195,7 @@ internal sealed class DecimalObject : LibraryObject
             );
     }
 
-    [Prepaid("Charge covers one pass over the digits, and the other operands are single words.")]
+    [Bounded("Charge covers one pass over the digits, and the other operands are single words.")]
     public override bool TryHash(Heap heap, int seed, out long hash)
     {
         // The same as that of an equal int or float.

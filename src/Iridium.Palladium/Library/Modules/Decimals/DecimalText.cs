@@ -48,7 +48,6 @@ internal static class DecimalText
         return plain.AsSpan(0, length);
     }
 
-    [ChargedByCaller("The length of the text.")]
     private static DecimalObject? ParseNumber(Meter meter, ReadOnlySpan<char> text, bool isNegative)
     {
         long exponent = 0;
@@ -86,7 +85,7 @@ internal static class DecimalText
     /// <param name="heap">The heap to charge for long numbers.</param>
     /// <param name="number">The number.</param>
     /// <param name="isEngineering">Whether the exponent must be a multiple of three.</param>
-    [Prepaid("It makes a few copies of the digits, which cost far more to convert.")]
+    [Bounded("It makes a few copies of the digits, which cost far more to convert.")]
     public static string Of(Heap heap, DecimalObject number, bool isEngineering = false)
     {
         if (number is { SmallDigits: >= 0, Exponent: <= 0 and >= -6 })
@@ -125,7 +124,7 @@ internal static class DecimalText
     }
 
     /// <summary>Implements <c>format</c>.</summary>
-    [Prepaid("It makes a few copies of the digits and zeros, which cost far more to convert.")]
+    [Bounded("It makes a few copies of the digits and zeros, which cost far more to convert.")]
     public static Value Format(Heap heap, DecimalContext context, DecimalObject number, string format)
     {
         if (format.Length == 0)
@@ -236,7 +235,7 @@ internal static class DecimalText
             : IntegerArithmetic.ToDecimal(meter, number.Digits);
 
     private static string Zeros(Meter meter, long count) =>
-        meter.NewString(count, '0', [ChargedByCaller("The length.")] static (text, zero) => text.Fill(zero));
+        meter.NewString(count, '0', static (text, zero) => text.Fill(zero));
 
     /// <summary>Inserts the decimal point, padding with zeros as needed.</summary>
     [ChargedByCaller("The length of the digits.")]

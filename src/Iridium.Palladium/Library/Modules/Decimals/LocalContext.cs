@@ -17,7 +17,6 @@ internal sealed class LocalContext : LibraryObject
     public static MemberTable Table { get; } =
         new() { { "__enter__", "self, /", Enter }, { "__exit__", "self, *args", Exit } };
 
-    [Bounded("There are eight settings, and any other keyword raises an error.")]
     public static Value Make(ref NativeCall call)
     {
         DecimalContext context = (

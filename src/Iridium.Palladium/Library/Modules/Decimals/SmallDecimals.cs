@@ -130,7 +130,6 @@ internal static class SmallDecimals
 
     /// <summary>Parses ASCII digits with an optional minus sign and decimal point.</summary>
     /// <returns>The coefficient, or -1 for any other text.</returns>
-    [Bounded("It rejects more than 18 characters.")]
     public static long Parse(ReadOnlySpan<char> text, out bool isNegative, out int places)
     {
         isNegative = text.StartsWith('-');

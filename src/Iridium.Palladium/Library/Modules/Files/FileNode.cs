@@ -65,7 +65,7 @@ internal sealed class FileNode() : LibraryObject(Type)
     }
 
     /// <returns>False, with no change, if the program's memory has no room.</returns>
-    [Prepaid("It charges for the bytes that it clears or copies, and the smaller array replaces a larger one.")]
+    [Bounded("It charges for the bytes that it clears or copies, and the smaller array replaces a larger one.")]
     public bool TryResize(Meter meter, long length)
     {
         if (length >= _length)
@@ -85,7 +85,6 @@ internal sealed class FileNode() : LibraryObject(Type)
     /// The bytes beyond the length are always zero. The capacity grows by only a quarter, because it counts as memory
     /// and one file should be able to use most of the limit.
     /// </remarks>
-    [Prepaid("It takes the growth, and charges for the copy.")]
     private bool TryExtend(Meter meter, long length)
     {
         if (length > _bytes.Length)
@@ -102,7 +101,6 @@ internal sealed class FileNode() : LibraryObject(Type)
         return true;
     }
 
-    [Bounded("Only a snapshot copies the content, and the memory limit bounds it.")]
     public override void VisitFields(IFieldVisitor fields)
     {
         fields.Visit(ref _entries);

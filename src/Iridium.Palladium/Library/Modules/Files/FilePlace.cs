@@ -71,7 +71,7 @@ internal sealed class FilePlace
         return error == FileError.None && !place.Exists ? FileError.NotFound : error;
     }
 
-    [Prepaid("It charges for each name, and a path has at most MaxPathLength characters.")]
+    [Bounded("It charges for each name, and a path has at most MaxPathLength characters.")]
     private static FileError Walk(Meter meter, string path, ref FilePlace place)
     {
         meter.Loop(path.Length);
@@ -125,7 +125,6 @@ internal sealed class FilePlace
     }
 
     /// <summary>Whether this place is a written directory or lies inside it.</summary>
-    [Bounded("Resolving the path has charged for each name.")]
     public bool IsWithin(FileNode directory)
     {
         for (FilePlace? place = this; place is not null; place = place.Parent)

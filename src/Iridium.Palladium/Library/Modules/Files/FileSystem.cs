@@ -101,7 +101,6 @@ internal sealed class FileSystem() : LibraryObject(Type)
             : current;
     }
 
-    [Bounded("Resolving the path has charged for its length.")]
     private static bool EndsWithDot(string path) => path.AsSpan().TrimEnd('/') is "." or [.., '/', '.'];
 
     private static FileError CheckRemovable(FilePlace place, bool isDirectory) =>

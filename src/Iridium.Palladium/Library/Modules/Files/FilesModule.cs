@@ -57,7 +57,6 @@ internal static class FilesModule
 
     /// <summary>Returns the mode, the inode number, the size and the time of the last change.</summary>
     /// <param name="path">The absolute path, which identifies what is mounted.</param>
-    [Bounded("A path has at most FilePlace.MaxPathLength characters.")]
     public static TupleObject StatusOf(Heap heap, FileNode? written, MountedFile? mounted, string? path)
     {
         long number = mounted is null

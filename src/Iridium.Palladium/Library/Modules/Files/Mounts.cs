@@ -5,7 +5,6 @@ using Iridium.Vm.Values;
 namespace Iridium.Palladium.Library.Modules.Files;
 
 /// <summary>The read-only tree that lies under the files that a program writes.</summary>
-[Bounded("A tree is built once for each deployment, whose size is limited.")]
 internal static class Mounts
 {
     /// <summary>The directory of the deployment's files, which is also the initial working directory.</summary>

@@ -128,7 +128,6 @@ internal sealed class OpenFile() : LibraryObject(Type)
         return bytes;
     }
 
-    [Amortized("It charges for the bytes that it has passed.")]
     private static ReadOnlySpan<byte> FirstLineOf(Meter meter, ReadOnlySpan<byte> bytes)
     {
         int end = bytes.IndexOf((byte)'\n');

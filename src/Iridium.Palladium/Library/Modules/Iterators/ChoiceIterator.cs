@@ -132,7 +132,6 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
         return made;
     }
 
-    [ChargedByCaller("The number of places.")]
     private bool Advance(Meter meter, Value[] places)
     {
         for (int last = places.Length - 1; last >= 0; last--)
@@ -163,7 +162,6 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
     /// <summary>
     /// Advances a position to the next item not used before it, and resets later positions to the first unused items.
     /// </summary>
-    [Prepaid("Each search passes only items that are in one of the places.")]
     private bool TryRearrange(Meter meter, Value[] places, int from)
     {
         meter.Work(places.Length / 8);
@@ -190,7 +188,6 @@ internal sealed class ChoiceIterator(Choice choice) : NativeIterator(Types[(int)
         return true;
     }
 
-    [ChargedByCaller("The number of places.")]
     private static void MarkTaken(Span<bool> taken, ReadOnlySpan<Value> places, int first)
     {
         foreach (Value place in places)

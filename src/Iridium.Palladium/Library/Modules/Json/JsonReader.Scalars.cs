@@ -50,7 +50,6 @@ internal sealed partial class JsonReader
             ? previous.KeyAt(dict.Count).String
             : null;
 
-    [Prepaid("It takes the size of the string.")]
     private static string Make(Meter meter, ReadOnlySpan<char> text)
     {
         meter.Take(32 + 2L * text.Length);
@@ -106,7 +105,6 @@ internal sealed partial class JsonReader
         }
     }
 
-    [Bounded("It reads four digits.")]
     private bool TryReadCode(int start, out char unit)
     {
         unit = default;
@@ -127,7 +125,6 @@ internal sealed partial class JsonReader
         return "";
     }
 
-    [ChargedByCaller("The distance that it advances.")]
     private JsonHooks ReadNumber(Heap heap)
     {
         string text = _text!;
@@ -174,7 +171,6 @@ internal sealed partial class JsonReader
     /// <summary>
     /// Returns the end of the fraction and exponent after an integer, or the start position if there are none.
     /// </summary>
-    [ChargedByCaller("The distance that it advances.")]
     private static int FindFractionEnd(string text, int at, out bool hasExponent)
     {
         hasExponent = false;
@@ -198,7 +194,6 @@ internal sealed partial class JsonReader
         return exponent;
     }
 
-    [ChargedByCaller("The length of the text.")]
     private static double ReadFloat(ReadOnlySpan<char> text, int point, bool hasExponent)
     {
         // Up to 15 digits are exact as a float, and so is the power of ten that divides them.

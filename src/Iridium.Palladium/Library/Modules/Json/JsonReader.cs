@@ -175,7 +175,6 @@ internal sealed partial class JsonReader : LibraryObject
 
     private char Next => _position < _text!.Length ? _text[_position] : '\0';
 
-    [ChargedByCaller("The distance that it advances.")]
     private void SkipBlank(Meter meter)
     {
         string text = _text!;
@@ -296,7 +295,6 @@ internal sealed partial class JsonReader : LibraryObject
     }
 
     /// <summary>Adds the value to the enclosing array or object and reads the next delimiter.</summary>
-    [ChargedByCaller("The distance that it advances.")]
     private JsonHooks AddToOpen(Heap heap)
     {
         Value key = _open![2 * _depth - 1];

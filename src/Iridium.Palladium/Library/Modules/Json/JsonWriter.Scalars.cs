@@ -18,7 +18,6 @@ internal sealed partial class JsonWriter
         '\\',
     ]);
 
-    [ChargedByCaller("The length of the text that it writes.")]
     private void WriteText(ReadOnlySpan<char> text)
     {
         _text.Append('"');
@@ -81,7 +80,6 @@ internal sealed partial class JsonWriter
 
     private static bool IsKey(Value plain) => plain.Ref is string || plain.IsNone || PlainData.IsNumber(plain);
 
-    [ChargedByCaller("The length of the text that it writes.")]
     private void WriteKey(Value key, bool hasItems)
     {
         Value plain = PlainData.Unwrap(key);

@@ -103,7 +103,6 @@ internal sealed partial class JsonWriter : LibraryObject
 
     /// <summary>Writes a value or the start of a list or dict.</summary>
     /// <returns>False if JSON cannot represent the value.</returns>
-    [ChargedByCaller("The length of the text that it writes.")]
     private bool Write(ValueMachine machine, Value value)
     {
         Heap heap = machine.Heap;
@@ -181,7 +180,6 @@ internal sealed partial class JsonWriter : LibraryObject
     }
 
     /// <summary>Begins the next item of the innermost list or dict, or ends it.</summary>
-    [ChargedByCaller("The length of the text that it writes.")]
     private void Continue(Meter meter)
     {
         Span<Value> level = _open.AsSpan(Slots * (_depth - 1), Slots);

@@ -74,7 +74,6 @@ internal static class IntegerFunctions
     }
 
     /// <summary>Stein's algorithm, which needs no division.</summary>
-    [Bounded("Each step removes one of at most 126 bits.")]
     private static long Gcd(long left, long right)
     {
         if (left == 0 || right == 0)
@@ -88,7 +87,7 @@ internal static class IntegerFunctions
         return left << twos;
     }
 
-    [Prepaid("The price of a greatest common divisor also covers the division by it.")]
+    [Bounded("The price of a greatest common divisor also covers the division by it.")]
     public static Value Lcm(ref NativeCall call)
     {
         BigInteger result = 1;
@@ -174,7 +173,7 @@ internal static class IntegerFunctions
         return Value.Of(Multiply(meter, Math.Max(first, 1), last));
     }
 
-    [Prepaid("It multiplies at most eight words by itself.")]
+    [Bounded("It multiplies at most eight words by itself.")]
     private static BigInteger Multiply(Meter meter, long first, long last)
     {
         if (last - first < 8)

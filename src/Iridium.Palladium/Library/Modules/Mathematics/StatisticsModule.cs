@@ -22,7 +22,7 @@ internal static class StatisticsModule
     /// Returns the type of the result, the sum times a scale, the sum of squares times the square of that scale, and
     /// the scale. Returns None unless all values are integers and floats of ordinary size.
     /// </summary>
-    [Prepaid("The sums have at most 512 bits, and each term is charged.")]
+    [Bounded("The sums have at most 512 bits, and each term is charged.")]
     private static Value Moments(ref NativeCall call)
     {
         ReadOnlySpan<Value> values = call.Object<ListObject>(0).Items;

@@ -109,7 +109,6 @@ internal static class Sums
     }
 
     /// <summary>Whether any item, such as a decimal or fraction, needs its own methods called.</summary>
-    [ChargedByCaller("The number of items.")]
     private static bool HasObjects(ReadOnlySpan<Value> items)
     {
         foreach (Value item in items)
@@ -128,7 +127,6 @@ internal static class Sums
     }
 
     /// <summary>Scales the values so that no square overflows or underflows.</summary>
-    [ChargedByCaller("The number of lengths.")]
     public static double Length(double[] lengths)
     {
         double largest = 0;

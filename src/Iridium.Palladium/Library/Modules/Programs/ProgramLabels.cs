@@ -21,12 +21,10 @@ internal static class ProgramLabels
 
     public static string Of(ValueMachine? machine) => machine?.Singletons?.Get(Key).String ?? "";
 
-    [Bounded("It rejects more than MaxKeyLength characters first.")]
     public static bool IsKey(string key) =>
         key.Length is > 0 and <= MaxKeyLength
         && key.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '-');
 
-    [Bounded("It rejects more than MaxValueLength characters first.")]
     public static bool IsValue(string value) => value.Length <= MaxValueLength && !value.Any(char.IsControl);
 
     /// <returns>Null if the text is not one that <c>label()</c> can have written.</returns>

@@ -264,7 +264,6 @@ internal static class ProgramsModule
         return call.RequestFromHost(new TupleObject(Prefix + what, new TupleObject(arguments)));
     }
 
-    [Bounded("It creates a static class.")]
     private static ClassObject CreateHostTimeout()
     {
         ClassObject timeout = Classes.ByName["TimeoutError"];

@@ -17,7 +17,6 @@ internal sealed class MersenneTwister
 
     public ReadOnlySpan<uint> State => _state;
 
-    [Bounded("The state has a fixed length.")]
     public void Restore(ReadOnlySpan<uint> state, int index)
     {
         state.CopyTo(_state);
@@ -25,7 +24,6 @@ internal sealed class MersenneTwister
     }
 
     /// <param name="seed">Not negative.</param>
-    [Prepaid("It makes two copies of the seed, and RandomModule.Seed charges for the passes.")]
     public void Seed(Meter meter, BigInteger seed)
     {
         meter.TakeScratch(seed.GetBitLength() / 4);
@@ -92,7 +90,6 @@ internal sealed class MersenneTwister
     }
 
     /// <summary>Returns a uniformly distributed integer in [0, limit).</summary>
-    [Bounded("Half of all draws succeed, and a crafted state delays that for at most 20,000, which setstate pays for.")]
     public long NextBelow(long limit)
     {
         int bits = 64 - BitOperations.LeadingZeroCount((ulong)limit);

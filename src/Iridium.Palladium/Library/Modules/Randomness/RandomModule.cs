@@ -126,7 +126,7 @@ internal static class RandomModule
             : throw ProgramErrors.NotAnInteger(call[index]);
     }
 
-    [Prepaid("It charges for the length of each bound, and for the product of the lengths of the range and the step.")]
+    [Bounded("It charges for the length of each bound, and for the product of the lengths of the range and the step.")]
     private static Value Range(ref NativeCall call)
     {
         MersenneTwister twister = Self(ref call).Twister;
@@ -177,7 +177,7 @@ internal static class RandomModule
             : call.Raise(ErrorKind.ValueError, $"empty range in randrange({Format(call.Meter, start, end)})");
     }
 
-    [Amortized("There are at most three numbers, and NumberText.Of limits and charges for each.")]
+    [Bounded("There are at most three numbers, and NumberText.Of limits and charges for each.")]
     private static string Format(Meter meter, params BigInteger[] numbers) =>
         string.Join(", ", numbers.Select(number => Formatting.NumberText.Of(meter, number)));
 

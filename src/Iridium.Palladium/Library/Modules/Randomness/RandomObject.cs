@@ -101,7 +101,6 @@ internal sealed class RandomObject() : LibraryObject(Type)
     }
 
     /// <summary>Extends a string seed so that all its bits matter and short seeds are well mixed.</summary>
-    [Prepaid("It makes two copies of the seed, and RandomModule.Seed charges for the hash.")]
     private static BigInteger Extend(Meter meter, ReadOnlySpan<byte> seed)
     {
         meter.TakeScratch(2L * seed.Length);

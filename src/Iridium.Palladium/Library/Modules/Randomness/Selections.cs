@@ -32,7 +32,6 @@ internal static class Selections
         return Value.None;
     }
 
-    [Prepaid("The set is created with room for all draws, and each repeated draw is charged.")]
     public static Value Sample(ref NativeCall call)
     {
         if (!call[3].IsNone)
@@ -179,7 +178,6 @@ internal static class Selections
         : throw ProgramErrors.Value("Total of weights must be finite");
 
     /// <summary>Returns the first item whose cumulative weight is greater, or the last item.</summary>
-    [Bounded("A binary search takes at most 31 steps.")]
     private static int Find<T>(T sums, int count, Func<T, int, double> sumAt, double wanted)
     {
         int low = 0;

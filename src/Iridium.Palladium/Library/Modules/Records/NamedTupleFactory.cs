@@ -30,7 +30,6 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
         fields.Visit(ref _defaults);
     }
 
-    [Prepaid("The array becomes the tuple that is charged for.")]
     public override Value TryCall(ValueMachine machine, ReadOnlySpan<Value> arguments, ReadOnlySpan<Value> keywords)
     {
         ReadOnlySpan<Value> fields = _fields!.Items;
@@ -64,7 +63,6 @@ internal sealed class NamedTupleFactory(string? name, TupleObject? fields, DictO
         return new NamedTupleFactory(call.String(1), call.Object<TupleObject>(2), call.Object<DictObject>(3));
     }
 
-    [Prepaid("The array becomes the tuple that is charged for.")]
     private static Value GetDefaults(ref NativeCall call)
     {
         DictObject defaults = call.Object<NamedTupleFactory>(0)._defaults!;

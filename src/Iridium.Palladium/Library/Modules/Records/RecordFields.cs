@@ -52,7 +52,6 @@ internal sealed class RecordFields(TupleObject? names) : ComparedFields(Type)
 
     public override void VisitFields(IFieldVisitor fields) => fields.Visit(ref _names);
 
-    [Bounded("There are at most FieldSlots.MaxFields fields, and their comparisons charge.")]
     public override bool TryEqual(Heap heap, InstanceObject left, InstanceObject right, out bool equal)
     {
         equal = true;
@@ -70,7 +69,6 @@ internal sealed class RecordFields(TupleObject? names) : ComparedFields(Type)
     }
 
     /// <summary>Compares as the tuples of the fields would, with <c>&lt;</c> or <c>&gt;</c>.</summary>
-    [Bounded("There are at most FieldSlots.MaxFields fields, and their comparisons charge.")]
     public override bool TryOrder(
         Heap heap,
         InstanceObject left,

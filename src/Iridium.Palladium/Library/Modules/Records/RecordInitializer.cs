@@ -69,7 +69,6 @@ internal sealed class RecordInitializer() : CallShortcut(Type)
     /// generated one.
     /// </summary>
     /// <returns>The new instance, or None if the class or the changes need the general path.</returns>
-    [Bounded("There are no more changes than fields, which FieldSlots limits.")]
     public static Value Replace(ref NativeCall call)
     {
         var changes = call.Object<DictObject>(1);

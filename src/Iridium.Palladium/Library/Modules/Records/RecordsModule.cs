@@ -54,7 +54,6 @@ internal static class RecordsModule
     /// <summary>
     /// Returns the names and values of an object's attributes, or None if its class has a say in how it is copied.
     /// </summary>
-    [Prepaid("It charges for the three tuples.")]
     private static Value PlainState(ref NativeCall call)
     {
         if (
@@ -98,7 +97,6 @@ internal static class RecordsModule
     }
 
     /// <returns>False if a change is not that of a field.</returns>
-    [Bounded("Callers pass at most FieldSlots.MaxFields fields and changes.")]
     public static bool TryChange(ReadOnlySpan<Value> fields, DictObject changes, Span<Value> values)
     {
         var parameters = new ParameterList(fields, fields.Length);
@@ -111,7 +109,6 @@ internal static class RecordsModule
         return true;
     }
 
-    [Prepaid("It charges for the copy of the names, and Bind for the tuple.")]
     private static Value Bind(ref NativeCall call)
     {
         ReadOnlySpan<Value> positional = call.Object<TupleObject>(1).Items;
@@ -134,7 +131,6 @@ internal static class RecordsModule
 
     /// <summary>Returns a record's fields, and charges for a tuple of them. The errors are those of a method.</summary>
     /// <exception cref="ProgramError">TypeError: the arguments do not match.</exception>
-    [Prepaid("It charges for comparing each keyword with each name.")]
     public static Value[] Bind(
         ValueMachine machine,
         string function,

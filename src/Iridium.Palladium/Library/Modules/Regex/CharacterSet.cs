@@ -78,7 +78,6 @@ internal sealed class CharacterSet
     public bool Contains(int code, Meter meter, ref long steps) =>
         code < 256 ? Contains(code) : Search(code, meter, ref steps);
 
-    [Bounded("It is one search, which it deducts from the steps.")]
     private bool Search(int code, Meter meter, ref long steps)
     {
         steps -= (_ignoresCase ? 4 : 1) + 4 * _parts.Length + _classes.Count / 2;
@@ -146,7 +145,6 @@ internal sealed class CharacterSet
         return found != _isNegated;
     }
 
-    [Bounded("There are six classes, and RegexStartFinder collects at most 21 parts.")]
     private bool Find(int code)
     {
         if (IsInRange(code))
@@ -160,10 +158,8 @@ internal sealed class CharacterSet
         return false;
     }
 
-    [Bounded("It is a binary search.")]
     private bool FindFolded(int folded) => IsInRange(folded) || Array.BinarySearch(_folded, folded) >= 0;
 
-    [Bounded("It is a binary search.")]
     private bool IsInRange(int code)
     {
         for (int first = 0, end = _ranges.Count; first < end; )

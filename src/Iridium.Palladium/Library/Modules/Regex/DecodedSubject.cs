@@ -52,7 +52,6 @@ internal sealed class DecodedSubject(string text) : LibraryObject(Type)
         machine.Singletons?.Get(ValueMachine.CacheName).Ref is ListObject list ? list.Items : [];
 
     /// <summary>Stores a subject in the place that has the least credit.</summary>
-    [Bounded("The cache holds at most MaxKept subjects.")]
     private static void Keep(ValueMachine machine, DecodedSubject subject)
     {
         if (CacheOf(machine).IsEmpty)

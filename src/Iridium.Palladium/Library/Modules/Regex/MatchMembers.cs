@@ -100,7 +100,6 @@ internal static class MatchMembers
 
     private static Value Span(MatchObject match, int group) => new TupleObject(match.Start(group), match.End(group));
 
-    [Prepaid("Each group is charged for a tuple with one item to spare.")]
     private static Value Registers(ref NativeCall call)
     {
         MatchObject match = ChargeForAllGroups(ref call);

@@ -43,12 +43,10 @@ internal sealed class PatternObject : LibraryObject
 
     public bool IsString => PlainData.Unwrap(_source).Ref is string;
 
-    [Amortized("It compiles only once after a restore, and the creation of the pattern paid for that.")]
     public RegexProgram Program => _program ??= Compile(_source, (RegexFlags)_flags);
 
     public int Length => SourceLength(_source);
 
-    [Bounded("Counting the pattern is charged as 100 bytes for each character that this scans.")]
     public override long Bytes => BytesFor(WeightOf(_source, (RegexFlags)_flags));
 
     /// <summary>The most that a compiled pattern of that weight takes.</summary>
@@ -130,7 +128,6 @@ internal sealed class PatternObject : LibraryObject
     /// <summary>
     /// The length, plus three for each letter that may become a character set of its own because its case is ignored.
     /// </summary>
-    [ChargedByCaller("The length of the pattern.")]
     private static long WeightOf(Value source, RegexFlags flags)
     {
         const int AsciiLetters = 52;
@@ -142,7 +139,6 @@ internal sealed class PatternObject : LibraryObject
             : length + 3L * (System.Text.Ascii.IsValid(text) ? Math.Min(length, AsciiLetters) : length);
     }
 
-    [ChargedByCaller("The length of the pattern.")]
     private static bool HasInlineIgnoreCase(ReadOnlySpan<char> text)
     {
         while (text.IndexOf("(?") is >= 0 and var start)
@@ -154,7 +150,6 @@ internal sealed class PatternObject : LibraryObject
         return false;
     }
 
-    [ChargedByCaller("The weight of the pattern.")]
     private static RegexProgram Compile(Value source, RegexFlags flags)
     {
         Value plain = PlainData.Unwrap(source);

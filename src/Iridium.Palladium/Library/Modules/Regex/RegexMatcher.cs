@@ -34,7 +34,6 @@ internal enum MatchOutcome : byte
 /// Strings are 16-bit units, or 32-bit code points if they contain any beyond that range. Bytes are matched directly.
 /// .NET generates specialized code for each element type.
 /// </remarks>
-[ChargedByCaller("The steps that it deducts from the budget.")]
 internal static partial class RegexMatcher
 {
     private const int MaxOverdraft = 50_000;

@@ -36,14 +36,12 @@ internal abstract record RegexNode(long MinLength, long MaxLength)
 
     internal sealed record OneOf(CharacterSet Set) : RegexNode(1, 1);
 
-    [ChargedByCaller("The weight of the pattern; see PatternObject.Compile.")]
     internal sealed record Sequence(RegexNode[] Parts)
         : RegexNode(
             Parts.Aggregate(0L, (sum, part) => Add(sum, part.MinLength)),
             Parts.Aggregate(0L, (sum, part) => Add(sum, part.MaxLength))
         );
 
-    [ChargedByCaller("The weight of the pattern; see PatternObject.Compile.")]
     internal sealed record Alternatives(RegexNode[] Choices)
         : RegexNode(Choices.Min(choice => choice.MinLength), Choices.Max(choice => choice.MaxLength));
 

@@ -38,7 +38,6 @@ internal sealed class RegexSubject
     public int[]? Decode(ValueMachine machine) =>
         _text is null || machine.Heap.CodePoints.IsSimple(_text) ? null : DecodedSubject.CodesOf(machine, _text);
 
-    [Bounded("The budget of steps suspends it, and callers charge for those that it took.")]
     public MatchOutcome Search(
         RegexProgram program,
         MatchState state,

@@ -72,7 +72,6 @@ internal sealed class SubstitutionTemplate
 
     private int Next => _position < _codes.Length ? _codes[_position] : -1;
 
-    [ChargedByCaller("The length of the template.")]
     private Value[] Parse()
     {
         while (_position < _codes.Length)
@@ -90,7 +89,6 @@ internal sealed class SubstitutionTemplate
         return _parts.ToArray();
     }
 
-    [ChargedByCaller("The length of the template.")]
     private void ParseEscape(int code)
     {
         switch (code)
@@ -117,7 +115,6 @@ internal sealed class SubstitutionTemplate
         }
     }
 
-    [ChargedByCaller("The length of the template.")]
     private void ParseNamed()
     {
         if (Next != '<')
@@ -153,7 +150,6 @@ internal sealed class SubstitutionTemplate
         AddGroup(number, name.Length + 1);
     }
 
-    [ChargedByCaller("The length of the template.")]
     private void ParseNumbered(int code)
     {
         int number = code - '0';
@@ -176,7 +172,6 @@ internal sealed class SubstitutionTemplate
         AddGroup(number, length);
     }
 
-    [Bounded("It reads at most three digits.")]
     private int ReadOctal(int digits)
     {
         int value = 0;
@@ -185,7 +180,6 @@ internal sealed class SubstitutionTemplate
         return value;
     }
 
-    [ChargedByCaller("The length of the template.")]
     private void AddGroup(int number, int back)
     {
         if (number > _program.Groups)

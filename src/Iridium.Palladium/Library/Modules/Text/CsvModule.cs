@@ -55,7 +55,6 @@ internal static class CsvModule
     }
 
     /// <summary>Returns the index after the closing quote, or -1 if the field continues on the next line.</summary>
-    [ChargedByCaller("The characters of the field.")]
     private static int EndOfQuoted(Meter meter, ReadOnlySpan<char> text, char quote)
     {
         for (int end = 1; text[end..].IndexOf(quote) is >= 0 and var found; end++)
@@ -68,7 +67,6 @@ internal static class CsvModule
         return -1;
     }
 
-    [ChargedByCaller("The characters of the field.")]
     private static string Unquote(Heap heap, ReadOnlySpan<char> field, char quote)
     {
         var text = new TextBuffer(heap);

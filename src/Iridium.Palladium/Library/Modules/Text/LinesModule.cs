@@ -12,7 +12,6 @@ internal static class LinesModule
     /// Returns the text from an index up to and including the next line feed, or the next line ending of any kind. It
     /// is empty if the index is outside the text.
     /// </summary>
-    [Amortized("The copy of the line is charged, and the search reads no more than that.")]
     private static Value LineAt(ref NativeCall call)
     {
         string text = call.String(0);

@@ -41,7 +41,6 @@ internal static class Normalization
         return result.Finish();
     }
 
-    [Bounded("A character becomes at most eighteen.")]
     private static void Decompose(MeteredList<int> codes, int code, bool isCompatible)
     {
         if (code is >= FirstSyllable and < FirstSyllable + Syllables)
@@ -69,7 +68,6 @@ internal static class Normalization
     private static int Combining(int code) => code < 0x300 ? 0 : UnicodeData.Instance.PropertiesOf(code).Combining;
 
     /// <summary>Sorts combining marks into canonical order.</summary>
-    [ChargedByCaller("The number of codes.")]
     private static void Order(Meter meter, Span<int> codes)
     {
         for (int start = 0; start < codes.Length; start++)
@@ -92,7 +90,6 @@ internal static class Normalization
         }
     }
 
-    [ChargedByCaller("The number of codes.")]
     private static void Compose(MeteredList<int> codes)
     {
         int starter = -1;

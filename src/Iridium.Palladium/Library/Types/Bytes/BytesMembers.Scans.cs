@@ -37,7 +37,7 @@ internal static partial class BytesMembers
         var wanted = SearchValues.Create([
             .. Enumerable.Range(0, 0x80).Where(code => isWanted((char)code)).Select(code => (byte)code),
         ]);
-        table.Add(name, "self, /", [Amortized("It charges afterwards for what it has read.")] (ref call) =>
+        table.Add(name, "self, /", (ref call) =>
         {
             ReadOnlySpan<byte> bytes = Self(ref call);
             int other = bytes.IndexOfAnyExcept(wanted);
@@ -49,7 +49,6 @@ internal static partial class BytesMembers
     /// <summary>
     /// Whether there is a letter, and the first and the further letters of each word have the given cases.
     /// </summary>
-    [Amortized("It charges afterwards for what it has read, so at most one pass is unpaid.")]
     private static Value HasCase(ref NativeCall call, bool startsUpper, bool continuesUpper)
     {
         ReadOnlySpan<byte> bytes = Self(ref call);

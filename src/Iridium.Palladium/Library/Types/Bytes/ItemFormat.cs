@@ -44,7 +44,6 @@ internal static class ItemFormat
     /// Negative or positive if an integer is below or above the range of the type; then nothing is stored.
     /// </returns>
     /// <exception cref="ProgramError">The argument has the wrong type.</exception>
-    [Bounded("An item has at most eight bytes.")]
     public static int Write(ref NativeCall call, int argument, int code, scoped Span<byte> item)
     {
         Value value = PlainData.Unwrap(call[argument]);

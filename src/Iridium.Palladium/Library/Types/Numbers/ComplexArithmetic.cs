@@ -71,7 +71,6 @@ internal static class ComplexArithmetic
     }
 
     /// <summary>By repeated squaring.</summary>
-    [Bounded("One step for each bit of an exponent of at most 100.")]
     private static Complex Power(Complex value, int exponent)
     {
         Complex result = Complex.One;

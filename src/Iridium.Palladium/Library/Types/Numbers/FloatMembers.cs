@@ -206,7 +206,6 @@ internal static class FloatMembers
         return true;
     }
 
-    [ChargedByCaller("The length of the text.")]
     private static bool TryParsePlain(ReadOnlySpan<char> text, out double number)
     {
         while (!text.IsEmpty && Characters.IsSpace(text[0]))
@@ -263,7 +262,6 @@ internal static class FloatMembers
     }
 
     /// <summary>Rounds the exact value, not the product with a power of ten.</summary>
-    [Bounded("A float has at most 309 digits, and callers limit the places to 323.")]
     public static double RoundTo(double number, int places)
     {
         Digits digits = Digits.Fixed(number, places);

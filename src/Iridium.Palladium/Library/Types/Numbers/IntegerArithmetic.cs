@@ -22,7 +22,6 @@ internal static class IntegerArithmetic
         return left + right;
     }
 
-    [Prepaid("Cost follows the Karatsuba multiplication of .NET, whose temporaries are a few times the result.")]
     public static BigInteger Multiply(Meter meter, BigInteger left, BigInteger right)
     {
         Charge(meter, left.GetBitLength() + right.GetBitLength(), Cost(left.GetBitLength(), right.GetBitLength()));
@@ -46,7 +45,6 @@ internal static class IntegerArithmetic
     }
 
     /// <summary>The float nearest to the true quotient, also where the operands are too large for floats.</summary>
-    [Prepaid("The quotient has 67 bits, so the work is linear.")]
     public static double TrueDivide(Meter meter, BigInteger left, BigInteger right)
     {
         if (right.IsZero)
@@ -77,7 +75,6 @@ internal static class IntegerArithmetic
         return left.Sign * right.Sign < 0 ? -result : result;
     }
 
-    [Prepaid("The last squaring dominates. Its price also covers two buffers of a word for each factor.")]
     public static BigInteger Power(Meter meter, BigInteger value, BigInteger exponent)
     {
         if (exponent.IsZero || value.IsOne)
@@ -100,7 +97,6 @@ internal static class IntegerArithmetic
     }
 
     /// <summary><c>pow(value, exponent, modulus)</c>.</summary>
-    [Prepaid("Each bit of the exponent takes two multiplications and two reductions.")]
     public static BigInteger Power(Meter meter, BigInteger value, BigInteger exponent, BigInteger modulus)
     {
         if (modulus.IsZero)
@@ -122,7 +118,7 @@ internal static class IntegerArithmetic
         return result.Sign * modulus.Sign < 0 ? result + modulus : result;
     }
 
-    [Prepaid("GcdCost is quadratic, like Lehmer's algorithm, which works in a copy of the operands.")]
+    [Bounded("GcdCost is quadratic, like Lehmer's algorithm, which works in a copy of the operands.")]
     public static BigInteger GreatestCommonDivisor(Meter meter, BigInteger left, BigInteger right)
     {
         meter.Work(GcdCost(left.GetBitLength(), right.GetBitLength()));
@@ -133,7 +129,6 @@ internal static class IntegerArithmetic
         1 + (left / 64 + 1) * (right / 64 + 1) / 2 + (left + right) / 64 + Math.Min(left, right) / 12;
 
     /// <summary>The decimal digits, however many there are.</summary>
-    [Prepaid(".NET converts by halves, in the time of a few divisions.")]
     public static string ToDecimal(Meter meter, BigInteger number)
     {
         long bits = number.GetBitLength();
@@ -143,7 +138,6 @@ internal static class IntegerArithmetic
     }
 
     /// <param name="digits">ASCII digits only.</param>
-    [Prepaid(".NET converts by halves, in the time of a few multiplications.")]
     public static BigInteger FromDecimal(Meter meter, ReadOnlySpan<char> digits)
     {
         long bits = 4L * digits.Length;
@@ -151,7 +145,6 @@ internal static class IntegerArithmetic
         return BigInteger.Parse(digits, CultureInfo.InvariantCulture);
     }
 
-    [Prepaid("The charge is for the length of the result.")]
     public static BigInteger ShiftLeft(Meter meter, BigInteger value, BigInteger count)
     {
         if (count.Sign < 0)
@@ -232,7 +225,7 @@ internal static class IntegerArithmetic
     }
 
     /// <summary>Computes a modular inverse with the extended Euclidean algorithm.</summary>
-    [Prepaid(
+    [Bounded(
         "Euclid's algorithm takes fewer than two linear steps for each bit, and Power charges for reducing the value."
     )]
     private static BigInteger Invert(Meter meter, BigInteger value, BigInteger modulus)

@@ -152,7 +152,7 @@ internal static class IntegerMembers
 
     private static Value Invert(ref NativeCall call) => Value.Of(-ChargedSelf(ref call) - 1);
 
-    [Prepaid("It makes one pass over the receiver.")]
+    [Bounded("It makes one pass over the receiver.")]
     private static Value CountBits(ref NativeCall call) =>
         call[0] is { IsInteger: true, Bits: >= 0 }
             ? long.PopCount(call[0].Bits)
@@ -204,7 +204,6 @@ internal static class IntegerMembers
             : Value.Of(IntegerArithmetic.Power(call.Meter, value, exponent));
     }
 
-    [Bounded("The exponent is below 64.")]
     private static long PowerOfWord(long value, long exponent)
     {
         long power = 1;
@@ -284,7 +283,6 @@ internal static class IntegerMembers
         );
     }
 
-    [Bounded("It rejects more than 18 characters.")]
     private static bool TryParseDigits(string text, out long number)
     {
         number = 0;
@@ -340,7 +338,6 @@ internal static class IntegerMembers
         return new BytesObject(bytes);
     }
 
-    [Prepaid("The integer is as long as the bytes.")]
     private static Value FromBytes(ref NativeCall call)
     {
         bool isSigned = call.Truth(3);

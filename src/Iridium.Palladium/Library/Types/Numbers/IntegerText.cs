@@ -33,7 +33,6 @@ internal static class IntegerText
         return literal.Length > 200 ? literal[..200] : literal;
     }
 
-    [Prepaid("It charges for each character.")]
     private static bool TryParse(Meter meter, string text, int radix, out BigInteger number)
     {
         number = default;
@@ -85,7 +84,6 @@ internal static class IntegerText
     }
 
     /// <summary>Digits can be from any script and can be separated by single underscores.</summary>
-    [ChargedByCaller("The length of the text.")]
     private static bool TryReadDigits(ReadOnlySpan<char> text, int radix, Span<byte> digits, out int count)
     {
         count = 0;
@@ -116,7 +114,7 @@ internal static class IntegerText
         return follows;
     }
 
-    [Prepaid("The charge is quadratic, and there are at most NumberText.MaxDigits digits.")]
+    [Bounded("The charge is quadratic, and there are at most NumberText.MaxDigits digits.")]
     private static BigInteger Combine(Meter meter, ReadOnlySpan<byte> digits, int radix)
     {
         if (BitOperations.IsPow2(radix))
@@ -143,7 +141,6 @@ internal static class IntegerText
         return number;
     }
 
-    [Prepaid("The charge is for the length of the result.")]
     private static BigInteger CombineBits(Meter meter, ReadOnlySpan<byte> digits, int bits)
     {
         IntegerArithmetic.Charge(meter, (long)digits.Length * bits);

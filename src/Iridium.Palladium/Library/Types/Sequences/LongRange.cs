@@ -137,7 +137,7 @@ internal sealed class LongRange(Value start, Value stop, Value step) : LibraryOb
         return rest.IsZero && index >= 0 && index < Count ? index : null;
     }
 
-    [Prepaid("The index is below the count, so its product with the step costs no more than the count does.")]
+    [Bounded("The index is below the count, so its product with the step costs no more than the count does.")]
     private static Value GetItem(ref NativeCall call)
     {
         LongRange range = ChargedSelf(ref call);

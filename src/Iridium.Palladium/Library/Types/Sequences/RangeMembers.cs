@@ -125,7 +125,6 @@ internal static class RangeMembers
     }
 
     /// <summary>Slices the range given by a first value, a step and a count.</summary>
-    [Prepaid("Only numbers of 64 bits are multiplied directly, and each sum has an operand that was charged for.")]
     public static Value Slice(Meter meter, SliceObject slice, BigInteger first, BigInteger stride, BigInteger count)
     {
         (BigInteger start, BigInteger stop, BigInteger step) = SliceIndexes.Exactly(meter, slice, count);

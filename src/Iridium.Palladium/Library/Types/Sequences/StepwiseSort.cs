@@ -97,7 +97,6 @@ internal static class StepwiseSort
     /// <summary>
     /// Writes the part of two runs' stable merge that follows its first <paramref name="skipped"/> indexes.
     /// </summary>
-    [ChargedByCaller("The length of the target. The search takes at most 31 steps.")]
     private static void Merge(
         Order order,
         ReadOnlySpan<int> left,

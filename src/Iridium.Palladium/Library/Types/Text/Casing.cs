@@ -79,9 +79,6 @@ internal static partial class Casing
             : changed.Value;
 
     /// <summary>Whether a sigma is preceded by a letter and not followed by one, ignoring marks.</summary>
-    [Amortized(
-        "On average over a string, whose characters are charged for: only the two sigmas beside a run of marks read it."
-    )]
     private static bool EndsWord(ReadOnlySpan<char> text, int offset)
     {
         int before = offset - 1;

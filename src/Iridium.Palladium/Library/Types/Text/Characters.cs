@@ -226,7 +226,6 @@ internal static class Characters
     private static int Look(int code, Func<string, int, int> property) =>
         code is >= 0xD800 and < 0xE000 || UnicodeVersion.IsTooNew(code) ? -1 : property(char.ConvertFromUtf32(code), 0);
 
-    [Bounded("The ranges are a static table.")]
     private static bool IsWithin(int[] ranges, int code)
     {
         if (code < ranges[0])

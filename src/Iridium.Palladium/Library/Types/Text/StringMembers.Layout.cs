@@ -43,7 +43,6 @@ internal static partial class StringMembers
         });
     }
 
-    [ChargedByCaller("The room.")]
     private static void Fill(Span<char> room, string fill)
     {
         if (fill.Length == 1)
@@ -98,9 +97,6 @@ internal static partial class StringMembers
 
     private static Value StripRight(ref NativeCall call) => Strip(ref call, atStart: false, atEnd: true);
 
-    [Amortized(
-        "It charges for each character that it strips: for whitespace afterwards, so at most one pass is unpaid."
-    )]
     private static Value Strip(ref NativeCall call, bool atStart, bool atEnd)
     {
         string text = call.String(0);

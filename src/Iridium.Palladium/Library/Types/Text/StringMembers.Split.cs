@@ -36,7 +36,6 @@ internal static partial class StringMembers
         return parts;
     }
 
-    [ChargedByCaller("The characters of the text.")]
     private static void SplitParts(ref NativeCall call, ListObject parts, string text, string separator, long max)
     {
         var known = new WordCache(text.Length);
@@ -49,7 +48,6 @@ internal static partial class StringMembers
         parts.Add(call.Heap, rest.Length == text.Length ? text : Piece(ref call, rest));
     }
 
-    [ChargedByCaller("The characters of the text.")]
     private static void SplitPartsRight(ref NativeCall call, ListObject parts, string text, string separator, long max)
     {
         ReadOnlySpan<char> rest = text;
@@ -62,7 +60,6 @@ internal static partial class StringMembers
         parts.Items.Reverse();
     }
 
-    [ChargedByCaller("The characters of the text.")]
     private static void SplitWords(ref NativeCall call, ListObject parts, string text, long max)
     {
         var known = new WordCache(text.Length);
@@ -86,7 +83,6 @@ internal static partial class StringMembers
         }
     }
 
-    [ChargedByCaller("The characters of the text.")]
     private static void SplitWordsRight(ref NativeCall call, ListObject parts, string text, long max)
     {
         int end = text.Length;
@@ -111,7 +107,6 @@ internal static partial class StringMembers
         parts.Items.Reverse();
     }
 
-    [Prepaid("It reads each character once.")]
     private static Value SplitLines(ref NativeCall call)
     {
         ReadOnlySpan<char> rest = call.String(0);

@@ -172,7 +172,6 @@ internal static partial class StringMembers
         return buffer.Finish();
     }
 
-    [Prepaid("It reserves the result, unless that is one of the operands.")]
     private static Value Add(ref NativeCall call)
     {
         string text = call.String(0);

@@ -23,7 +23,6 @@ internal readonly struct WordCache(int length)
         return known is not null && word.SequenceEqual(known) ? known : known = Make(meter, word);
     }
 
-    [Prepaid("It takes the size of the string.")]
     private static string Make(Meter meter, ReadOnlySpan<char> word)
     {
         meter.Take(32 + 2L * word.Length);
