@@ -26,10 +26,14 @@ internal static class Charges
     public static bool IsForMemory(IOperation operation) =>
         operation is IInvocationOperation { TargetMethod: var method }
         && (OwnerOf(method), method.Name)
-            is ("Meter", "Take" or "TryTake" or "TakeScratch" or "TryTakeFreely" or "TakeFromRoom")
-                or ("Metered", "Reserve")
-                or ("NativeCall", "Memory")
-                or ("IntegerArithmetic", "Charge");
+            is
+                ("Meter", "Take" or "TryTake" or "TakeScratch" or "TryTakeFreely" or "TakeFromRoom")
+                or
+                ("Metered", "Reserve")
+                or
+                ("NativeCall", "Memory")
+                or
+                ("IntegerArithmetic", "Charge");
 
     /// <summary>The members of an extension block belong to a nested type without a name.</summary>
     private static string OwnerOf(IMethodSymbol method) =>

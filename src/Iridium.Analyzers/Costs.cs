@@ -73,7 +73,11 @@ internal static class Costs
     private static (Cost, string)? OfOperator(ITypeSymbol? type, BinaryOperatorKind kind) =>
         IsString(type) ? (Cost.Allocation, "String concatenation")
         : Sizes.IsBigInteger(type)
-        && kind is BinaryOperatorKind.Multiply or BinaryOperatorKind.Divide or BinaryOperatorKind.Remainder or BinaryOperatorKind.LeftShift
+        && kind
+            is BinaryOperatorKind.Multiply
+                or BinaryOperatorKind.Divide
+                or BinaryOperatorKind.Remainder
+                or BinaryOperatorKind.LeftShift
             ? (Cost.Allocation, $"BigInteger.{kind}")
         : null;
 

@@ -32,7 +32,16 @@ internal static class Framework
     ];
 
     /// <summary>Methods that return what exists, although its size varies.</summary>
-    private static readonly HashSet<string> CheapMethods = ["Empty", "Invoke", "Pop", "Peek", "Abs", "EnumerateRunes", "GetEnumerator"];
+    private static readonly HashSet<string> CheapMethods =
+    [
+        "Empty",
+        "Invoke",
+        "Pop",
+        "Peek",
+        "Abs",
+        "EnumerateRunes",
+        "GetEnumerator",
+    ];
 
     private static readonly HashSet<string> GrowingMethods =
     [

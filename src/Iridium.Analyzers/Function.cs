@@ -56,7 +56,9 @@ internal sealed class Function
             .Descendants()
             .Any(other =>
                 isCharge(other) && other.Syntax.Span.End <= operation.Syntax.Span.End
-                || Charges.Is(other) && other.Syntax.Span.Contains(operation.Syntax.Span) && IsInLambda(operation, other)
+                || Charges.Is(other)
+                    && other.Syntax.Span.Contains(operation.Syntax.Span)
+                    && IsInLambda(operation, other)
             );
 
     private static bool IsInLambda(IOperation? inner, IOperation outer) =>

@@ -123,6 +123,12 @@ internal sealed partial class FunctionCompiler
             Emit(Opcode.Extend, positional, iterable);
             _top = iterable;
         }
+        else if (keywords is [])
+        {
+            // An error names the callee only if CALLX follows the EXTEND.
+            LoadNone(named);
+            CollectPositional(others, positional);
+        }
         else
         {
             CollectPositional(others, positional);

@@ -146,18 +146,21 @@ public sealed class ObjectModelTests
         }
     }
 
-    [Fact]
-    public void A_long_chain_costs_fuel_sooner_in_a_large_table()
+    [Theory]
+    [InlineData("f = C().f", "f(i, i, i, i, i, i)", "f(i, i, i, i, i, i, i)", 1)]
+    [InlineData("f = lambda **named: 0", "f(a=i)", "f(a=i, b=i, c=i)", 2)]
+    [InlineData("keys = set(range(100))", "(i, 1) in keys", "(i, 'a') in keys", 0)]
+    public void A_similar_operation_costs_only_its_further_instructions(
+        string setup,
+        string one,
+        string other,
+        int more
+    )
     {
-        // About 16 of these keys share each bucket that they use.
-        const string Table = "keys = set(range(0, 1 << 52, 1 << 36))";
-        Assert.InRange(
-            PriceOf("range(1 << 56, (1 << 56) + (1000 << 36), 1 << 36)") - PriceOf("range(-1000, 0)"),
-            5000,
-            long.MaxValue
-        );
+        Assert.Equal(100 * more, PriceOf(other) - PriceOf(one));
 
-        static long PriceOf(string absent) => Run($"{Table}\nfor key in {absent}: key in keys").FuelUsed;
+        long PriceOf(string work) =>
+            FuelOf($"class C:\n    def f(self, *rest): pass\n{setup}\nfor i in range(100): {work}");
     }
 
     [Fact]

@@ -16,7 +16,13 @@ internal sealed unsafe class InstructionTrace(Predicate<FunctionBody> isCounted)
     private readonly HashSet<byte> _codes = [];
 
     /// <summary>No case can name the private functions. Their fast paths allocate nothing.</summary>
-    private readonly HashSet<FastPath> _fastPaths = [FastPath.None, FastPath.GetName, FastPath.Hasher, FastPath.FindKey];
+    private readonly HashSet<FastPath> _fastPaths =
+    [
+        FastPath.None,
+        FastPath.GetName,
+        FastPath.Hasher,
+        FastPath.FindKey,
+    ];
 
     /// <summary>The opcodes, specialized operations and fast paths that have not been used.</summary>
     public IEnumerable<string> Uncovered =>

@@ -42,7 +42,10 @@ public sealed class MeteringAnalyzerTests
     [InlineData("_ = text.IndexOf('a');", "")]
     [InlineData("meter.Take(text.Length); _ = text[1..];", "")]
     [InlineData("_ = text[1..]; meter.Take(text.Length);", "IR0001")]
-    [InlineData("Copy(text); [ChargedByCaller(\"the length\")] static string Copy(string part) => part[1..];", "IR0001")]
+    [InlineData(
+        "Copy(text); [ChargedByCaller(\"the length\")] static string Copy(string part) => part[1..];",
+        "IR0001"
+    )]
     [InlineData("[Bounded(\"It builds a table.\")] Native Make() => (ref call) => call.String(0)[1..];", "IR0001")]
     [InlineData("meter.Take(1); Native native = (ref call) => call.String(0)[1..];", "IR0001")]
     public async Task Unmetered_code_is_reported(string statements, string expected)

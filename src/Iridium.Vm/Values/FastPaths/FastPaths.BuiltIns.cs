@@ -152,7 +152,11 @@ internal static unsafe partial class FastPaths
     /// <summary>The first step of a search for an instance, if no key of the table has its hash.</summary>
     private static Value FindKey(ValueMachine machine, ref Value table, int count)
     {
-        (Value key, Value hash, Value after) = (Unsafe.Add(ref table, 1), Unsafe.Add(ref table, 2), Unsafe.Add(ref table, 3));
+        (Value key, Value hash, Value after) = (
+            Unsafe.Add(ref table, 1),
+            Unsafe.Add(ref table, 2),
+            Unsafe.Add(ref table, 3)
+        );
         bool isFirstStep = key.Ref is InstanceObject && hash is { IsInteger: true, Bits: not -1 } && after.Bits == -1;
         bool adds = count == 5 && Unsafe.Add(ref table, 4).Bits != 0;
         return isFirstStep && table.Table?.TryMiss(machine.Meter, key, hash.Bits, adds) == true ? -1L : default(Value);

@@ -287,7 +287,10 @@ internal static unsafe class CompiledSteps
         {
             for (int index = 0; index < count; index++)
                 Locals.Store(locals + self + index, arguments[index]);
-            if (self + count < body.FirstCell && !FastPaths.FillDefaults(Locals.Range(locals, body.FirstCell), function, self + count))
+            if (
+                self + count < body.FirstCell
+                && !FastPaths.FillDefaults(Locals.Range(locals, body.FirstCell), function, self + count)
+            )
                 return null;
         }
         if (bytes < 0)
@@ -308,7 +311,14 @@ internal static unsafe class CompiledSteps
     /// <summary>The part of <see cref="BindDirect"/> for keywords and stars.</summary>
     /// <returns>The bytes to charge, or -1 if the machine must make the call.</returns>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static long BindInLocals(ValueMachine machine, Value* locals, FunctionObject function, ReadOnlySpan<Value> arguments, Op* call, int self)
+    private static long BindInLocals(
+        ValueMachine machine,
+        Value* locals,
+        FunctionObject function,
+        ReadOnlySpan<Value> arguments,
+        Op* call,
+        int self
+    )
     {
         ReadOnlySpan<Value> names =
             call->Plain == Opcode.Callv && call->D >= 0
@@ -316,12 +326,16 @@ internal static unsafe class CompiledSteps
                 : default;
         FunctionBody body = function.Body;
         // Adding to a dict with buckets can exceed a limit.
-        if (!body.BindsFreely && (names.Length > HashTable.WithoutBuckets || CallShortcuts.ShortcutOf(machine, function) is not null))
+        if (
+            !body.BindsFreely
+            && (names.Length > HashTable.WithoutBuckets || CallShortcuts.ShortcutOf(machine, function) is not null)
+        )
             return -1;
         int given = self + arguments.Length - names.Length;
         ParameterList parameters = body.Parameters;
         Span<Value> bound = Locals.Range(locals, body.Registers);
-        return parameters.Bind(machine.Heap, arguments, names, bound, self) == ParameterList.Fits
+        return
+            parameters.Bind(machine.Heap, arguments, names, bound, self) == ParameterList.Fits
             && FastPaths.FillDefaults(bound, function, Math.Min(given, body.Positional))
             ? parameters.BytesToCollect(given, names.Length)
             : -1;

@@ -60,7 +60,7 @@ internal abstract partial class HashTable
         return true;
     }
 
-    /// <summary>Whether a free search finds no key with the hash. With <paramref name="adds"/>, the key is then added.</summary>
+    /// <summary>Whether a free search finds no key with the hash. If so, it can add the key.</summary>
     /// <returns>False, with no change, if there can be such a key or adding needs room.</returns>
     internal bool TryMiss(Meter meter, Value key, long hash, bool adds)
     {
