@@ -49,7 +49,7 @@ public static class IridiumStore
     )
     {
         ArgumentNullException.ThrowIfNull(location);
-        var store = new SqlProgramStore(new StoreOptions { Location = location }, NullLogger.Instance);
+        var store = new ProgramStore(new StoreOptions { Location = location }, NullLogger.Instance);
         await using (store.ConfigureAwait(false))
         {
             return await new IridiumTokens(store, TimeProvider.System)
@@ -111,7 +111,7 @@ public static class IridiumStore
     )
     {
         ArgumentNullException.ThrowIfNull(destination);
-        SqlProgramStore store = await OpenExistingAsync(location, cancellationToken).ConfigureAwait(false);
+        ProgramStore store = await OpenExistingAsync(location, cancellationToken).ConfigureAwait(false);
         await using (store.ConfigureAwait(false))
         {
             return await new Exporter(store, tenant, options ?? new ExportOptions(), destination)
@@ -135,7 +135,7 @@ public static class IridiumStore
         CancellationToken cancellationToken = default
     )
     {
-        SqlProgramStore store = await OpenExistingAsync(location, cancellationToken).ConfigureAwait(false);
+        ProgramStore store = await OpenExistingAsync(location, cancellationToken).ConfigureAwait(false);
         await using (store.ConfigureAwait(false))
         {
             return await new StoreVerifier(store.Database, options ?? new VerifyOptions(), cancellationToken)
@@ -172,11 +172,11 @@ public static class IridiumStore
     }
 
     /// <summary>Opens a store without creating one, so that a misspelled location is an error.</summary>
-    private static async Task<SqlProgramStore> OpenExistingAsync(string location, CancellationToken cancellationToken)
+    private static async Task<ProgramStore> OpenExistingAsync(string location, CancellationToken cancellationToken)
     {
         StoreReport report = await InspectAsync(location, cancellationToken).ConfigureAwait(false);
         return report.SchemaVersion > 0
-            ? new SqlProgramStore(new StoreOptions { Location = location }, NullLogger.Instance)
+            ? new ProgramStore(new StoreOptions { Location = location }, NullLogger.Instance)
             : throw new StoreUnavailableException($"There is no store at {report.Description}. Check its location.");
     }
 }

@@ -50,9 +50,7 @@ public sealed class IridiumTestClock
     public async Task AdvanceAsync(TimeSpan time, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(time, TimeSpan.Zero);
-        (NodeServices node, IProgramStore store) = await _clients
-            .GetStoreAsync(cancellationToken)
-            .ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await _clients.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
@@ -65,7 +63,7 @@ public sealed class IridiumTestClock
                 _time.SetUtcNow(next < end ? next : end);
             }
             // The scheduler sweeps in real time, so what a test sees of ended programs would be a matter of luck.
-            while (await store.SweepAsync(UtcNow, node.Clock.StoreNow).ConfigureAwait(false))
+            while (await store.Sweeper.SweepAsync(UtcNow, node.Clock.StoreNow).ConfigureAwait(false))
                 cancellationToken.ThrowIfCancellationRequested();
         }
         finally
@@ -77,7 +75,7 @@ public sealed class IridiumTestClock
     /// <returns>When the next timer is due.</returns>
     private async Task<DateTimeOffset> WaitForRestAsync(
         NodeServices node,
-        IProgramStore store,
+        ProgramStore store,
         CancellationToken cancellationToken
     )
     {
@@ -125,17 +123,17 @@ public sealed class IridiumTestClock
     /// <returns>When the store next has work, and a sentence about what was due, if anything was.</returns>
     private async Task<(DateTimeOffset Next, string? Due)> StartDueAsync(
         NodeServices node,
-        IProgramStore store,
+        ProgramStore store,
         CancellationToken cancellationToken
     )
     {
-        if (await store.ListTenantsWithDueWatchesAsync().ConfigureAwait(false) is [string tenant, ..])
+        if (await store.Watches.ListDueTenantsAsync().ConfigureAwait(false) is [string tenant, ..])
         {
             await node.Watches.DeliverAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
             return (UtcNow, $"A program of tenant {tenant} cannot be told that what it waits for has ended.");
         }
         IReadOnlyList<DueProgram> programs = await store
-            .ListDueProgramsAsync(DateTimeOffset.MaxValue, DueProgram.Start, MaxWaking)
+            .Catalog.ListDueProgramsAsync(DateTimeOffset.MaxValue, DueProgram.Start, MaxWaking)
             .ConfigureAwait(false);
         DueProgram[] due = [.. programs.TakeWhile(program => program.WakeAt <= UtcNow)];
         if (due.Length == 0)

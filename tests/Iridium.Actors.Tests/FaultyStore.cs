@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Reflection;
 using Iridium.Actors.Hosting;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Persistence.Sql;
@@ -9,23 +8,29 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Iridium.Actors.Tests;
 
 /// <summary>
-/// One node's connection to its store, on which a test can hold or fail operations and their replies.
+/// One node's connection to its database, on which a test can hold or fail transactions and their replies.
 /// </summary>
 internal sealed class FaultyStore
 {
-    /// <summary>The name of every operation that writes to the table of nodes.</summary>
-    public const string LeaseWrite = nameof(LeaseWrite);
+    /// <summary>The name of every transaction that writes to the table of nodes.</summary>
+    public const string LeaseWrite = "lease";
 
-    /// <summary>A call of a member of <see cref="IProgramStore"/>, or a transaction on the table of nodes.</summary>
-    public sealed record Operation(string Name, object?[] Arguments)
+    /// <summary>A transaction.</summary>
+    /// <param name="Name">Of a write, its tag in the metrics. Of a read, the method that has started it.</param>
+    /// <param name="Subject">What it is about. That of a single query is its <see cref="SqlText"/>.</param>
+    public sealed record Operation(string Name, object? Subject)
     {
-        public ProgramCommit? Commit =>
-            Arguments.OfType<ProgramCommit>().FirstOrDefault()
-            ?? Arguments.OfType<IReadOnlyList<ProgramCommit>>().FirstOrDefault()?[0];
+        public ProgramCommit? Commit => (Subject as List<PendingCommit>)?[0].Commit;
 
         /// <summary>The keys whose results it reads.</summary>
-        public IReadOnlyList<string> Keys =>
-            Name == nameof(IProgramStore.FindResultsAsync) ? (IReadOnlyList<string>)Arguments[1]! : [];
+        public IReadOnlyList<string> Keys => Subject as IReadOnlyList<string> ?? [];
+
+        /// <summary>The name that it looks up for an activation.</summary>
+        public ProgramId? Lookup => (Subject as NameLookups.Pending[])?.Single().Id;
+
+        /// <summary>Whether it is a query that has this string among its arguments.</summary>
+        public bool Mentions(string text) =>
+            Subject is SqlText sql && sql.Arguments.Exists(one => one.Type == SqlType.Text && one.Text == text);
     }
 
     /// <summary>Runs before an operation reaches the store.</summary>
@@ -42,69 +47,67 @@ internal sealed class FaultyStore
     public static Task Refuse(Operation operation) =>
         Task.FromException(new StoreUnavailableException("The store is unavailable: the connection was refused."));
 
+    /// <summary>
+    /// Fails what a node's connection holds, and all that follows. A store cannot close while a commit is held.
+    /// </summary>
+    public static void Disconnect(ProgramStore store) => (store.Database as Connection)?.Disconnected.TrySetResult();
+
     /// <summary>Makes a node use this connection.</summary>
     public void Install(IIridiumBuilder iridium, string location)
     {
-        IProgramStore store = DispatchProxy.Create<IProxiedStore, Proxy>();
-        ((Proxy)store).Faults = this;
-        ((Proxy)store).Store = new SqlProgramStore(new StoreOptions { Location = location }, NullLogger.Instance);
+        var database = new Connection(this, SqlDatabase.Create(StoreLocation.Parse(location), NullLogger.Instance));
+        var store = new ProgramStore(database, new StoreOptions { Location = location }, NullLogger.Instance);
         iridium.Services.AddSingleton(new ConfiguredStore(store));
     }
 
-    private async Task<T?> RunAsync<T>(Operation operation, Func<Task> start)
-    {
-        Operations.Enqueue(operation);
-        await Before(operation);
-        Task running = start();
-        await running;
-        await After(operation);
-        return running is Task<T> withResult ? await withResult : default;
-    }
-
-    /// <summary>A proxy can use the internal types of the assemblies whose interfaces it implements.</summary>
-    internal interface IProxiedStore : IProgramStore, ILocalMessage;
-
-    internal class Proxy : DispatchProxy
-    {
-        private LeaseTable? _leases;
-
-        public FaultyStore Faults { get; set; } = null!;
-
-        public IProgramStore Store { get; set; } = null!;
-
-        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
-        {
-            if (targetMethod!.ReturnType == typeof(LeaseTable))
-                return _leases ??= new LeaseTable(new FaultyDatabase(Faults, Store.Database));
-            Type returned = targetMethod.ReturnType;
-            if (!returned.IsAssignableTo(typeof(Task)))
-                return targetMethod.Invoke(Store, args);
-            return typeof(Proxy)
-                .GetMethod(nameof(RunAsync))!
-                .MakeGenericMethod(returned.GenericTypeArguments.FirstOrDefault() ?? typeof(object))
-                .Invoke(this, [targetMethod, args]);
-        }
-
-        public Task<T?> RunAsync<T>(MethodInfo method, object?[] arguments) =>
-            Faults.RunAsync<T>(new Operation(method.Name, arguments), () => (Task)method.Invoke(Store, arguments)!);
-    }
-
-    private sealed class FaultyDatabase(FaultyStore faults, SqlDatabase inner)
+    private sealed class Connection(FaultyStore faults, SqlDatabase inner)
         : SqlDatabase(inner.Location, NullLogger.Instance)
     {
+        public TaskCompletionSource Disconnected { get; } = new();
+
+        /// <summary>With so many, each commit and each lookup has its own transaction, and is held alone.</summary>
+        public override int Lanes => 1024;
+
+        public override int LanesOfTenant => Lanes;
+
+        public override Task<T> ReadAsync<T>(
+            Func<SqlTransaction, ValueTask<T>> body,
+            object? subject,
+            string operation
+        ) => InterceptAsync(new Operation(operation, subject), () => base.ReadAsync(body, subject, operation));
+
+        public override Task<T> WriteAsync<T>(
+            string operation,
+            Func<SqlTransaction, ValueTask<T>> body,
+            object? subject
+        ) => InterceptAsync(new Operation(operation, subject), () => base.WriteAsync(operation, body, subject));
+
         public override bool IsRejection(Exception? cause) => inner.IsRejection(cause);
 
-        public override ValueTask DisposeAsync() => default;
+        public override ValueTask DisposeAsync() => inner.DisposeAsync();
 
-        protected override Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite) =>
-            faults.RunAsync<T>(new Operation(isWrite ? LeaseWrite : "LeaseRead", []), () =>
-                isWrite ? inner.WriteAsync("lease", body) : inner.ReadAsync(body)
-            )!;
+        protected internal override Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite) =>
+            inner.RunAsync(body, isWrite);
 
-        protected override Task ConfigureAsync() => Task.CompletedTask;
+        protected internal override Task ConfigureAsync() => inner.ConfigureAsync();
 
-        protected override Task<bool> VacuumAsync() => Task.FromResult(false);
+        protected internal override Task<bool> VacuumAsync() => inner.VacuumAsync();
 
-        protected override string? Advise(Exception error) => null;
+        protected internal override string? Advise(Exception error) => inner.Advise(error);
+
+        private async Task<T> InterceptAsync<T>(Operation operation, Func<Task<T>> run)
+        {
+            faults.Operations.Enqueue(operation);
+            await WaitAsync(faults.Before);
+            T result = await run();
+            await WaitAsync(faults.After);
+            return result;
+
+            async Task WaitAsync(Func<Operation, Task> fault)
+            {
+                Task first = await Task.WhenAny(Disconnected.Task, fault(operation));
+                await (first == Disconnected.Task ? Refuse(operation) : first);
+            }
+        }
     }
 }

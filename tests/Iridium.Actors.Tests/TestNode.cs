@@ -192,7 +192,10 @@ internal sealed class TestNode : IAsyncDisposable, ILoggerProvider, ILogger
     public async Task CrashAsync()
     {
         if (Get<Actors.Hosting.ConfiguredStore>().Store is { } store)
+        {
+            FaultyStore.Disconnect(store);
             await store.DisposeAsync();
+        }
         ((ExtendedActorSystem)System).Abort();
         await System.WhenTerminated.WaitAsync(Patience);
         // Disposing the host waits for the termination, which must not be the task that this continues on.

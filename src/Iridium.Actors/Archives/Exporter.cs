@@ -4,7 +4,7 @@ using Iridium.Actors.Persistence;
 namespace Iridium.Actors.Archives;
 
 /// <summary>Writes a program, a deployment or a tenant to an archive. It needs only the store.</summary>
-internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions options, Stream destination)
+internal sealed class Exporter(ProgramStore store, string tenant, ExportOptions options, Stream destination)
 {
     private const int Page = 500;
 
@@ -27,14 +27,14 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
     )
     {
         await store.OpenAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
-        long generation = store.Generation;
+        long generation = store.Database.Generation;
         long total = await CountAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         if (options.Move)
             await SuspendAsync(now, announce, cancellationToken).ConfigureAwait(false);
         try
         {
             await WriteAllAsync(now, total, cancellationToken).ConfigureAwait(false);
-            if (store.HasGoneBack || store.Generation != generation)
+            if (store.Database.HasGoneBack || store.Database.Generation != generation)
                 throw new StoreUnavailableException("The store has gone back in time during the export. Export again.");
             var end = new ArchiveEnd { Programs = _rules.Programs };
             await WriteAsync(new() { End = end }, cancellationToken).ConfigureAwait(false);
@@ -65,13 +65,13 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
         if (options.Deployment is { } deployment)
         {
             Names.ValidateDeployment(deployment, nameof(options));
-            if (await store.FindDeploymentAsync(tenant, deployment).ConfigureAwait(false) is null)
+            if (await store.Deployments.FindAsync(tenant, deployment).ConfigureAwait(false) is null)
                 throw new ProgramNotFoundException($"There is no deployment '{deployment}' in the tenant {tenant}.");
-            return (await store.CountInstancesAsync(tenant, deployment, 0).ConfigureAwait(false)).Sum(version =>
-                version.Instances
+            return (await store.Deployments.CountInstancesAsync(tenant, deployment, 0).ConfigureAwait(false)).Sum(
+                version => version.Instances
             );
         }
-        return (await store.FindTenantAsync(tenant).ConfigureAwait(false))?.Usage.Programs
+        return (await store.Tenants.FindAsync(tenant).ConfigureAwait(false))?.Usage.Programs
             ?? throw new ProgramNotFoundException($"There is no tenant '{tenant}'.");
     }
 
@@ -173,7 +173,11 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
                     async (ProgramId id, CancellationToken _) => await store.FindProgramAsync(id).ConfigureAwait(false)
                 )
                 .OfType<ProgramRecord>()
-            : store.ReadProgramsAsync(tenant, new ProgramQuery { Deployment = options.Deployment }, cancellationToken);
+            : store.Catalog.ReadAllAsync(
+                tenant,
+                new ProgramQuery { Deployment = options.Deployment },
+                cancellationToken
+            );
 
     private async Task WriteDeploymentsAsync(CancellationToken cancellationToken)
     {
@@ -182,7 +186,7 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
         if (options.Deployment is not null || options.Program is not null)
             return;
         string? after = null;
-        while (await store.ListDeploymentsAsync(tenant, after, Page).ConfigureAwait(false) is [.., var last] page)
+        while (await store.Deployments.ListAsync(tenant, after, Page).ConfigureAwait(false) is [.., var last] page)
         {
             foreach (DeploymentRecord deployment in page)
                 await WriteVersionsAsync(deployment.Name, cancellationToken).ConfigureAwait(false);
@@ -194,7 +198,7 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
     private async Task WriteVersionsAsync(string deployment, CancellationToken cancellationToken)
     {
         IReadOnlyList<DeploymentRecord> versions = await store
-            .ListVersionsAsync(tenant, deployment)
+            .Deployments.ListVersionsAsync(tenant, deployment)
             .ConfigureAwait(false);
         foreach (DeploymentRecord version in versions)
         {
@@ -221,11 +225,11 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
     {
         if (!_blobs.Add(template))
             return;
-        byte[] bytes = await store.GetBlobAsync(template).ConfigureAwait(false);
+        byte[] bytes = await store.Blobs.GetAsync(template).ConfigureAwait(false);
         var image = new BlobHash(Template.Parser.ParseFrom(bytes).Image);
         if (_blobs.Add(image))
         {
-            byte[] code = await store.GetBlobAsync(image).ConfigureAwait(false);
+            byte[] code = await store.Blobs.GetAsync(image).ConfigureAwait(false);
             await WriteAsync(new() { Image = code.ToByteString() }, cancellationToken).ConfigureAwait(false);
         }
         await WriteAsync(new() { Template = bytes.ToByteString() }, cancellationToken).ConfigureAwait(false);
@@ -339,7 +343,7 @@ internal sealed class Exporter(IProgramStore store, string tenant, ExportOptions
             var template = new BlobHash(identity?.Template ?? "");
             bool lacksVersion =
                 !_blobs.Contains(template)
-                && !await BlobTable.HasVersionAsync(store.Database, program.Id.Tenant, template).ConfigureAwait(false);
+                && !await store.Blobs.HasVersionAsync(program.Id.Tenant, template).ConfigureAwait(false);
             if (lacksVersion)
                 break;
             await WriteCodeAsync(template, cancellationToken).ConfigureAwait(false);

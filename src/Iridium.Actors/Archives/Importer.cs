@@ -11,7 +11,7 @@ namespace Iridium.Actors.Archives;
 /// which has a meaning only within a tenant.
 /// </remarks>
 /// <param name="programLimits">The limits that the tenant's programs have on this node.</param>
-internal sealed class Importer(IProgramStore store, string tenant, TenantLimits quotas, RecordedLimits programLimits)
+internal sealed class Importer(ProgramStore store, string tenant, TenantLimits quotas, RecordedLimits programLimits)
 {
     /// <summary>What a snapshot can hold beside two copies of the heap: queued calls, results and timers.</summary>
     private const long MaxRuntimeBytes = 192 << 20;

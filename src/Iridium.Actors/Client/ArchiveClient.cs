@@ -16,7 +16,7 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
         CancellationToken cancellationToken
     )
     {
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         var exporter = new Exporter(store, tenant, options, destination);
         return await exporter
             .RunAsync(node.Clock.Now, fenced => AnnounceAsync(node, fenced), cancellationToken)
@@ -29,7 +29,7 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
         CancellationToken cancellationToken
     )
     {
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         Tenant target = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
         var importer = new Importer(store, tenant, target.Limits, target.ProgramLimits)
         {
@@ -45,10 +45,10 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
         long? import = options.Import is { } id ? Suspensions.Parse(id, nameof(options)) : null;
         if (options.Deployment is not null)
             Names.ValidateDeployment(options.Deployment, nameof(options));
-        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         bool hasDeployments = await ResumeDeploymentsAsync(store, options.Deployment, import).ConfigureAwait(false);
         IAsyncEnumerable<ProgramRecord> programs = store
-            .ReadProgramsAsync(tenant, new ProgramQuery { Status = ProgramStatus.Suspended }, cancellationToken)
+            .Catalog.ReadAllAsync(tenant, new ProgramQuery { Status = ProgramStatus.Suspended }, cancellationToken)
             .Where(program => import is null || program.Suspension == import)
             .Where(program => options.Deployment is null || program.Origin.Deployment == options.Deployment);
         long resumed = 0;
@@ -58,7 +58,7 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
             return resumed;
         // A script that moves a tenant must not go on to delete the source after a misspelled name.
         bool isFiltered = options != new ResumeOptions();
-        return isFiltered || await store.FindTenantAsync(tenant).ConfigureAwait(false) is null
+        return isFiltered || await store.Tenants.FindAsync(tenant).ConfigureAwait(false) is null
             ? throw new ProgramNotFoundException(
                 $"The tenant {tenant} has no suspended deployment or program that matches."
             )
@@ -66,14 +66,14 @@ internal sealed class ArchiveClient(string tenant, ClientContext context)
     }
 
     /// <summary>Resumes one program, and lets its deployment create the instances that it may call.</summary>
-    public async Task ResumeAsync(IProgramStore store, ProgramRecord program)
+    public async Task ResumeAsync(ProgramStore store, ProgramRecord program)
     {
         await ResumeDeploymentsAsync(store, program.Origin.Deployment, import: null).ConfigureAwait(false);
         await Suspensions.ResumeAsync(store.Database, [program]).ConfigureAwait(false);
     }
 
     /// <returns>Whether any was suspended.</returns>
-    public async Task<bool> ResumeDeploymentsAsync(IProgramStore store, string? deployment, long? import)
+    public async Task<bool> ResumeDeploymentsAsync(ProgramStore store, string? deployment, long? import)
     {
         long versions = await Suspensions
             .ResumeDeploymentsAsync(store.Database, tenant, deployment, import)

@@ -30,7 +30,7 @@ internal sealed class BatchActions(
     Tenant tenant,
     ClientContext context,
     NodeServices node,
-    IProgramStore store
+    ProgramStore store
 )
 {
     /// <summary>Long enough for the rejection of a retry, which ends with what to do next.</summary>
@@ -372,7 +372,9 @@ internal sealed class BatchActions(
         await tenant.ResultRead.WaitAsync().ConfigureAwait(false);
         try
         {
-            StoredResult? stored = await store.FindResultAsync(row.Instance, key, node.Clock.Now).ConfigureAwait(false);
+            StoredResult? stored = await store
+                .Results.FindAsync(row.Instance, key, node.Clock.Now)
+                .ConfigureAwait(false);
             return stored is null ? null : CallResult.Parser.ParseFrom(stored.Data.Span);
         }
         catch (InvalidProtocolBufferException)

@@ -21,7 +21,7 @@ internal sealed class BatchStarter(string tenant, ClientContext context)
     public async Task<JobDescription> StartAsync(Batch batch, CancellationToken cancellationToken)
     {
         BatchDefinition definition = await DefineAsync(batch, cancellationToken).ConfigureAwait(false);
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
         if (batch.Action is JobAction.Call or JobAction.Retry)
             CallAdmission.Check(owner);
@@ -136,9 +136,9 @@ internal sealed class BatchStarter(string tenant, ClientContext context)
     {
         Validate(batch);
         ProgramQuery query = IridiumClient.Validate(batch.Query with { After = null, Order = ProgramOrder.Name });
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         DeploymentRecord? deployment = await store
-            .FindDeploymentAsync(tenant, query.Deployment!)
+            .Deployments.FindAsync(tenant, query.Deployment!)
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
         if (deployment is null)
@@ -207,7 +207,7 @@ internal sealed class BatchStarter(string tenant, ClientContext context)
         CancellationToken cancellationToken
     )
     {
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         if (definition.Action == JobAction.Retry)
         {
             RetryOptions options = definition.RetryOptions with { DryRun = true };

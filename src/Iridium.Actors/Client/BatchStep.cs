@@ -9,7 +9,7 @@ namespace Iridium.Actors.Client;
 /// One step of a batch: it acts on programs that earlier steps have selected, and selects the next ones. It can be
 /// repeated, also by two nodes at once; see <see cref="BatchActions"/>.
 /// </summary>
-internal sealed class BatchStep(JobRecord job, ClientContext context, NodeServices node, IProgramStore store)
+internal sealed class BatchStep(JobRecord job, ClientContext context, NodeServices node, ProgramStore store)
 {
     /// <summary>Reading fewer programs at once is not worth the round trips.</summary>
     private const int MinPage = 32;
@@ -59,7 +59,7 @@ internal sealed class BatchStep(JobRecord job, ClientContext context, NodeServic
         if (runsPrograms || (tenant.IsSuspended && batch.Action == JobAction.Cancel))
             CallAdmission.Check(tenant);
         if (batch.Action == JobAction.Delete)
-            await Deletions.PurgeTenantAsync(store.Database, job.TenantId).ConfigureAwait(false);
+            await store.Deletions.PurgeTenantAsync(job.TenantId).ConfigureAwait(false);
         var selector = new BatchSelector(Tenant, context, batch, isExact: true);
         IReadOnlyList<SelectedProgram> selected = await store.Batches.ListSelectedAsync(job).ConfigureAwait(false);
         // A program that does not answer must not keep the others from their turn.

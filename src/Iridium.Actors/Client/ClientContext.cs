@@ -68,7 +68,7 @@ internal sealed class ClientContext(NodeAccessor accessor, IridiumOptions option
     }
 
     /// <exception cref="StoreUnavailableException">There is no usable store.</exception>
-    public async ValueTask<(NodeServices Node, IProgramStore Store)> GetStoreAsync(CancellationToken cancellationToken)
+    public async ValueTask<(NodeServices Node, ProgramStore Store)> GetStoreAsync(CancellationToken cancellationToken)
     {
         NodeServices node = await accessor.GetAsync(cancellationToken).ConfigureAwait(false);
         return (

@@ -61,8 +61,8 @@ internal sealed class ContractCheck(ClientContext context, NodeServices node, Ho
 
     public async Task<HostContractReport> RunAsync(CancellationToken cancellationToken)
     {
-        IProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
-        IReadOnlyList<UsedVersion> used = await DeploymentTable.ListAllUsedAsync(store.Database).ConfigureAwait(false);
+        ProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
+        IReadOnlyList<UsedVersion> used = await store.Deployments.ListAllUsedAsync().ConfigureAwait(false);
         var options = new ParallelOptions
         {
             MaxDegreeOfParallelism = MaxConcurrentReads,
@@ -123,10 +123,10 @@ internal sealed class ContractCheck(ClientContext context, NodeServices node, Ho
         }
     }
 
-    private async ValueTask CheckAsync(IProgramStore store, UsedVersion[] page)
+    private async ValueTask CheckAsync(ProgramStore store, UsedVersion[] page)
     {
-        Dictionary<BlobHash, byte[]> templates = await BlobTable
-            .FindAllAsync(store.Database, Array.ConvertAll(page, version => version.Template))
+        Dictionary<BlobHash, byte[]> templates = await store
+            .Blobs.FindAllAsync(Array.ConvertAll(page, version => version.Template))
             .ConfigureAwait(false);
         // Most versions have the same few signatures, and parsing one costs more than all else in a check.
         Dictionary<(string Signature, FunctionContract? Today), List<string>> compared = [];

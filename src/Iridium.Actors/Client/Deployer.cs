@@ -29,13 +29,7 @@ internal sealed record Candidate(StoredVersion Code, Rollout? Current, StoredVer
 /// <summary>
 /// Adds versions to one deployment: it checks a version, runs its plan, stores it, and announces it to all nodes.
 /// </summary>
-internal sealed class Deployer(
-    string tenant,
-    string name,
-    ClientContext context,
-    NodeServices node,
-    IProgramStore store
-)
+internal sealed class Deployer(string tenant, string name, ClientContext context, NodeServices node, ProgramStore store)
 {
     private const string Advice = "Choose another name, or delete it first.";
 
@@ -57,7 +51,7 @@ internal sealed class Deployer(
         CancellationToken cancellationToken
     )
     {
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         return new Deployer(tenant, name, context, node, store);
     }
 
@@ -93,14 +87,14 @@ internal sealed class Deployer(
         Rollout current = await ReadAsync(cancellationToken).ConfigureAwait(false);
         DeploymentRecord earlier = (
             current.Latest.Canary is null
-                ? await store.FindDeploymentAsync(tenant, name, current.Latest.Version - 1).ConfigureAwait(false)
+                ? await store.Deployments.FindAsync(tenant, name, current.Latest.Version - 1).ConfigureAwait(false)
                 : current.Stable
         )
             ?? throw new DeploymentRejectedException(
                 $"'{name}' has only one version, so there is nothing to roll back to."
             );
         Template template = await node.Catalog.GetTemplateAsync(tenant, earlier.Template.Hex).ConfigureAwait(false);
-        var image = new ProgramImage(template.File, await store.GetBlobAsync(earlier.Image).ConfigureAwait(false));
+        var image = new ProgramImage(template.File, await store.Blobs.GetAsync(earlier.Image).ConfigureAwait(false));
         return await PrepareAsync(image, options, template, current, earlier.Version, cancellationToken)
             .ConfigureAwait(false);
     }
@@ -164,7 +158,7 @@ internal sealed class Deployer(
                 : null,
         };
         cancellationToken.ThrowIfCancellationRequested();
-        if (!await store.AddDeploymentAsync(record).ConfigureAwait(false))
+        if (!await store.Deployments.AddAsync(record).ConfigureAwait(false))
             return await OnOvertakenAsync(record, template, cancellationToken).ConfigureAwait(false);
         if (record.Version > 1)
             await AnnounceAsync(cancellationToken).ConfigureAwait(false);
@@ -190,7 +184,10 @@ internal sealed class Deployer(
                 $"Version {latest.Version} of '{name}' has this source, and all keys have it already, so it "
                     + $"cannot be a canary."
             );
-        if (latest.Canary?.Percent != percent && !await store.SetCanaryAsync(latest, percent).ConfigureAwait(false))
+        if (
+            latest.Canary?.Percent != percent
+            && !await store.Deployments.SetCanaryAsync(latest, percent).ConfigureAwait(false)
+        )
             throw Overtaken();
         if (latest.Version > 1)
             await AnnounceAsync(cancellationToken).ConfigureAwait(false);
@@ -345,11 +342,11 @@ internal sealed class Deployer(
     )
     {
         var hash = BlobHash.Of(image.Bytes.Span);
-        if (await BlobTable.FindDamageAsync(store.Database, hash).ConfigureAwait(false) is not null)
-            await store.PutBlobAsync(image.Bytes, new BlobOwner(tenant, name)).ConfigureAwait(false);
+        if (await store.Blobs.FindDamageAsync(hash).ConfigureAwait(false) is not null)
+            await store.Blobs.PutAsync(image.Bytes, new BlobOwner(tenant, name)).ConfigureAwait(false);
         bool isDamaged =
             hash == latest.Image
-            && await BlobTable.FindDamageAsync(store.Database, latest.Template).ConfigureAwait(false) is not null;
+            && await store.Blobs.FindDamageAsync(latest.Template).ConfigureAwait(false) is not null;
         if (isDamaged)
         {
             var original = Template.For(summary, hash.Hex, image.File, ProgramKind.Service);
@@ -359,7 +356,7 @@ internal sealed class Deployer(
             if (BlobHash.Of(original.ToByteArray()) != latest.Template)
                 Sign(original, options);
             original.Arguments.AddRange(options.Arguments ?? []);
-            await store.PutBlobAsync(original.ToByteArray(), new BlobOwner(tenant, name)).ConfigureAwait(false);
+            await store.Blobs.PutAsync(original.ToByteArray(), new BlobOwner(tenant, name)).ConfigureAwait(false);
         }
         Template template = await node.Catalog.GetTemplateAsync(tenant, latest.Template.Hex).ConfigureAwait(false);
         try
@@ -430,12 +427,12 @@ internal sealed class Deployer(
             return;
         foreach (
             int version in await store
-                .ListUsedVersionsAsync(tenant, name)
+                .Deployments.ListUsedVersionsAsync(tenant, name)
                 .WaitAsync(cancellationToken)
                 .ConfigureAwait(false)
         )
         {
-            if (await store.FindDeploymentAsync(tenant, name, version).ConfigureAwait(false) is not { } record)
+            if (await store.Deployments.FindAsync(tenant, name, version).ConfigureAwait(false) is not { } record)
                 continue;
             Template used = await node.Catalog.GetTemplateAsync(tenant, record.Template.Hex).ConfigureAwait(false);
             if (dropped.Except(used.Migrations).FirstOrDefault() is not { } missed)
@@ -477,7 +474,7 @@ internal sealed class Deployer(
 
         Task<IReadOnlyList<ProgramRecord>> ListAsync(ProgramStatus? status, int limit) =>
             store
-                .ListProgramsAsync(
+                .Catalog.ListAsync(
                     tenant,
                     new ProgramQuery
                     {
@@ -498,7 +495,7 @@ internal sealed class Deployer(
         CancellationToken cancellationToken
     )
     {
-        DeploymentRecord winner = await store.FindDeploymentAsync(tenant, name).ConfigureAwait(false)
+        DeploymentRecord winner = await store.Deployments.FindAsync(tenant, name).ConfigureAwait(false)
             ?? throw (record.Version == 1 ? new DeploymentRejectedException(TakenByProgram) : Overtaken());
         Template won = await node.Catalog.GetTemplateAsync(tenant, winner.Template.Hex).ConfigureAwait(false);
         return winner.Canary == record.Canary && won.IsEquivalentTo(template)

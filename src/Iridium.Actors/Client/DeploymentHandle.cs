@@ -17,11 +17,11 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
 
     public async Task<IReadOnlyList<Deployment>> ListVersionsAsync(CancellationToken cancellationToken = default)
     {
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         List<Deployment> versions = [];
         foreach (
             DeploymentRecord record in await store
-                .ListVersionsAsync(tenant, name)
+                .Deployments.ListVersionsAsync(tenant, name)
                 .WaitAsync(cancellationToken)
                 .ConfigureAwait(false)
         )
@@ -38,12 +38,12 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         return await node.Session.ReadAsync(ReadAsync, cancellationToken).ConfigureAwait(false);
 
-        async Task<ProgramImage> ReadAsync(IProgramStore store)
+        async Task<ProgramImage> ReadAsync(ProgramStore store)
         {
-            DeploymentRecord record = await store.FindDeploymentAsync(tenant, name, version).ConfigureAwait(false)
+            DeploymentRecord record = await store.Deployments.FindAsync(tenant, name, version).ConfigureAwait(false)
                 ?? throw NotFound(version);
             Deployment deployment = await node.Catalog.DescribeAsync(record).ConfigureAwait(false);
-            return new ProgramImage(deployment.File, await store.GetBlobAsync(record.Image).ConfigureAwait(false));
+            return new ProgramImage(deployment.File, await store.Blobs.GetAsync(record.Image).ConfigureAwait(false));
         }
     }
 
@@ -131,18 +131,18 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
     /// </summary>
     public async Task<RolloutStatus> GetStatusAsync(CancellationToken cancellationToken = default)
     {
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         DeploymentRecord latest = await store
-            .FindDeploymentAsync(tenant, name)
+            .Deployments.FindAsync(tenant, name)
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false)
             ?? throw NotFound(null);
         IReadOnlyList<VersionUsage> versions = await store
-            .CountInstancesAsync(tenant, name, latest.Version)
+            .Deployments.CountInstancesAsync(tenant, name, latest.Version)
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
         UpgradeRejection[] rejections = await store
-            .ReadProgramsAsync(
+            .Catalog.ReadAllAsync(
                 tenant,
                 new ProgramQuery { Deployment = name, HasRejectedUpgrade = true },
                 cancellationToken
@@ -295,7 +295,7 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
     )
     {
         IridiumJobs.ValidateRate(instancesPerSecond, nameof(instancesPerSecond));
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         CallAdmission.Check(await node.Tenants.GetAsync(tenant).ConfigureAwait(false));
         var deployer = new Deployer(tenant, name, context, node, store);
         DeploymentRecord latest = (await deployer.ReadAsync(cancellationToken).ConfigureAwait(false)).Latest;
@@ -303,7 +303,9 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
         await deployer.AnnounceAsync(cancellationToken).ConfigureAwait(false);
         if (node.Session is { IsStandalone: true, HasLease: false })
             await node.Session.DemandAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
-        IReadOnlyList<VersionUsage> versions = await store.CountInstancesAsync(tenant, name, 0).ConfigureAwait(false);
+        IReadOnlyList<VersionUsage> versions = await store
+            .Deployments.CountInstancesAsync(tenant, name, 0)
+            .ConfigureAwait(false);
         long behind = versions.Where(used => used.Version < latest.Version).Sum(used => used.Instances);
         long id = node.Environment.NewAscendingId();
         JobRecord job = JobRecord.New(id, JobAction.Upgrade, tenant, name, instancesPerSecond, behind, node.Clock.Now);
@@ -339,9 +341,9 @@ internal sealed class DeploymentHandle(string tenant, string name, ClientContext
     {
         return await node.Session.ReadAsync(ReadAsync, cancellationToken).ConfigureAwait(false);
 
-        async Task<Blob> ReadAsync(IProgramStore store)
+        async Task<Blob> ReadAsync(ProgramStore store)
         {
-            DeploymentRecord record = await store.FindDeploymentAsync(tenant, name, version).ConfigureAwait(false)
+            DeploymentRecord record = await store.Deployments.FindAsync(tenant, name, version).ConfigureAwait(false)
                 ?? throw NotFound(version);
             return await node.Catalog.GetImageAsync(tenant, record.Image.Hex).ConfigureAwait(false);
         }

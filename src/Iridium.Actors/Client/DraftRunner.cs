@@ -29,7 +29,7 @@ internal sealed class DraftRunner(string tenant, string name, ClientContext cont
     {
         ArgumentNullException.ThrowIfNull(function);
         var id = ProgramId.Create(tenant, name, key);
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         Candidate candidate = await CompileAsync(source, node, store, cancellationToken).ConfigureAwait(false);
         byte[] bound = await context
             .BindAsync(tenant, candidate.Image, function, new JsonArguments(arguments), cancellationToken)
@@ -90,7 +90,7 @@ internal sealed class DraftRunner(string tenant, string name, ClientContext cont
     private async Task<Candidate> CompileAsync(
         ProgramSource source,
         NodeServices node,
-        IProgramStore store,
+        ProgramStore store,
         CancellationToken cancellationToken
     )
     {

@@ -14,23 +14,23 @@ internal static class HistoryLoader
 
     public static async Task<RecordedHistory> LoadAsync(
         NodeServices node,
-        IProgramStore store,
+        ProgramStore store,
         ProgramRecord program,
         bool allowsDamage = false
     )
     {
-        StoredHistory stored = await store.LoadHistoryAsync(program.Instance, allowsDamage).ConfigureAwait(false);
+        StoredHistory stored = await store.History.LoadAllAsync(program.Instance, allowsDamage).ConfigureAwait(false);
         return await AddCodeAsync(node, program, stored).ConfigureAwait(false);
     }
 
     /// <summary>Loads only what a recovery would read.</summary>
     public static async Task<RecordedHistory> LoadLatestAsync(
         NodeServices node,
-        IProgramStore store,
+        ProgramStore store,
         ProgramRecord program
     )
     {
-        StoredProgram stored = await store.LoadAsync(program.Instance).ConfigureAwait(false);
+        StoredProgram stored = await store.History.LoadAsync(program.Instance).ConfigureAwait(false);
         var history = new StoredHistory(stored.Snapshot is { } snapshot ? [snapshot] : [], stored.Entries);
         return await AddCodeAsync(node, program, history).ConfigureAwait(false);
     }
@@ -80,12 +80,9 @@ internal static class HistoryLoader
     private static async Task<StoredVersion> LoadEarlierAsync(NodeServices node, ProgramRecord program, string hash)
     {
         bool isHash = hash.Length == program.Origin.Template.Hex.Length && hash.All(char.IsAsciiHexDigitLower);
-        IProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
+        ProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
         bool isOwn =
-            isHash
-            && await BlobTable
-                .HasVersionAsync(store.Database, program.Id.Tenant, new BlobHash(hash))
-                .ConfigureAwait(false);
+            isHash && await store.Blobs.HasVersionAsync(program.Id.Tenant, new BlobHash(hash)).ConfigureAwait(false);
         Template? template = isOwn
             ? await node.Catalog.GetTemplateAsync(program.Id.Tenant, hash).ConfigureAwait(false)
             : null;

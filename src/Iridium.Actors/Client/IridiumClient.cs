@@ -131,8 +131,8 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         NodeServices node = await context.Node.GetAsync(cancellationToken).ConfigureAwait(false);
         return await node.Session.ReadAsync(ReadAsync, cancellationToken).ConfigureAwait(false);
 
-        async Task<Deployment?> ReadAsync(IProgramStore store) =>
-            await store.FindDeploymentAsync(tenant, name, version: null).ConfigureAwait(false) is { } record
+        async Task<Deployment?> ReadAsync(ProgramStore store) =>
+            await store.Deployments.FindAsync(tenant, name, version: null).ConfigureAwait(false) is { } record
                 ? await node.Catalog.DescribeAsync(record).ConfigureAwait(false)
                 : null;
     }
@@ -147,11 +147,11 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         for (string? after = null; ; )
         {
             IReadOnlyList<DeploymentRecord> page = await store
-                .ListDeploymentsAsync(tenant, after, Page)
+                .Deployments.ListAsync(tenant, after, Page)
                 .WaitAsync(cancellationToken)
                 .ConfigureAwait(false);
             foreach (DeploymentRecord record in page)
@@ -178,7 +178,7 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
     {
         Names.ValidateDeployment(name, nameof(name));
         IridiumJobs.ValidateRate(programsPerSecond, nameof(programsPerSecond));
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         // Once the deployment is gone its activations should stop at once, whether or not the caller still waits.
         return await DeleteAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
 
@@ -519,12 +519,12 @@ internal sealed class IridiumClient(string tenant, ClientContext context) : IIri
             turn.Release();
         }
 
-        async Task<IResponse?> ReadAsync(IProgramStore store)
+        async Task<IResponse?> ReadAsync(ProgramStore store)
         {
             if (await store.FindProgramAsync(new ProgramId(tenant, id.Program)).ConfigureAwait(false) is not { } record)
                 return null;
             StoredResult? stored = await store
-                .FindResultAsync(record.Instance, id.Key, node.Clock.Now)
+                .Results.FindAsync(record.Instance, id.Key, node.Clock.Now)
                 .ConfigureAwait(false);
             return stored is null ? null : CallResult.Parser.ParseFrom(stored.Data.Span).ToResponse();
         }

@@ -156,7 +156,7 @@ internal sealed class IridiumCluster : IIridiumCluster
         CancellationToken cancellationToken = default
     )
     {
-        (_, IProgramStore store) = await _context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (_, ProgramStore store) = await _context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         return await new StoreVerifier(store.Database, options ?? new VerifyOptions(), cancellationToken)
             .RunAsync()
             .ConfigureAwait(false);

@@ -72,7 +72,7 @@ internal sealed class IridiumFailures(string tenant, ClientContext context) : II
     /// <summary>Reads the groups, after adding the latest failures to them.</summary>
     private async Task<T> ReadAsync<T>(Func<SqlDatabase, Task<T>> read, CancellationToken cancellationToken)
     {
-        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         await FailureInbox.DrainAsync(store.Database, tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
         return await read(store.Database).WaitAsync(cancellationToken).ConfigureAwait(false);
     }

@@ -50,7 +50,7 @@ internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridi
         if (after?.Any(char.IsControl) == true)
             throw new ArgumentException("Names do not contain control characters.", nameof(after));
         JobRecord job = await FindAsync(id, cancellationToken).ConfigureAwait(false) ?? throw NotFound(id);
-        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         while (true)
         {
             IReadOnlyList<JobOutcome> page = await store
@@ -67,7 +67,7 @@ internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridi
 
     public async Task<IReadOnlyList<JobDescription>> ListAsync(CancellationToken cancellationToken = default)
     {
-        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         IReadOnlyList<JobRecord> jobs = await store
             .Jobs.ListAsync(owner)
             .WaitAsync(cancellationToken)
@@ -105,7 +105,7 @@ internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridi
     {
         ValidateRate(programsPerSecond, nameof(programsPerSecond));
         JobRecord job = await FindAsync(id, cancellationToken).ConfigureAwait(false) ?? throw NotFound(id);
-        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         await store.Jobs.SetRateAsync(job, programsPerSecond).WaitAsync(cancellationToken).ConfigureAwait(false);
         return await GetAsync(id, cancellationToken).ConfigureAwait(false) ?? throw NotFound(id);
     }
@@ -118,7 +118,7 @@ internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridi
                 $"Job {id} is a deletion, which cannot be cancelled. It took effect when it was started, and only "
                     + $"removes the data now."
             );
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         await store
             .Jobs.EndAsync(job, JobStatus.Cancelled, error: null, node.Clock.Now)
             .WaitAsync(cancellationToken)
@@ -155,7 +155,7 @@ internal sealed class IridiumJobs(string? owner, ClientContext context) : IIridi
     private async Task<JobRecord?> FindAsync(string id, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(id);
-        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         if (JobRecord.ParseId(id) is not { } number)
             return null;
         JobRecord? job = await store.Jobs.FindAsync(number).WaitAsync(cancellationToken).ConfigureAwait(false);

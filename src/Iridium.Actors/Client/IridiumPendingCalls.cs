@@ -146,7 +146,7 @@ internal sealed class IridiumPendingCalls(IridiumClient client, ClientContext co
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         while (true)
         {
             IReadOnlyList<StoredPendingCall> page = await store
@@ -186,7 +186,7 @@ internal sealed class IridiumPendingCalls(IridiumClient client, ClientContext co
         ArgumentNullException.ThrowIfNull(id);
         if (!PendingCallId.IsValid(id))
             return null;
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         return await store
             .PendingCalls.FindAsync(Tenant, id, node.Clock.Now)
             .WaitAsync(cancellationToken)
@@ -247,7 +247,7 @@ internal sealed class IridiumPendingCalls(IridiumClient client, ClientContext co
         CancellationToken cancellationToken
     )
     {
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         Tenant tenant = await node.Tenants.GetAsync(Tenant).ConfigureAwait(false);
         DateTimeOffset now = node.Clock.Now;
         decision = decision with

@@ -14,7 +14,7 @@ internal sealed class IridiumSecrets(string tenant, ClientContext context) : IIr
         ArgumentNullException.ThrowIfNull(use);
         SecretRules.Validate(value, use);
         var keys = SecretKeys.Require(context.Options.Secrets);
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         Tenant owner = await node.Tenants.GetAsync(tenant).ConfigureAwait(false);
         if (owner.SharesWorker)
             throw SecretTable.SharedWorker(tenant);
@@ -30,14 +30,14 @@ internal sealed class IridiumSecrets(string tenant, ClientContext context) : IIr
 
     public async Task<IReadOnlyList<SecretDescription>> ListAsync(CancellationToken cancellationToken = default)
     {
-        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         return await store.Secrets.ListAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     public async Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default)
     {
         Names.ValidateLabel(name, nameof(name), "A secret's name");
-        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         return await store.Secrets.DeleteAsync(tenant, name).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 }

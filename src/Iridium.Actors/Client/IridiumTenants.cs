@@ -18,8 +18,8 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
     public async Task<TenantDescription?> GetAsync(string tenant, CancellationToken cancellationToken = default)
     {
         Names.ValidateTenant(tenant, nameof(tenant));
-        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        return await store.FindTenantAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false) is { } stored
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        return await store.Tenants.FindAsync(tenant).WaitAsync(cancellationToken).ConfigureAwait(false) is { } stored
             ? await WithLiveUsageAsync(stored, cancellationToken).ConfigureAwait(false)
             : null;
     }
@@ -33,7 +33,7 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
     {
         if (tenant is not null)
             Names.ValidateTenant(tenant, nameof(tenant));
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         DateTimeOffset now = node.Clock.Now;
         if (now - since > UsageHistory.Retention)
             throw new ArgumentException($"Usage is kept for {UsageHistory.Retention.Days} days.", nameof(since));
@@ -77,11 +77,11 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
-        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         for (string? after = null; ; )
         {
             IReadOnlyList<TenantDescription> page = await store
-                .ListTenantsAsync(after, Page)
+                .Tenants.ListAsync(after, Page)
                 .WaitAsync(cancellationToken)
                 .ConfigureAwait(false);
             foreach (
@@ -138,7 +138,7 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
     public async Task<SecretRotation> RotateSecretsAsync(CancellationToken cancellationToken = default)
     {
         var keys = SecretKeys.Require(context.Options.Secrets);
-        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         return await store.Secrets.RotateAsync(keys, cancellationToken).ConfigureAwait(false);
     }
 
@@ -164,14 +164,14 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
     {
         Names.ValidateTenant(tenant, nameof(tenant));
         IridiumJobs.ValidateRate(programsPerSecond, nameof(programsPerSecond));
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         // Once the tenant is gone its activations should stop at once, whether or not the caller still waits.
         return await DeleteAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
 
         async Task<JobDescription?> DeleteAsync()
         {
             // Unnamed scripts are not in the store, so no other node could find them if this one failed afterwards.
-            if (await store.FindTenantAsync(tenant).ConfigureAwait(false) is not null)
+            if (await store.Tenants.FindAsync(tenant).ConfigureAwait(false) is not null)
                 await context.AnnounceAsync(tenant, new EvictScripts(), CancellationToken.None).ConfigureAwait(false);
             JobRecord? job = await store
                 .DeletionJobs.DeleteTenantAsync(tenant, programsPerSecond, node.Clock.Now)
@@ -190,8 +190,8 @@ internal sealed class IridiumTenants(ClientContext context) : IIridiumTenants
     private async Task UpdateAsync(string tenant, TenantChange change, CancellationToken cancellationToken)
     {
         Names.ValidateTenant(tenant, nameof(tenant));
-        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
-        await store.UpdateTenantAsync(tenant, change).WaitAsync(cancellationToken).ConfigureAwait(false);
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        await store.Tenants.UpdateAsync(tenant, change).WaitAsync(cancellationToken).ConfigureAwait(false);
         // A node that misses this reads the change with its lease.
         await context
             .BroadcastAsync(tenant, new RefreshTenant(), cancellationToken, _ => context.Options.Limits.CallTimeout)

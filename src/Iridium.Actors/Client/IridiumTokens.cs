@@ -14,7 +14,7 @@ namespace Iridium.Actors.Client;
 /// </remarks>
 /// <param name="store">Null on a node without a store.</param>
 /// <param name="node">Null in a process without a node.</param>
-internal sealed class IridiumTokens(IProgramStore? store, TimeProvider time, NodeAccessor? node = null) : IIridiumTokens
+internal sealed class IridiumTokens(ProgramStore? store, TimeProvider time, NodeAccessor? node = null) : IIridiumTokens
 {
     private const int IdLength = 16;
     private const int KeyLength = 64;
@@ -59,7 +59,7 @@ internal sealed class IridiumTokens(IProgramStore? store, TimeProvider time, Nod
             IsRevoked = false,
         };
         await store
-            .AddTokenAsync(new TokenRecord(token, Hash(secret)))
+            .Tokens.AddAsync(new TokenRecord(token, Hash(secret)))
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
         return new IssuedToken(token, secret);
@@ -90,7 +90,7 @@ internal sealed class IridiumTokens(IProgramStore? store, TimeProvider time, Nod
         for (string? after = null; store is not null; )
         {
             IReadOnlyList<TokenRecord> page = await ReadAsync(
-                    one => one.ListTokensAsync(after, PageSize),
+                    one => one.Tokens.ListAsync(after, PageSize),
                     cancellationToken
                 )
                 .ConfigureAwait(false);
@@ -107,17 +107,17 @@ internal sealed class IridiumTokens(IProgramStore? store, TimeProvider time, Nod
         ArgumentNullException.ThrowIfNull(id);
         if (await FindAsync(id, cancellationToken).ConfigureAwait(false) is null)
             return false;
-        await store!.RevokeTokenAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false);
+        await store!.Tokens.RevokeAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false);
         return true;
     }
 
     private async Task<TokenRecord?> FindAsync(string id, CancellationToken cancellationToken) =>
         store is not null && id.All(char.IsAsciiHexDigitLower)
-            ? await ReadAsync(one => one.FindTokenAsync(id), cancellationToken).ConfigureAwait(false)
+            ? await ReadAsync(one => one.Tokens.FindAsync(id), cancellationToken).ConfigureAwait(false)
             : null;
 
     /// <summary>Tokens are also checked before the node has started and opened its store.</summary>
-    private Task<T> ReadAsync<T>(Func<IProgramStore, Task<T>> read, CancellationToken cancellationToken) =>
+    private Task<T> ReadAsync<T>(Func<ProgramStore, Task<T>> read, CancellationToken cancellationToken) =>
         node?.Current is { Session.Store: not null } running
             ? running.Session.ReadAsync(read, cancellationToken)
             : read(store!).WaitAsync(cancellationToken);

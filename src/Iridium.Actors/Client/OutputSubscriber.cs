@@ -189,7 +189,7 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
     /// <param name="isFollowing">Whether to wait through an outage of the store, as the program does.</param>
     private static async Task<IReadOnlyList<OutputChunk>> ReadPageAsync(
         StoreSession session,
-        IProgramStore store,
+        ProgramStore store,
         long instance,
         long offset,
         bool isFollowing,
@@ -201,7 +201,7 @@ internal sealed class OutputSubscriber(ProgramId id, ClientContext context)
             try
             {
                 return await store
-                    .ReadOutputAsync(instance, offset, StorePage)
+                    .Output.ReadAsync(instance, offset, StorePage)
                     .WaitAsync(cancellationToken)
                     .ConfigureAwait(false);
             }

@@ -13,7 +13,7 @@ internal sealed class Planner(
     string tenant,
     ClientContext context,
     NodeServices node,
-    IProgramStore store,
+    ProgramStore store,
     Candidate candidate,
     DeployOptions options
 )
@@ -47,7 +47,7 @@ internal sealed class Planner(
     public async Task<DeploymentPlan> RunAsync(CancellationToken cancellationToken)
     {
         IReadOnlyList<VersionUsage> versions = await store
-            .CountInstancesAsync(tenant, Name, 0)
+            .Deployments.CountInstancesAsync(tenant, Name, 0)
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
         var plan = new PlanBuilder(candidate, versions.Sum(version => version.Instances));
@@ -120,7 +120,11 @@ internal sealed class Planner(
     {
         IAsyncEnumerable<ProgramRecord> Read(int? version) =>
             store
-                .ReadProgramsAsync(tenant, new ProgramQuery { Deployment = Name, Version = version }, cancellationToken)
+                .Catalog.ReadAllAsync(
+                    tenant,
+                    new ProgramQuery { Deployment = Name, Version = version },
+                    cancellationToken
+                )
                 .Where(program => !program.State.Status.IsFinal);
 
         if (options.PlanInstances >= versions.Sum(version => version.Instances))

@@ -186,7 +186,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     public async Task<IProgramHistory> OpenHistoryAsync(CancellationToken cancellationToken = default)
     {
         ProgramRecord record = await FindNamedAsync("have a history", cancellationToken).ConfigureAwait(false);
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         long reached = (await DescribeAsync(cancellationToken).ConfigureAwait(false)).Fuel;
         try
         {
@@ -214,7 +214,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         ProgramRecord record = await FindNamedAsync("can move", cancellationToken).ConfigureAwait(false);
         if (record.State.Status.IsFinal)
             throw Failed.Ended(id, record.State.Status).ToException();
-        (NodeServices self, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices self, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         Template template = await self
             .Catalog.GetTemplateAsync(id.Tenant, record.Origin.Template.Hex)
             .ConfigureAwait(false);
@@ -231,7 +231,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     public async Task ResumeAsync(bool skip = false, CancellationToken cancellationToken = default)
     {
         ProgramRecord record = await FindNamedAsync("can be faulted", cancellationToken).ConfigureAwait(false);
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         if (record.Suspension is not null)
         {
             await new ArchiveClient(id.Tenant, context).ResumeAsync(store, record).ConfigureAwait(false);
@@ -258,7 +258,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             throw new ProgramRejectedException(
                 $"The program '{id}' has ended, so its status is final. Delete it if you no longer need it."
             );
-        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         if (record.OpenFailures > 0)
             await CatalogTable.DismissAsync(store.Database, record).WaitAsync(cancellationToken).ConfigureAwait(false);
         return record.OpenFailures;
@@ -289,7 +289,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
         if (id.Node is not null)
             throw RetryRules.Reject(id, RetryRejection.NotRetryable, "it is an unnamed script, and has no calls");
         ProgramRecord record = await FindAsync(cancellationToken).ConfigureAwait(false);
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         CallAdmission.Check(await node.Tenants.GetAsync(id.Tenant).ConfigureAwait(false));
         var retrier = new Retrier(context, node, store);
         if (!options.Again)
@@ -310,7 +310,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     {
         ArgumentNullException.ThrowIfNull(point);
         ProgramRecord record = await FindNamedAsync("can be restored", cancellationToken).ConfigureAwait(false);
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         await new Restorer(id, context, node, store)
             .RestoreAsync(record, point, cancellationToken)
             .ConfigureAwait(false);
@@ -329,16 +329,16 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
             throw new ProgramRejectedException(
                 $"{id} is an unnamed script, which has no stored data. Terminate it instead."
             );
-        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         if (
             await store.FindProgramAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false) is not { } record
-            || await store.DeleteProgramAsync(record.Instance).ConfigureAwait(false) is null
+            || await store.Deletions.DeleteProgramAsync(record.Instance).ConfigureAwait(false) is null
         )
             return false;
         await context
             .EvictAsync(id.Tenant, new Evict(id.Name, record.Instance), cancellationToken)
             .ConfigureAwait(false);
-        if (await store.PurgeProgramAsync(record.Instance).WaitAsync(cancellationToken).ConfigureAwait(false))
+        if (await store.Deletions.PurgeProgramAsync(record.Instance).WaitAsync(cancellationToken).ConfigureAwait(false))
             await context.EvictAsync(id.Tenant, new EvictDeleted(), cancellationToken).ConfigureAwait(false);
         return true;
     }
@@ -349,7 +349,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
     private async Task<CallId> SendAgainAsync(
         ProgramRecord record,
         RetryVerdict.Found failed,
-        IProgramStore store,
+        ProgramStore store,
         CancellationToken cancellationToken
     )
     {
@@ -555,7 +555,7 @@ internal sealed class ProgramHandle(ProgramId id, ClientContext context) : IProg
 
     private async Task<ProgramRecord> FindAsync(CancellationToken cancellationToken)
     {
-        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         return await store.FindProgramAsync(id).WaitAsync(cancellationToken).ConfigureAwait(false) ?? throw NotFound();
     }
 

@@ -39,7 +39,7 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
 
     public async Task<long> CountAsync(ProgramQuery query, CancellationToken cancellationToken)
     {
-        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         long active = NeedsNodes(query)
             ? await ReadActiveAsync(query, cancellationToken).LongCountAsync(cancellationToken).ConfigureAwait(false)
             : 0;
@@ -54,7 +54,7 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
 
     public async Task<ProgramSummary> SummarizeAsync(ProgramQuery query, CancellationToken cancellationToken)
     {
-        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         (List<StatusCount> statuses, List<LineCount> lines) = await store
             .Database.ReadAsync(transaction => CatalogSummary.ReadAsync(transaction, tenant, query))
             .WaitAsync(cancellationToken)
@@ -168,13 +168,13 @@ internal sealed class ProgramLister(string tenant, ClientContext context, bool r
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        (_, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (_, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         ProgramQuery[] next = stored;
         for (int limit = FirstPage; ; limit = Page)
         {
             Task<IReadOnlyList<ProgramRecord>> reading = next is [var first, var second]
-                ? store.ListUnionAsync(tenant, first, second, limit)
-                : store.ListProgramsAsync(tenant, next[0], limit);
+                ? store.Catalog.ListUnionAsync(tenant, first, second, limit)
+                : store.Catalog.ListAsync(tenant, next[0], limit);
             IReadOnlyList<ProgramRecord> page = await reading.WaitAsync(cancellationToken).ConfigureAwait(false);
             if (page.Count == 0)
                 yield break;

@@ -126,7 +126,7 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
         CancellationToken cancellationToken
     )
     {
-        (NodeServices node, IProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
+        (NodeServices node, ProgramStore store) = await context.GetStoreAsync(cancellationToken).ConfigureAwait(false);
         long memory = CopiesPerProgram * waiting.Max(program => program.Record.State.MemoryBytes);
         List<Copy> copies = [];
         Searched answer = await _copies
@@ -208,7 +208,7 @@ internal sealed class ProgramSearch(string tenant, ClientContext context, string
         return matches.DrainToImmutable();
     }
 
-    private static async Task<Copy> CopyAsync(NodeServices node, IProgramStore store, ProgramRecord program)
+    private static async Task<Copy> CopyAsync(NodeServices node, ProgramStore store, ProgramRecord program)
     {
         try
         {

@@ -8,7 +8,7 @@ namespace Iridium.Actors.Client;
 /// Returns a durable program to a point in its history. It works on the store alone, so that it can also help a program
 /// that cannot be activated.
 /// </summary>
-internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices node, IProgramStore store)
+internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices node, ProgramStore store)
 {
     /// <summary>How long the program stays inactive if this node fails during the restore.</summary>
     private static readonly TimeSpan Exclusion = TimeSpan.FromSeconds(30);
@@ -70,7 +70,7 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
         if (template.Deployment.Length == 0)
             return;
         if (
-            await store.FindDeploymentAsync(id.Tenant, template.Deployment, template.Version).ConfigureAwait(false)
+            await store.Deployments.FindAsync(id.Tenant, template.Deployment, template.Version).ConfigureAwait(false)
             is null
         )
             throw new ProgramRejectedException(
@@ -111,7 +111,8 @@ internal sealed class Restorer(ProgramId id, ClientContext context, NodeServices
         int latest =
             restored.Deployment.Length == 0
                 ? 0
-                : (await store.FindDeploymentAsync(id.Tenant, restored.Deployment).ConfigureAwait(false))?.Version ?? 0;
+                : (await store.Deployments.FindAsync(id.Tenant, restored.Deployment).ConfigureAwait(false))?.Version
+                    ?? 0;
         DateTimeOffset now = node.Clock.Now;
         var change = new VersionChange
         {

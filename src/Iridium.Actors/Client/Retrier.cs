@@ -20,7 +20,7 @@ namespace Iridium.Actors.Client;
 /// read, and the caller makes its call anew.
 /// </para>
 /// </remarks>
-internal sealed class Retrier(ClientContext context, NodeServices node, IProgramStore store)
+internal sealed class Retrier(ClientContext context, NodeServices node, ProgramStore store)
 {
     /// <summary>The filter by which a retry only finds an earlier one with the same idempotency key.</summary>
     public const string NoProgram = "False";
@@ -352,7 +352,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
         bool wasRestored = target?.Version <= program.State.HeldVersion && program.State.Rejection is null;
         if (target is null || target.Version < origin.Version || wasRestored)
             target = await store
-                .FindDeploymentAsync(id.Tenant, origin.Deployment, origin.Version)
+                .Deployments.FindAsync(id.Tenant, origin.Deployment, origin.Version)
                 .ConfigureAwait(false);
         if (target is null)
             return null;
@@ -436,7 +436,7 @@ internal sealed class Retrier(ClientContext context, NodeServices node, IProgram
         if (plan.Changes.Count == 0)
             return true;
         ProgramCommit[] commits = [.. plan.Changes.Select(change => change.Commit)];
-        if (!await store.TryCommitTogetherAsync(commits).ConfigureAwait(false))
+        if (!await store.Writer.TryCommitTogetherAsync(commits).ConfigureAwait(false))
             return false;
         await Task.WhenAll(plan.Changes.Select(change => ReleaseAsync(change.Before))).ConfigureAwait(false);
         // The scheduler does this too, if this node fails first.

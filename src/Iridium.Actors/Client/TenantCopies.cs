@@ -73,8 +73,8 @@ internal sealed class TenantCopies(string tenant, ClientContext context, Func<Ex
         _unrecordedFuel = 0;
         if (fuel == 0)
             return;
-        (_, IProgramStore store) = await context.GetStoreAsync(CancellationToken.None).ConfigureAwait(false);
-        await store.AddUsageAsync(tenant, 0, fuel).ConfigureAwait(false);
+        (_, ProgramStore store) = await context.GetStoreAsync(CancellationToken.None).ConfigureAwait(false);
+        await store.Tenants.AddUsageAsync(tenant, 0, fuel).ConfigureAwait(false);
     }
 
     private async Task WaitForMemoryAsync(Task granted, CancellationToken cancellationToken)

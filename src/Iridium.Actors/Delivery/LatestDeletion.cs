@@ -12,7 +12,7 @@ namespace Iridium.Actors.Delivery;
 /// number from a worker or an archive may get here.
 /// </remarks>
 /// <param name="store">Returns the cluster's store; null if this node cannot use it.</param>
-internal sealed class LatestDeletion(Func<IProgramStore?> store)
+internal sealed class LatestDeletion(Func<ProgramStore?> store)
 {
     private readonly HighWaterMark _known = new();
 

@@ -159,14 +159,6 @@ internal static partial class Log
     )]
     public static partial void StoreWentBack(this ILogger logger, string store);
 
-    [LoggerMessage(
-        155,
-        LogLevel.Warning,
-        "Deleted {Count} programs that an earlier build kept in memory only, so the store has no state for them. "
-            + "The next call to such an instance creates a durable one"
-    )]
-    public static partial void ObsoleteProgramsDeleted(this ILogger logger, long count);
-
     [LoggerMessage(10, LogLevel.Information, "Recovering {Count} programs of node {Node}, which has failed")]
     public static partial void Recovering(this ILogger logger, int count, string node);
 

@@ -77,7 +77,7 @@ internal sealed class SecretSource(NodeServices node, HostCallContext call, Canc
         {
             try
             {
-                IProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
+                ProgramStore store = await node.Session.GetAsync().ConfigureAwait(false);
                 return await read(store.Secrets).ConfigureAwait(false);
             }
             catch (StoreUnavailableException)

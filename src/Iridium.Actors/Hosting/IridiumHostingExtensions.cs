@@ -80,7 +80,7 @@ public static partial class IridiumHostingExtensions
         ));
         services.TryAddSingleton(provider => new ConfiguredStore(
             OptionsOf(provider).Store is { Location.Length: > 0 } store
-                ? new SqlProgramStore(store, LoggerOf(provider))
+                ? new ProgramStore(store, LoggerOf(provider))
                 : null
         ));
         services.TryAddSingleton<IIridiumTokens>(provider => new IridiumTokens(

@@ -14,7 +14,7 @@ using Microsoft.Extensions.Logging;
 namespace Iridium.Actors.Hosting;
 
 /// <param name="Store">Null if the options name none. The node disposes it when it shuts down.</param>
-internal sealed record ConfiguredStore(IProgramStore? Store);
+internal sealed record ConfiguredStore(ProgramStore? Store);
 
 /// <summary>A node's place among the others: in Akka.Cluster, or in the simulator.</summary>
 /// <param name="IsDowningProvider">Whether the store decides removals.</param>
@@ -84,7 +84,7 @@ internal sealed class NodeFactory(
         NodeEnvironment environment = accessor.Environment;
         long id = membership.View.Self.Profile.Id;
         long budget = options.Node.EffectiveMemoryBudgetBytes;
-        IProgramStore? store = services.GetRequiredService<ConfiguredStore>().Store;
+        ProgramStore? store = services.GetRequiredService<ConfiguredStore>().Store;
         membership.UpdateProfile(profile => profile with { HasStore = store is not null });
         var lease = new LeaseOptions(
             store?.Description ?? "",

@@ -15,12 +15,12 @@ internal sealed class JobSteps(
     ClusterClock clock,
     LimitOptions limits,
     ILogger logger,
-    Func<JobQueue.Step, JobRecord, IProgramStore, Task<int>> runBatch
+    Func<JobQueue.Step, JobRecord, ProgramStore, Task<int>> runBatch
 )
 {
     public async Task<IReadOnlyList<JobRecord>> ListAsync()
     {
-        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        ProgramStore store = await session.GetAsync().ConfigureAwait(false);
         return await store.Jobs.ListRunningAsync().ConfigureAwait(false);
     }
 
@@ -29,7 +29,7 @@ internal sealed class JobSteps(
     {
         try
         {
-            IProgramStore store = await session.GetAsync().ConfigureAwait(false);
+            ProgramStore store = await session.GetAsync().ConfigureAwait(false);
             JobRecord? job = await store.Jobs.FindAsync(step.Job).ConfigureAwait(false);
             return job?.Description.Status == JobStatus.Running
                 ? await RunAsync(step, job, store).ConfigureAwait(false)
@@ -48,7 +48,7 @@ internal sealed class JobSteps(
         || failure is NodeUnavailableException
         || failure is StoreUnavailableException or { InnerException: StoreUnavailableException };
 
-    private async Task<int> RunAsync(JobQueue.Step step, JobRecord job, IProgramStore store)
+    private async Task<int> RunAsync(JobQueue.Step step, JobRecord job, ProgramStore store)
     {
         if (job.IsBatch)
             return await runBatch(step, job, store).ConfigureAwait(false);

@@ -58,9 +58,9 @@ internal sealed class ProgramCatalog(StoreSession session, TimeProvider time)
     public ValueTask<Template> GetTemplateAsync(string tenant, string hash) =>
         _templates.GetOrAddAsync(tenant, hash, async key =>
         {
-            IProgramStore store = await session.GetAsync().ConfigureAwait(false);
+            ProgramStore store = await session.GetAsync().ConfigureAwait(false);
             Template template = Template.Parser.ParseFrom(
-                await store.GetBlobAsync(new BlobHash(key)).ConfigureAwait(false)
+                await store.Blobs.GetAsync(new BlobHash(key)).ConfigureAwait(false)
             );
             template.Hash = key;
             return template;
@@ -76,10 +76,10 @@ internal sealed class ProgramCatalog(StoreSession session, TimeProvider time)
     /// <returns>The template's hash.</returns>
     public async Task<BlobHash> PutAsync(BlobOwner owner, Template template, ReadOnlyMemory<byte> image)
     {
-        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        ProgramStore store = await session.GetAsync().ConfigureAwait(false);
         long? maxStoredBytes = (await Tenants.GetAsync(owner.Tenant).ConfigureAwait(false)).Limits.MaxStoredBytes;
         BlobHash[] hashes = await store
-            .PutBlobsAsync([image, template.ToByteArray()], owner, maxStoredBytes)
+            .Blobs.PutAllAsync([image, template.ToByteArray()], owner, maxStoredBytes)
             .ConfigureAwait(false);
         _templates.GetOrAdd(owner.Tenant, hashes[1].Hex, template);
         return hashes[1];
@@ -137,7 +137,7 @@ internal sealed class ProgramCatalog(StoreSession session, TimeProvider time)
 
     private async Task<Blob> ReadImageAsync(string hash)
     {
-        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
-        return new Blob(hash, await store.GetBlobAsync(new BlobHash(hash)).ConfigureAwait(false));
+        ProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        return new Blob(hash, await store.Blobs.GetAsync(new BlobHash(hash)).ConfigureAwait(false));
     }
 }

@@ -151,7 +151,7 @@ internal sealed class ProgramOperations(
         {
             return HostResultData.None;
         }
-        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        ProgramStore store = await session.GetAsync().ConfigureAwait(false);
         return await store.FindProgramAsync(program).ConfigureAwait(false) is { State.Status.IsFinal: false }
             ? HostResultData.OfProgram(name)
             : HostResultData.None;
@@ -161,9 +161,9 @@ internal sealed class ProgramOperations(
     {
         Names.ValidateNonEmpty(watch.Function, null!, "function's name");
         ProgramId target = ProgramId.Parse(Id.Tenant, watch.Program ?? Id.Name);
-        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        ProgramStore store = await session.GetAsync().ConfigureAwait(false);
         await store
-            .AddWatchAsync(
+            .Watches.AddAsync(
                 new WatchRecord(
                     WatchRecord.KeyOf(Id.Tenant, $"watch-{activation.Record.Sender:x}-{call.Number:x8}-{call.Cause:N}"),
                     ProgramId.Parse(Id.Tenant, watch.Watched),

@@ -80,7 +80,7 @@ internal sealed class ProgramPlacer(
     /// <summary>
     /// Every write is followed by a new reading of the row, so no decision rests on an assumed outcome.
     /// </summary>
-    private async Task<Placement> PlaceAsync(Request request, Tenant tenant, IProgramStore store)
+    private async Task<Placement> PlaceAsync(Request request, Tenant tenant, ProgramStore store)
     {
         // This only gives the reason. The commit of the creation is what excludes a deployment that arrives later.
         bool isStart = request.Creation?.Template is not null && Names.FindInternalUse(request.Program.Name) is null;
@@ -92,7 +92,7 @@ internal sealed class ProgramPlacer(
         for (int decisions = 0; decisions < MaxDecisions; decisions++)
         {
             (ProgramRecord? record, NameDeletions deletions) = await store
-                .FindNameAsync(request.Program)
+                .Names.FindAsync(request.Program)
                 .ConfigureAwait(false);
             if (record is null)
                 return await CreateAsync(request, tenant, deletions).ConfigureAwait(false);
@@ -113,7 +113,9 @@ internal sealed class ProgramPlacer(
                 case Placement.Delete:
                     if (await FindMismatchAsync(request, tenant).ConfigureAwait(false) is { } mismatch)
                         return new Placement.Refuse(mismatch);
-                    await store.DeleteProgramAsync(record.Instance, isReplacement: true).ConfigureAwait(false);
+                    await store
+                        .Deletions.DeleteProgramAsync(record.Instance, isReplacement: true)
+                        .ConfigureAwait(false);
                     break;
                 case Placement.Refuse { Response: Busy busy }:
                     return new Placement.Refuse(busy with { HasMetProgram = true });
@@ -142,7 +144,7 @@ internal sealed class ProgramPlacer(
         return bound.Failure;
     }
 
-    private async Task OverwriteAsync(IProgramStore store, ProgramRecord record, CatalogState state)
+    private async Task OverwriteAsync(ProgramStore store, ProgramRecord record, CatalogState state)
     {
         bool isWritten = await store.OverwriteAsync(record, state).ConfigureAwait(false);
         if (isWritten && state.Status == ProgramStatus.Faulted)

@@ -42,10 +42,10 @@ internal sealed class ProgramStorage(
     /// <returns>Null if another activation has claimed the program.</returns>
     public async Task<StoredProgram?> LoadAsync(ProgramRecord? claim)
     {
-        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        ProgramStore store = await session.GetAsync().ConfigureAwait(false);
         if (claim is not null && !await store.ReplaceAsync(activation.Record, claim).ConfigureAwait(false))
             return null;
-        return await store.LoadAsync(Instance).ConfigureAwait(false);
+        return await store.History.LoadAsync(Instance).ConfigureAwait(false);
     }
 
     /// <summary>Ends the suspect's turn.</summary>
@@ -63,8 +63,10 @@ internal sealed class ProgramStorage(
         {
             try
             {
-                IProgramStore store = await session.GetAsync().ConfigureAwait(false);
-                StoredResult?[] found = await store.FindResultsAsync(Instance, keys, clock.Now).ConfigureAwait(false);
+                ProgramStore store = await session.GetAsync().ConfigureAwait(false);
+                StoredResult?[] found = await store
+                    .Results.FindAllAsync(Instance, keys, clock.Now)
+                    .ConfigureAwait(false);
                 return [.. found.Select(one => one is null ? null : CallResult.Parser.ParseFrom(one.Data.Span))];
             }
             catch (StoreUnavailableException)
@@ -87,9 +89,9 @@ internal sealed class ProgramStorage(
     /// <returns>Null if the program has too many results.</returns>
     public async Task<IReadOnlyList<ulong>?> HashResultKeysAsync()
     {
-        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        ProgramStore store = await session.GetAsync().ConfigureAwait(false);
         IReadOnlyList<ulong> hashes = await store
-            .HashResultKeysAsync(Instance, StoredKeys.MaxLoaded + 1)
+            .Results.HashKeysAsync(Instance, StoredKeys.MaxLoaded + 1)
             .ConfigureAwait(false);
         return hashes.Count > StoredKeys.MaxLoaded ? null : hashes;
     }
@@ -99,14 +101,14 @@ internal sealed class ProgramStorage(
     /// </summary>
     public async Task<List<SilentCaller>> FindFinishedAsync(IReadOnlyList<SilentCaller> silent)
     {
-        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        ProgramStore store = await session.GetAsync().ConfigureAwait(false);
         List<SilentCaller> finished = [];
         foreach (SilentCaller[] page in silent.Chunk(CallersPerQuery))
         {
             long[] senders = [.. page.Select(caller => caller.Sender)];
             HashSet<long> sending =
             [
-                .. await store.FindSendingAsync(activation.Id.Tenant, senders).ConfigureAwait(false),
+                .. await store.Catalog.FindSendingAsync(activation.Id.Tenant, senders).ConfigureAwait(false),
             ];
             finished.AddRange(page.Where(caller => !sending.Contains(caller.Sender)));
         }
@@ -163,11 +165,13 @@ internal sealed class ProgramStorage(
         return state;
     }
 
-    private async Task RecordUsageAsync(IProgramStore store, ProgramCommit commit)
+    private async Task RecordUsageAsync(ProgramStore store, ProgramCommit commit)
     {
         try
         {
-            await store.AddUsageAsync(activation.Id.Tenant, commit.UsedCalls, commit.UsedFuel).ConfigureAwait(false);
+            await store
+                .Tenants.AddUsageAsync(activation.Id.Tenant, commit.UsedCalls, commit.UsedFuel)
+                .ConfigureAwait(false);
         }
         catch (StoreUnavailableException unavailable)
         {

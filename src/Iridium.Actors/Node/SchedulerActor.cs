@@ -100,16 +100,18 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
     void ISchedulerHost.Survey() => Run(new Surveyed([], []), async store =>
         {
             DateTimeOffset until = Horizon;
-            var earliest = await store.ListDueProgramsAsync(until, null, DueQueue.Page).ConfigureAwait(false);
+            var earliest = await store.Catalog.ListDueProgramsAsync(until, null, DueQueue.Page).ConfigureAwait(false);
             return earliest.Count < DueQueue.Page
                 ? new Surveyed(earliest, [])
-                : new Surveyed(earliest, await store.ListTenantsWithDueProgramsAsync(until).ConfigureAwait(false));
+                : new Surveyed(earliest, await store.Catalog.ListDueTenantsAsync(until).ConfigureAwait(false));
         });
 
     void ISchedulerHost.ReadPage(DueQueue.Read read) =>
         Run(new PageRead(read, []), async store => new PageRead(
             read,
-            await store.ListDueProgramsAsync(Horizon, read.After, DueQueue.Page, read.Tenant).ConfigureAwait(false)
+            await store
+                .Catalog.ListDueProgramsAsync(Horizon, read.After, DueQueue.Page, read.Tenant)
+                .ConfigureAwait(false)
         ));
 
     void ISchedulerHost.Wake(DueProgram program) =>
@@ -117,7 +119,9 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
 
     void ISchedulerHost.RetryStalled(DueProgram after) => Run(new Retried(null, false), async store =>
         {
-            var page = await store.ListDueProgramsAsync(DueProgram.Stalled, after, StalledPage).ConfigureAwait(false);
+            var page = await store
+                .Catalog.ListDueProgramsAsync(DueProgram.Stalled, after, StalledPage)
+                .ConfigureAwait(false);
             var responses = await Task.WhenAll(page.Select(one => _outbox.WakeAsync(one.Id))).ConfigureAwait(false);
             return new Retried(page.Count < StalledPage ? null : page[^1], responses.OfType<Done>().Any());
         });
@@ -140,9 +144,9 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
         {
             if (!await _session.PeekAsync().ConfigureAwait(false))
                 return new Maintained();
-            var due = await store.ListDueProgramsAsync(Horizon, DueProgram.Start, 1).ConfigureAwait(false);
+            var due = await store.Catalog.ListDueProgramsAsync(Horizon, DueProgram.Start, 1).ConfigureAwait(false);
             IReadOnlyList<JobRecord> jobs = await store.Jobs.ListRunningAsync().ConfigureAwait(false);
-            IReadOnlyList<string> watches = await store.ListTenantsWithDueWatchesAsync().ConfigureAwait(false);
+            IReadOnlyList<string> watches = await store.Watches.ListDueTenantsAsync().ConfigureAwait(false);
             bool hasDueWork = due.Count > 0 || watches.Count > 0 || jobs.Any(job => !job.IsDeletion);
             return new WorkFound(_session.Status.Nodes, hasDueWork);
         });
@@ -151,12 +155,12 @@ internal sealed class SchedulerActor : ReceiveActor, IWithTimers, ISchedulerHost
 
     void ISchedulerHost.Sweep() =>
         Run(new Swept(HasMore: false), async store => new Swept(
-            await store.SweepAsync(_clock.Now, _clock.StoreNow).ConfigureAwait(false)
+            await store.Sweeper.SweepAsync(_clock.Now, _clock.StoreNow).ConfigureAwait(false)
         ));
 
     /// <summary>Runs an operation on the store, and sends its result to this actor.</summary>
     /// <param name="ifFailed">The message to send instead if it fails.</param>
-    private void Run(object ifFailed, Func<IProgramStore, Task<object>> operation)
+    private void Run(object ifFailed, Func<ProgramStore, Task<object>> operation)
     {
         RunAsync().PipeTo(Self);
 

@@ -24,6 +24,6 @@ internal sealed class SourceHold(string tenant, StoreSession session)
     public async Task ReleaseAsync()
     {
         if (Volatile.Read(ref _unsettled) == 0 && session.Store is { } store)
-            await store.ReleaseBlobsAsync(Owner).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await store.Blobs.ReleaseAsync(Owner).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

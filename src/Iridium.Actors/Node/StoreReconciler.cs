@@ -121,7 +121,7 @@ internal sealed class StoreReconciler(
         var deployments = ByDeployment(named.Where(program => program.Activation.IsStored));
         if (deployments.Count == 0)
             return [];
-        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        ProgramStore store = await session.GetAsync().ConfigureAwait(false);
         IEnumerable<ActiveProgram> oldest = deployments.Select(group => group.MinBy(one => one.Activation.Number)!);
         IEnumerable<ActiveProgram> children = deployments
             .SelectMany(group => group)
@@ -138,8 +138,8 @@ internal sealed class StoreReconciler(
 
     public async Task<IReadOnlyList<(long Instance, ProgramId Id)>> ListOwnedAsync(long node)
     {
-        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
-        return await store.ListOwnedAsync(node).ConfigureAwait(false);
+        ProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        return await store.Leases.ListOwnedAsync(node).ConfigureAwait(false);
     }
 
     /// <returns>Whether each program was activated, or has ended.</returns>
@@ -159,7 +159,7 @@ internal sealed class StoreReconciler(
     ) => programs.ToLookup(program => (program.Id.Tenant, program.Activation.Template.Deployment));
 
     private static async Task<List<ActiveProgram>> FindDeletedAsync(
-        IProgramStore store,
+        ProgramStore store,
         IEnumerable<ActiveProgram> programs
     )
     {
@@ -167,7 +167,7 @@ internal sealed class StoreReconciler(
         foreach (ActiveProgram[] page in programs.Chunk(Page))
         {
             long[] instances = [.. page.Select(program => program.Activation.Record.Instance)];
-            HashSet<long> existing = [.. await store.FindInstancesAsync(instances).ConfigureAwait(false)];
+            HashSet<long> existing = [.. await store.Catalog.FindInstancesAsync(instances).ConfigureAwait(false)];
             deleted.AddRange(page.Where(program => !existing.Contains(program.Activation.Record.Instance)));
         }
         return deleted;

@@ -68,7 +68,7 @@ internal sealed class TenantRegistry(
                 return;
             long revision = session.Revisions.Of(tenant.Name);
             TenantDescription? found = await session
-                .ReadAsync(store => store.FindTenantAsync(tenant.Name), CancellationToken.None)
+                .ReadAsync(store => store.Tenants.FindAsync(tenant.Name), CancellationToken.None)
                 .ConfigureAwait(false);
             bool hasChanged = tenant.Update(found);
             tenant.Revision = revision;

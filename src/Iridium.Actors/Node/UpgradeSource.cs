@@ -28,8 +28,8 @@ internal sealed class UpgradeSource(StoreSession session, ProgramCatalog catalog
 
     public async Task<OfferedVersion> OfferAsync(ProgramId id, StoredVersion target)
     {
-        IProgramStore store = await session.GetAsync().ConfigureAwait(false);
-        IReadOnlyList<WatchRecord> watches = await store.ListWatchesAsync(id, MaxWatches).ConfigureAwait(false);
+        ProgramStore store = await session.GetAsync().ConfigureAwait(false);
+        IReadOnlyList<WatchRecord> watches = await store.Watches.ListAsync(id, MaxWatches).ConfigureAwait(false);
         return new OfferedVersion(
             target,
             [

@@ -10,7 +10,7 @@ namespace Iridium.Actors.Node;
 /// </summary>
 internal sealed class UpgradeStep(
     JobRecord job,
-    IProgramStore store,
+    ProgramStore store,
     TenantRegistry tenants,
     Outbox outbox,
     ClusterClock clock,
@@ -94,7 +94,9 @@ internal sealed class UpgradeStep(
     {
         int pageSize = Math.Max(limit, MaxConcurrentUpgrades);
         List<ProgramRecord> read = [];
-        IReadOnlyList<int> versions = await store.ListUsedVersionsAsync(Tenant, Deployment).ConfigureAwait(false);
+        IReadOnlyList<int> versions = await store
+            .Deployments.ListUsedVersionsAsync(Tenant, Deployment)
+            .ConfigureAwait(false);
         foreach (int version in versions.Where(version => version < rollout.Latest.Version))
         {
             var query = new ProgramQuery
@@ -103,7 +105,7 @@ internal sealed class UpgradeStep(
                 Version = version,
                 After = job.After,
             };
-            read.AddRange(await store.ListProgramsAsync(Tenant, query, pageSize).ConfigureAwait(false));
+            read.AddRange(await store.Catalog.ListAsync(Tenant, query, pageSize).ConfigureAwait(false));
         }
         return UpgradePolicy.Select(read, rollout, pageSize, limit);
     }

@@ -42,7 +42,7 @@ internal sealed class WatchDelivery(StoreSession session, Outbox outbox, TimeSpa
     {
         if (session.Store is not { } store)
             return;
-        foreach (string tenant in await store.ListTenantsWithDueWatchesAsync().ConfigureAwait(false))
+        foreach (string tenant in await store.Watches.ListDueTenantsAsync().ConfigureAwait(false))
             Nudge(tenant);
     }
 
@@ -56,7 +56,7 @@ internal sealed class WatchDelivery(StoreSession session, Outbox outbox, TimeSpa
             while (session.Store is { } store && lane.InFlight.Count < MaxInFlightPerTenant)
             {
                 IReadOnlyList<DueWatch> page = await store
-                    .ListDueWatchesAsync(tenant, after, Page)
+                    .Watches.ListDueAsync(tenant, after, Page)
                     .ConfigureAwait(false);
                 Task deliveries = Task.WhenAll(page.Select(watch => Start(lane, watch, store)));
                 await deliveries.WaitAsync(Patience, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -83,7 +83,7 @@ internal sealed class WatchDelivery(StoreSession session, Outbox outbox, TimeSpa
     }
 
     /// <summary>Returns the delivery of a watch, which another pass may have started.</summary>
-    private Task Start(Lane lane, DueWatch watch, IProgramStore store)
+    private Task Start(Lane lane, DueWatch watch, ProgramStore store)
     {
         lock (_lanes)
         {
@@ -96,7 +96,7 @@ internal sealed class WatchDelivery(StoreSession session, Outbox outbox, TimeSpa
         }
     }
 
-    private async Task DeliverAsync(Lane lane, DueWatch watch, IProgramStore store)
+    private async Task DeliverAsync(Lane lane, DueWatch watch, ProgramStore store)
     {
         try
         {
@@ -113,7 +113,7 @@ internal sealed class WatchDelivery(StoreSession session, Outbox outbox, TimeSpa
         }
     }
 
-    private async Task DeliverLargeAsync(Lane lane, string key, IProgramStore store)
+    private async Task DeliverLargeAsync(Lane lane, string key, ProgramStore store)
     {
         await lane.LargeTurn.WaitAsync().ConfigureAwait(false);
         try
@@ -128,12 +128,12 @@ internal sealed class WatchDelivery(StoreSession session, Outbox outbox, TimeSpa
         }
     }
 
-    private async Task<bool> TrySendLargeAsync(string key, IProgramStore store)
+    private async Task<bool> TrySendLargeAsync(string key, ProgramStore store)
     {
         await _largeTurns.WaitAsync().ConfigureAwait(false);
         try
         {
-            WatchRecord? watch = await store.FindWatchAsync(key).ConfigureAwait(false);
+            WatchRecord? watch = await store.Watches.FindAsync(key).ConfigureAwait(false);
             return watch is null || await TrySendAsync(watch, store).ConfigureAwait(false);
         }
         finally
@@ -143,7 +143,7 @@ internal sealed class WatchDelivery(StoreSession session, Outbox outbox, TimeSpa
     }
 
     /// <returns>False if the watch stays due.</returns>
-    private async Task<bool> TrySendAsync(WatchRecord watch, IProgramStore store)
+    private async Task<bool> TrySendAsync(WatchRecord watch, ProgramStore store)
     {
         IRequest call = watch.Notice
             ?? new Invoke(watch.Function, watch.Arguments, CallMode.OneWay) { IdempotencyKey = watch.IdempotencyKey };
@@ -163,7 +163,7 @@ internal sealed class WatchDelivery(StoreSession session, Outbox outbox, TimeSpa
                     Kind: not (FailureKind.Faulted or FailureKind.NodeUnavailable or FailureKind.StoreUnavailable)
                 };
         if (isFinal)
-            await store.RemoveWatchAsync(watch.Key).ConfigureAwait(false);
+            await store.Watches.RemoveAsync(watch.Key).ConfigureAwait(false);
         return isFinal;
     }
 

@@ -54,52 +54,45 @@ internal sealed class BatchTable(SqlDatabase database)
     ) => database.WriteAsync<JobRecord?>("job", async transaction =>
         {
             JobDescription batch = job.Description;
-            if (await TenantTable.LockAsync(transaction, batch.Tenant).ConfigureAwait(false) is not { Id: var tenant })
+            if (await TenantTable.LockAsync(transaction, batch.Tenant).ConfigureAwait(false) is not { } tenant)
                 return null;
             if (
                 key is not null
                 && await FindAsync(transaction, job, key, fingerprint).ConfigureAwait(false) is { } first
             )
                 return first;
-            List<long> versions = await transaction
-                .QueryAsync(
-                    "SELECT version FROM iridium_deployment WHERE tenant = $1 AND name = $2 LIMIT 1",
-                    row => row.Long(),
-                    tenant,
-                    batch.Deployment
-                )
-                .ConfigureAwait(false);
-            if (versions.Count == 0)
+            SqlText isDeployed =
+                $"SELECT 1 FROM iridium_deployment WHERE tenant = {tenant} AND name = {batch.Deployment} LIMIT 1";
+            if (!await transaction.FindAsync<bool>(isDeployed).ConfigureAwait(false))
                 return null;
             await JobTable.RequireRoomAsync(transaction, job, maxRunning).ConfigureAwait(false);
             JobRecord started = job with { TenantId = tenant };
             JobTable.Insert(transaction, started, key is null ? "" : key + fingerprint);
             transaction.Add(
-                "UPDATE iridium_job SET filter_text = $2, function = $3, definition = $4 WHERE id = $1",
-                job.Id,
-                batch.Filter is null ? null : ColumnCodec.Encode(batch.Filter),
-                batch.Function is null ? null : ColumnCodec.Encode(batch.Function),
-                definition
+                $"""
+                UPDATE iridium_job SET filter_text = {batch.Filter:encoded}, function = {batch.Function:encoded},
+                    definition = {definition} WHERE id = {job.Id}
+                """
             );
             return started;
         });
 
     /// <returns>Null if the batch has ended.</returns>
-    public async Task<byte[]?> ReadDefinitionAsync(JobRecord job) =>
-        (
-            await database
-                .QueryAsync("SELECT definition FROM iridium_job WHERE id = $1", row => row.BytesOrNull(), job.Id)
-                .ConfigureAwait(false)
-        ).SingleOrDefault();
+    public Task<byte[]?> ReadDefinitionAsync(JobRecord job) =>
+        database.FindAsync<byte[]>($"SELECT definition FROM iridium_job WHERE id = {job.Id}");
 
     public Task<IReadOnlyList<SelectedProgram>> ListSelectedAsync(JobRecord job) =>
         database.QueryAsync(
-            $$"""
-            SELECT name, instance, attempts, selected_at FROM iridium_outcome {index iridium_outcome_status}
-            WHERE job = $1 AND status = {{Selected}} ORDER BY name
+            $"""
+            SELECT name, instance, attempts, selected_at FROM iridium_outcome {Db.Index("iridium_outcome_status")}
+            WHERE job = {job.Id} AND status = {Selected:literal} ORDER BY name
             """,
-            row => new SelectedProgram(row.Text(), row.Long(), row.Long(), row.Time()),
-            job.Id
+            row => new SelectedProgram(
+                row.Text("name"),
+                row.Long("instance"),
+                row.Long("attempts"),
+                row.Time("selected_at")
+            )
         );
 
     /// <summary>Reads one page of outcomes, ordered by name.</summary>
@@ -112,18 +105,15 @@ internal sealed class BatchTable(SqlDatabase database)
     ) =>
         database.QueryAsync(
             $"""
-            SELECT name, status, detail FROM iridium_outcome
-            WHERE job = $1 AND {(status is null ? "+status <>" : "status =")} $2 AND name > $3 ORDER BY name LIMIT $4
+            SELECT name, status, detail FROM iridium_outcome WHERE job = {job.Id} AND name > {after}
+                AND {SqlText.If(status is null, $"+status <> {Selected}", $"status = {(long?)status}")}
+            ORDER BY name LIMIT {limit}
             """,
             row => new JobOutcome(
-                row.Text(),
-                (JobOutcomeStatus)row.Int(),
-                ColumnCodec.DecodeText(row.BytesOrNull() ?? [])
-            ),
-            job.Id,
-            (long?)status ?? Selected,
-            after,
-            limit
+                row.Text("name"),
+                (JobOutcomeStatus)row.Int("status"),
+                row.DecodedOrNull("detail") ?? ""
+            )
         );
 
     /// <summary>
@@ -169,11 +159,10 @@ internal sealed class BatchTable(SqlDatabase database)
     public static void Erase(SqlTransaction transaction, string tenant, string deployment) =>
         transaction.Add(
             $"""
-            UPDATE iridium_job SET step = {Erased}, goal = '', filter_text = NULL, function = NULL, definition = NULL
-            WHERE owner = $1 AND deployment = $2 AND {JobTable.IsBatch}
-            """,
-            tenant,
-            deployment
+            UPDATE iridium_job SET step = {Erased:literal}, goal = '', filter_text = NULL, function = NULL,
+                definition = NULL
+            WHERE owner = {tenant} AND deployment = {deployment} AND {JobTable.IsBatch}
+            """
         );
 
     /// <summary>Deletes a page of the outcomes that a deletion of a deployment or a tenant has made obsolete.</summary>
@@ -182,26 +171,18 @@ internal sealed class BatchTable(SqlDatabase database)
         deletion.Owner is { } owner
             ? DeletePageAsync(
                 transaction,
-                $"job IN (SELECT id FROM iridium_job WHERE owner = $1 AND step = {Erased})",
-                owner
+                $"job IN (SELECT id FROM iridium_job WHERE owner = {owner} AND step = {Erased:literal})"
             )
-            : DeletePageAsync(transaction, "tenant = $1", deletion.TenantId);
+            : DeletePageAsync(transaction, $"tenant = {deletion.TenantId}");
 
     /// <summary>Deletes a page of the outcomes of some jobs.</summary>
     /// <returns>Whether there may be more.</returns>
     public static ValueTask<bool> DeleteOutcomesAsync(SqlTransaction transaction, long[] jobs) =>
-        DeletePageAsync(transaction, "job {in $1}", jobs);
+        DeletePageAsync(transaction, $"job IN {jobs}");
 
-    private static async ValueTask<bool> DeletePageAsync(SqlTransaction transaction, string rows, SqlValue argument)
-    {
-        SqlStatement deletion = transaction.Add(
-            $$"""DELETE FROM iridium_outcome WHERE {rows FROM iridium_outcome WHERE {{rows}} LIMIT $2}""",
-            argument,
-            MaxPurgedRows
-        );
-        await transaction.FlushAsync().ConfigureAwait(false);
-        return deletion.Changes == MaxPurgedRows;
-    }
+    private static async ValueTask<bool> DeletePageAsync(SqlTransaction transaction, SqlText condition) =>
+        await transaction.ExecuteAsync(Db.DeletePage("iridium_outcome", condition, MaxPurgedRows)).ConfigureAwait(false)
+        == MaxPurgedRows;
 
     private static async ValueTask<JobRecord?> FindAsync(
         SqlTransaction transaction,
@@ -214,11 +195,9 @@ internal sealed class BatchTable(SqlDatabase database)
             .QueryAsync(
                 $"""
                 SELECT {JobTable.Columns}, goal FROM iridium_job
-                WHERE owner = $1 AND {JobTable.IsBatch} AND {JobTable.IsKept} AND goal LIKE $2
+                WHERE owner = {job.Owner} AND {JobTable.IsBatch} AND {JobTable.IsKept} AND goal LIKE {key + "%"}
                 """,
-                row => (JobTable.Read(row), row.Text()),
-                job.Owner,
-                $"{key}%"
+                row => (JobTable.Read(row), row.Text("goal"))
             )
             .ConfigureAwait(false);
         if (found is not [var first, ..])
@@ -281,41 +260,36 @@ internal sealed class BatchTable(SqlDatabase database)
     {
         // An outcome is purged with the program that it refers to, but the record of a deletion must remain.
         bool isDeleted = hasOutcome && decision.Row is not null && job.Description.Action == JobAction.Delete;
+        long status = hasOutcome ? (long)decision.Status!.Value : Selected;
+        string detail = hasOutcome ? decision.Detail : "";
+        long? instance = isDeleted ? null : decision.Program.Instance;
         transaction.Add(
+            $"""
+            UPDATE iridium_outcome SET status = {status}, detail = {detail:encoded}, instance = {instance},
+                attempts = attempts + 1
+            WHERE job = {job.Id} AND name = {decision.Program.Name}
             """
-            UPDATE iridium_outcome SET status = $3, detail = $4, instance = $5, attempts = attempts + 1
-            WHERE job = $1 AND name = $2
-            """,
-            job.Id,
-            decision.Program.Name,
-            hasOutcome ? (long)decision.Status!.Value : Selected,
-            ColumnCodec.Encode(hasOutcome ? decision.Detail : ""),
-            isDeleted ? null : (long?)decision.Program.Instance
         );
     }
 
     private static void Select(SqlTransaction transaction, JobRecord job, BatchSelection next, DateTimeOffset now)
     {
+        long[] instances = [.. next.Programs.Select(program => program.Instance)];
         transaction.Add(
-            $$"""
+            $"""
             INSERT INTO iridium_outcome (job, name, tenant, instance, status, selected_at)
-            SELECT j.id, p.name, p.tenant, p.instance, {{Selected}}, $3
+            SELECT j.id, p.name, p.tenant, p.instance, {Selected:literal}, {now}
             FROM iridium_job j CROSS JOIN iridium_program p
-            WHERE j.id = $1 AND j.ended_at IS NULL AND p.instance {in $2}
+            WHERE j.id = {job.Id} AND j.ended_at IS NULL AND p.instance IN {instances}
             ON CONFLICT DO NOTHING
-            """,
-            job.Id,
-            next.Programs.Select(program => program.Instance).ToArray(),
-            now
+            """
         );
         transaction.Add(
+            $"""
+            UPDATE iridium_job SET after_name = {next.After}, total = CASE WHEN total > {next.Others}
+                THEN total - {next.Others} ELSE 0 END
+            WHERE id = {job.Id} AND ended_at IS NULL
             """
-            UPDATE iridium_job SET after_name = $2, total = CASE WHEN total > $3 THEN total - $3 ELSE 0 END
-            WHERE id = $1 AND ended_at IS NULL
-            """,
-            job.Id,
-            next.After,
-            next.Others
         );
     }
 }

@@ -15,7 +15,7 @@ internal static class BlobPieces
     /// <summary>What a tenant pays for the row that links a blob to a piece.</summary>
     private const int LinkBytes = 400;
 
-    private const string OfBlob = "SELECT piece FROM iridium_blob_piece WHERE whole = $1";
+    private static SqlText OfBlob(string hash) => $"SELECT piece FROM iridium_blob_piece WHERE whole = {hash}";
 
     public static bool AreUsedFor(ReadOnlyMemory<byte> blob) => blob.Length > ContentChunker.MaxBytes;
 
@@ -28,23 +28,19 @@ internal static class BlobPieces
             // The prefix keeps the use of a piece apart from that of a blob with the same bytes.
             string name = $"p{BlobHash.Of(piece.Span).Hex}";
             transaction.Add(
-                """
-                INSERT INTO iridium_piece (hash, data) VALUES ($1, $2)
+                $"""
+                INSERT INTO iridium_piece (hash, data) VALUES ({name}, {piece})
                 ON CONFLICT (hash) DO UPDATE SET data = excluded.data WHERE iridium_piece.data <> excluded.data
-                """,
-                name,
-                piece
+                """
             );
             transaction.Add(
-                """
-                INSERT INTO iridium_blob_piece (whole, place, piece) VALUES ($1, $2, $3)
+                $"""
+                INSERT INTO iridium_blob_piece (whole, place, piece) VALUES ({hash.Hex}, {count}, {name})
                 ON CONFLICT (whole, place) DO UPDATE SET piece = excluded.piece
                     WHERE iridium_blob_piece.piece <> excluded.piece
-                """,
-                hash.Hex,
-                count++,
-                name
+                """
             );
+            count++;
             BlobTable.AddUse(transaction, tenant, name, piece.Length);
         }
         return count * LinkBytes;
@@ -54,13 +50,11 @@ internal static class BlobPieces
     public static async Task<byte[]> GetAsync(SqlDatabase database, BlobHash hash)
     {
         IReadOnlyList<byte[]> pieces = await database
-            .QueryAsync(
-                """
+            .QueryAsync<byte[]>(
+                $"""
                 SELECT p.data FROM iridium_blob_piece l JOIN iridium_piece p ON p.hash = l.piece
-                WHERE l.whole = $1 ORDER BY l.place
-                """,
-                row => row.Bytes(),
-                hash.Hex
+                WHERE l.whole = {hash.Hex} ORDER BY l.place
+                """
             )
             .ConfigureAwait(false);
         byte[] whole = new byte[pieces.Sum(piece => piece.Length)];
@@ -80,21 +74,18 @@ internal static class BlobPieces
     {
         transaction.Add(
             $"""
-            DELETE FROM iridium_blob_use WHERE tenant = $2 AND hash IN ({OfBlob}) AND NOT EXISTS (
-                SELECT 1 FROM iridium_blob_piece l JOIN iridium_blob_use u ON u.tenant = $2 AND u.hash = l.whole
+            DELETE FROM iridium_blob_use WHERE tenant = {tenant} AND hash IN ({OfBlob(hash)}) AND NOT EXISTS (
+                SELECT 1 FROM iridium_blob_piece l JOIN iridium_blob_use u ON u.tenant = {tenant} AND u.hash = l.whole
                 WHERE l.piece = iridium_blob_use.hash)
-            """,
-            hash,
-            tenant
+            """
         );
-        const string IsDeleted = "NOT EXISTS (SELECT 1 FROM iridium_blob WHERE hash = $1)";
+        SqlText isDeleted = $"NOT EXISTS (SELECT 1 FROM iridium_blob WHERE hash = {hash})";
         transaction.Add(
             $"""
-            DELETE FROM iridium_piece WHERE hash IN ({OfBlob}) AND {IsDeleted} AND NOT EXISTS (
-                SELECT 1 FROM iridium_blob_piece WHERE piece = iridium_piece.hash AND whole <> $1)
-            """,
-            hash
+            DELETE FROM iridium_piece WHERE hash IN ({OfBlob(hash)}) AND {isDeleted} AND NOT EXISTS (
+                SELECT 1 FROM iridium_blob_piece WHERE piece = iridium_piece.hash AND whole <> {hash})
+            """
         );
-        transaction.Add($"DELETE FROM iridium_blob_piece WHERE whole = $1 AND {IsDeleted}", hash);
+        transaction.Add($"DELETE FROM iridium_blob_piece WHERE whole = {hash} AND {isDeleted}");
     }
 }

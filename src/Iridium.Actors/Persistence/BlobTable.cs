@@ -18,26 +18,31 @@ internal readonly record struct BlobOwner(string Tenant, string Deployment)
 /// it for a day, in which a version or a program can come to refer to it, unless its owner is deleted first. A
 /// tenant pays for a blob for as long as one of its own rows refers to it or holds it.
 /// </summary>
-internal static class BlobTable
+internal sealed class BlobTable(SqlDatabase database)
 {
     /// <summary>The owner of the holds of tenants that no longer exist.</summary>
     public const long NoTenant = 0;
 
     private const int PageSize = 256;
 
-    private const string Release = "UPDATE iridium_blob_hold SET held_at = 0, deployment = NULL";
+    private static readonly SqlText Release = $"UPDATE iridium_blob_hold SET held_at = 0, deployment = NULL";
 
     private static readonly TimeSpan Hold = TimeSpan.FromDays(1);
 
     /// <summary>Far longer than the two transactions of a deploy may take.</summary>
     private static readonly TimeSpan LastHold = TimeSpan.FromMinutes(10);
 
-    public static async Task<BlobHash[]> PutAsync(
-        SqlDatabase database,
-        ReadOnlyMemory<byte>[] blobs,
-        BlobOwner owner,
-        long? maxStoredBytes
-    )
+    /// <summary>
+    /// Stores a blob if it is new, and protects it from the sweep for a day or until its owner is deleted.
+    /// </summary>
+    public async Task<BlobHash> PutAsync(ReadOnlyMemory<byte> blob, BlobOwner owner) =>
+        (await PutAllAsync([blob], owner, maxStoredBytes: null).ConfigureAwait(false))[0];
+
+    /// <summary>Stores all blobs as <see cref="PutAsync"/> does, or none.</summary>
+    /// <exception cref="QuotaExceededException">
+    /// One is new to the tenant, which would store more than it may.
+    /// </exception>
+    public async Task<BlobHash[]> PutAllAsync(ReadOnlyMemory<byte>[] blobs, BlobOwner owner, long? maxStoredBytes)
     {
         BlobHash[] hashes = await Task.Run(() => Array.ConvertAll(blobs, blob => BlobHash.Of(blob.Span)))
             .ConfigureAwait(false);
@@ -46,14 +51,8 @@ internal static class BlobTable
             {
                 if (!owner.RequiresTenant)
                     TenantTable.Create(transaction, owner.Tenant);
-                List<long> tenants = await transaction
-                    .QueryAsync(
-                        "SELECT id FROM iridium_tenant WHERE name = $1 {share}",
-                        row => row.Long(),
-                        owner.Tenant
-                    )
-                    .ConfigureAwait(false);
-                if (tenants.Count == 0)
+                SqlText exists = $"SELECT 1 FROM iridium_tenant WHERE name = {owner.Tenant} {Db.Share}";
+                if (!await transaction.FindAsync<bool>(exists).ConfigureAwait(false))
                     throw new ProgramNotFoundException($"The tenant {owner.Tenant} has been deleted.");
                 SqlStatement[] uses = [.. hashes.Zip(blobs, (hash, blob) => Put(transaction, hash, blob, owner))];
                 await transaction.FlushAsync().ConfigureAwait(false);
@@ -79,23 +78,19 @@ internal static class BlobTable
         transaction.Lock(AdvisoryLock.Blobs);
         bool isSplit = BlobPieces.AreUsedFor(blob);
         int size = isSplit ? BlobPieces.Put(transaction, hash, blob, owner.Tenant) : blob.Length;
+        ReadOnlyMemory<byte> data = isSplit ? blob[..0] : blob;
         // A stored blob that differs from one of the same hash is corrupt, and is replaced.
         transaction.Add(
-            """
-            INSERT INTO iridium_blob (hash, data) VALUES ($1, $2)
+            $"""
+            INSERT INTO iridium_blob (hash, data) VALUES ({hash.Hex}, {data})
             ON CONFLICT (hash) DO UPDATE SET data = excluded.data WHERE iridium_blob.data <> excluded.data
-            """,
-            hash.Hex,
-            isSplit ? blob[..0] : blob
+            """
         );
         transaction.Add(
-            """
+            $"""
             INSERT INTO iridium_blob_hold (hash, held_at, tenant, deployment)
-            SELECT $2, {now}, id, $3 FROM iridium_tenant WHERE name = $1
-            """,
-            owner.Tenant,
-            hash.Hex,
-            owner.Deployment
+            SELECT {hash.Hex}, {Db.Now}, id, {owner.Deployment} FROM iridium_tenant WHERE name = {owner.Tenant}
+            """
         );
         return AddUse(transaction, owner.Tenant, hash.Hex, size);
     }
@@ -103,18 +98,16 @@ internal static class BlobTable
     /// <summary>Makes a tenant pay for a blob or a piece, unless it already does.</summary>
     public static SqlStatement AddUse(SqlTransaction transaction, string tenant, string hash, int size) =>
         transaction.Add(
-            """
-            INSERT INTO iridium_blob_use (tenant, hash, size) SELECT id, $2, $3 FROM iridium_tenant WHERE name = $1
+            $"""
+            INSERT INTO iridium_blob_use (tenant, hash, size) SELECT id, {hash}, {size} FROM iridium_tenant
+            WHERE name = {tenant}
             ON CONFLICT DO NOTHING
-            """,
-            tenant,
-            hash,
-            size
+            """
         );
 
-    public static async Task<byte[]> GetAsync(SqlDatabase database, BlobHash hash)
+    public async Task<byte[]> GetAsync(BlobHash hash)
     {
-        byte[]? blob = await ReadAsync(database, hash).ConfigureAwait(false);
+        byte[]? blob = await ReadAsync(hash).ConfigureAwait(false);
         return blob is not null && BlobHash.Of(blob) == hash
             ? blob
             : throw new StoreDamagedException(
@@ -125,14 +118,12 @@ internal static class BlobTable
     }
 
     /// <summary>Reads those of some blobs that are stored and intact. The small ones take one round trip.</summary>
-    public static async Task<Dictionary<BlobHash, byte[]>> FindAllAsync(SqlDatabase database, BlobHash[] hashes)
+    public async Task<Dictionary<BlobHash, byte[]>> FindAllAsync(BlobHash[] hashes)
     {
+        SqlText list = SqlText.Join(", ", hashes.Select(SqlText (hash) => $"{hash.Hex}"));
         IReadOnlyList<(BlobHash, byte[])> rows = await database
-            .QueryAsync(
-                "SELECT hash, data FROM iridium_blob "
-                    + $"WHERE hash IN ({string.Join(", ", hashes.Select((_, index) => $"${index + 1}"))})",
-                row => (new BlobHash(row.Text()), row.Bytes()),
-                [.. hashes.Select(hash => hash.Hex)]
+            .QueryAsync($"SELECT hash, data FROM iridium_blob WHERE hash IN ({list})", row =>
+                (new BlobHash(row.Text("hash")), row.Bytes("data"))
             )
             .ConfigureAwait(false);
         Dictionary<BlobHash, byte[]> intact = [];
@@ -146,37 +137,32 @@ internal static class BlobTable
     }
 
     /// <returns>"missing" or "corrupt"; null if the blob is intact, or nothing refers to it any more.</returns>
-    public static async Task<string?> FindDamageAsync(SqlDatabase database, BlobHash hash)
+    public async Task<string?> FindDamageAsync(BlobHash hash)
     {
         // A blob is stored before anything refers to it and deleted afterwards, so one that is absent between two
         // checks of its references is really missing.
-        if (!await IsReferencedAsync(database, hash).ConfigureAwait(false))
+        if (!await IsReferencedAsync(hash).ConfigureAwait(false))
             return null;
-        byte[]? blob = await ReadAsync(database, hash).ConfigureAwait(false);
+        byte[]? blob = await ReadAsync(hash).ConfigureAwait(false);
         if (blob is not null && BlobHash.Of(blob) == hash)
             return null;
-        if (!await IsReferencedAsync(database, hash).ConfigureAwait(false))
+        if (!await IsReferencedAsync(hash).ConfigureAwait(false))
             return null;
         return blob is null ? "missing" : "corrupt";
     }
 
-    private static async Task<bool> IsReferencedAsync(SqlDatabase database, BlobHash hash) =>
-        await database
-            .FindAsync(
-                """
-                SELECT 'yes' WHERE EXISTS (SELECT 1 FROM iridium_deployment WHERE template = $1 OR image = $1)
-                    OR EXISTS (SELECT 1 FROM iridium_origin WHERE template = $1 OR image = $1)
-                """,
-                row => row.Text(),
-                hash.Hex
-            )
-            .ConfigureAwait(false)
-            is not null;
+    private Task<bool> IsReferencedAsync(BlobHash hash) =>
+        database.FindAsync<bool>(
+            $"""
+            SELECT 1 WHERE EXISTS (SELECT 1 FROM iridium_deployment WHERE template = {hash.Hex} OR image = {hash.Hex})
+                OR EXISTS (SELECT 1 FROM iridium_origin WHERE template = {hash.Hex} OR image = {hash.Hex})
+            """
+        );
 
-    private static async Task<byte[]?> ReadAsync(SqlDatabase database, BlobHash hash)
+    private async Task<byte[]?> ReadAsync(BlobHash hash)
     {
         byte[]? data = await database
-            .FindAsync("SELECT data FROM iridium_blob WHERE hash = $1", row => row.Bytes(), hash.Hex)
+            .FindAsync<byte[]>($"SELECT data FROM iridium_blob WHERE hash = {hash.Hex}")
             .ConfigureAwait(false);
         return data is [] ? await BlobPieces.GetAsync(database, hash).ConfigureAwait(false) : data;
     }
@@ -187,63 +173,52 @@ internal static class BlobTable
     /// <remarks>
     /// Blobs are shared by all tenants. A hash that a worker has written must pass this check before it is read.
     /// </remarks>
-    public static async Task<bool> HasVersionAsync(SqlDatabase database, string tenant, BlobHash template) =>
-        await database
-            .FindAsync(
-                $"""
-                SELECT 'yes'
-                WHERE EXISTS (SELECT 1 FROM iridium_origin WHERE template = $2 AND tenant = {TenantTable.IdByName})
-                    OR EXISTS (SELECT 1 FROM iridium_deployment WHERE template = $2 AND tenant = {TenantTable.IdByName})
-                """,
-                row => row.Text(),
-                tenant,
-                template.Hex
-            )
-            .ConfigureAwait(false)
-            is not null;
-
-    /// <summary>Deletes rows that refer to a template and an image, and has the sweep check those blobs.</summary>
-    public static SqlStatement DeleteReferences(
-        SqlTransaction transaction,
-        string table,
-        string condition,
-        params SqlValue[] arguments
-    )
+    public Task<bool> HasVersionAsync(string tenant, BlobHash template)
     {
-        transaction.Add(
-            $$"""
-            INSERT INTO iridium_blob_hold (hash, held_at, tenant)
-            SELECT template, 0, tenant FROM {{table}} WHERE {{condition}}
-            UNION SELECT image, 0, tenant FROM {{table}} WHERE {{condition}}
-            """,
-            arguments
+        SqlText matches = $"template = {template.Hex} AND tenant = {TenantTable.IdOf(tenant)}";
+        return database.FindAsync<bool>(
+            $"""
+            SELECT 1 WHERE EXISTS (SELECT 1 FROM iridium_origin WHERE {matches})
+                OR EXISTS (SELECT 1 FROM iridium_deployment WHERE {matches})
+            """
         );
-        return transaction.Add($"DELETE FROM {table} WHERE {condition}", arguments);
     }
 
-    public static Task ReleaseAsync(SqlDatabase database, BlobOwner owner) =>
+    /// <summary>Deletes rows that refer to a template and an image, and has the sweep check those blobs.</summary>
+    public static SqlStatement DeleteReferences(SqlTransaction transaction, string table, SqlText condition)
+    {
+        SqlText rows = $"FROM {SqlText.Raw(table)} WHERE {condition}";
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_blob_hold (hash, held_at, tenant)
+            SELECT template, 0, tenant {rows} UNION SELECT image, 0, tenant {rows}
+            """
+        );
+        return transaction.Add($"DELETE {rows}");
+    }
+
+    /// <summary>Ends the protection of the blobs that were stored for an owner.</summary>
+    public Task ReleaseAsync(BlobOwner owner) =>
         database.ExecuteAsync(
             "blob",
-            $"{Release} WHERE tenant = {TenantTable.IdByName} AND deployment = $2",
-            owner.Tenant,
-            owner.Deployment
+            $"{Release} WHERE tenant = {TenantTable.IdOf(owner.Tenant)} AND deployment = {owner.Deployment}"
         );
 
     public static void ReleaseTenant(SqlTransaction transaction, long tenant) =>
-        transaction.Add($"{Release} WHERE tenant = $1", tenant);
+        transaction.Add($"{Release} WHERE tenant = {tenant}");
 
     /// <summary>
     /// Detaches the holds of a tenant whose row has been deleted, because a later tenant can get the same id.
     /// </summary>
     public static void ForgetTenant(SqlTransaction transaction, long tenant)
     {
-        const string IsGone = "tenant = $1 AND NOT EXISTS (SELECT 1 FROM iridium_tenant WHERE id = $1)";
-        transaction.Add($"DELETE FROM iridium_blob_use WHERE {IsGone}", tenant);
-        transaction.Add($"{Release}, tenant = {NoTenant} WHERE {IsGone}", tenant);
+        SqlText isGone = $"tenant = {tenant} AND NOT EXISTS (SELECT 1 FROM iridium_tenant WHERE id = {tenant})";
+        transaction.Add($"DELETE FROM iridium_blob_use WHERE {isGone}");
+        transaction.Add($"{Release}, tenant = {NoTenant:literal} WHERE {isGone}");
     }
 
     public static void ReleaseDeployment(SqlTransaction transaction, long tenant, string deployment) =>
-        transaction.Add($"{Release} WHERE tenant = $1 AND deployment = $2", tenant, deployment);
+        transaction.Add($"{Release} WHERE tenant = {tenant} AND deployment = {deployment}");
 
     /// <summary>
     /// Has the holds on the blobs of a version that is being pruned end soon. They cannot end at once, because a deploy
@@ -255,43 +230,37 @@ internal static class BlobTable
         string deployment,
         long version,
         DateTimeOffset now
-    ) =>
+    )
+    {
+        DateTimeOffset heldAt = now - Hold + LastHold;
+        SqlText ofVersion = $"tenant = {tenant} AND version = {version}";
         transaction.Add(
+            $"""
+            UPDATE iridium_blob_hold SET held_at = {heldAt}
+            WHERE +tenant = {tenant} AND deployment = {deployment} AND held_at > {heldAt} AND hash IN (
+                SELECT template FROM iridium_origin WHERE {ofVersion} AND deployment = {deployment}
+                UNION SELECT template FROM iridium_deployment WHERE {ofVersion} AND name = {deployment}
+                UNION SELECT image FROM iridium_deployment WHERE {ofVersion} AND name = {deployment})
             """
-            UPDATE iridium_blob_hold SET held_at = $4 WHERE +tenant = $1 AND deployment = $2 AND held_at > $4
-                AND hash IN (
-                    SELECT template FROM iridium_origin WHERE tenant = $1 AND deployment = $2 AND version = $3
-                    UNION SELECT template FROM iridium_deployment WHERE tenant = $1 AND name = $2 AND version = $3
-                    UNION SELECT image FROM iridium_deployment WHERE tenant = $1 AND name = $2 AND version = $3)
-            """,
-            tenant,
-            deployment,
-            version,
-            now - Hold + LastHold
         );
+    }
 
     /// <summary>Removes one page of expired or released holds, and their blobs unless those are still needed.</summary>
     /// <returns>Whether the page was full.</returns>
     public static Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset now) =>
-        SweepAsync(database, HistoryRetention.Cutoff(now, Hold), "ORDER BY held_at", []);
+        SweepAsync(database, HistoryRetention.Cutoff(now, Hold), $"ORDER BY held_at");
 
     /// <summary>Removes one page of a tenant's released holds, and their blobs unless those are still needed.</summary>
     /// <returns>Whether the page was full.</returns>
     public static Task<bool> SweepReleasedAsync(SqlDatabase database, long tenant) =>
-        SweepAsync(database, DateTimeOffset.UnixEpoch, "AND tenant = $3 AND deployment IS NULL", [tenant]);
+        SweepAsync(database, DateTimeOffset.UnixEpoch, $"AND tenant = {tenant} AND deployment IS NULL");
 
-    private static async Task<bool> SweepAsync(
-        SqlDatabase database,
-        DateTimeOffset cutoff,
-        string selection,
-        SqlValue[] arguments
-    )
+    private static async Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset cutoff, SqlText selection)
     {
         IReadOnlyList<(string Hash, long Tenant)> holds = await database
             .QueryAsync(
-                $"SELECT hash, tenant FROM iridium_blob_hold WHERE held_at <= $1 {selection} LIMIT $2",
-                row => (row.Text(), row.Long()),
-                [cutoff, PageSize, .. arguments]
+                $"SELECT hash, tenant FROM iridium_blob_hold WHERE held_at <= {cutoff} {selection} LIMIT {PageSize}",
+                row => (row.Text("hash"), row.Long("tenant"))
             )
             .ConfigureAwait(false);
         return holds.Count > 0
@@ -302,18 +271,20 @@ internal static class BlobTable
                     foreach ((string hash, long tenant) in holds.Distinct())
                     {
                         transaction.Add(
-                            "DELETE FROM iridium_blob_hold WHERE hash = $1 AND tenant = $2 AND held_at <= $3",
-                            hash,
-                            tenant,
-                            cutoff
+                            $"""
+                            DELETE FROM iridium_blob_hold WHERE hash = {hash} AND tenant = {tenant}
+                                AND held_at <= {cutoff}
+                            """
+                        );
+                        SqlText ofTenant = $"AND tenant = {tenant}";
+                        transaction.Add(
+                            $"""
+                            DELETE FROM iridium_blob_use WHERE hash = {hash} {ofTenant} AND {IsUnused(hash, ofTenant)}
+                            """
                         );
                         transaction.Add(
-                            $"DELETE FROM iridium_blob_use WHERE hash = $1 AND tenant = $2 AND "
-                                + $"{IsUnused("AND tenant = $2")}",
-                            hash,
-                            tenant
+                            $"DELETE FROM iridium_blob WHERE hash = {hash} AND {IsUnused(hash, SqlText.Empty)}"
                         );
-                        transaction.Add($"DELETE FROM iridium_blob WHERE hash = $1 AND {IsUnused("")}", hash);
                         BlobPieces.Sweep(transaction, hash, tenant);
                     }
                     return ValueTask.FromResult(holds.Count == PageSize);
@@ -321,14 +292,14 @@ internal static class BlobTable
                 .ConfigureAwait(false);
     }
 
-    /// <summary>Returns a condition: no row holds the blob <c>$1</c> or refers to it.</summary>
+    /// <summary>Returns a condition: no row holds a blob or refers to it.</summary>
     /// <param name="filter">A further condition on those rows, with its AND.</param>
-    private static string IsUnused(string filter) =>
+    private static SqlText IsUnused(string hash, SqlText filter) =>
         $"""
-            NOT EXISTS (SELECT 1 FROM iridium_blob_hold WHERE hash = $1 {filter})
-            AND NOT EXISTS (SELECT 1 FROM iridium_deployment WHERE template = $1 {filter})
-            AND NOT EXISTS (SELECT 1 FROM iridium_deployment WHERE image = $1 {filter})
-            AND NOT EXISTS (SELECT 1 FROM iridium_origin WHERE template = $1 {filter})
-            AND NOT EXISTS (SELECT 1 FROM iridium_origin WHERE image = $1 {filter})
+            NOT EXISTS (SELECT 1 FROM iridium_blob_hold WHERE hash = {hash} {filter})
+            AND NOT EXISTS (SELECT 1 FROM iridium_deployment WHERE template = {hash} {filter})
+            AND NOT EXISTS (SELECT 1 FROM iridium_deployment WHERE image = {hash} {filter})
+            AND NOT EXISTS (SELECT 1 FROM iridium_origin WHERE template = {hash} {filter})
+            AND NOT EXISTS (SELECT 1 FROM iridium_origin WHERE image = {hash} {filter})
             """;
 }

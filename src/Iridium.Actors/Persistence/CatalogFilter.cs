@@ -14,8 +14,7 @@ internal sealed class CatalogFilter
 
     private readonly ProgramQuery _query;
     private readonly (string Key, string Value)[] _labels;
-    private readonly List<SqlValue> _arguments = [];
-    private readonly List<string> _conditions = [];
+    private readonly List<SqlText> _conditions = [];
     private string? _tenant;
 
     /// <summary>Adds every condition of the query, except those on the deployment and the status.</summary>
@@ -26,21 +25,21 @@ internal sealed class CatalogFilter
         if (query.FailureGroup is { } group)
             _labels = [(LabelTable.FailureKey, group), .. _labels];
         if (query.Instances is { } instances)
-            Where("p.instance {in ?}", instances);
+            Where($"p.instance IN {instances}");
         if (query.Parent is { } parent)
-            Where("p.parent = ? AND p.parent IS NOT NULL", DeletionLog.SubjectOf(parent));
+            Where($"p.parent = {DeletionLog.SubjectOf(parent)} AND p.parent IS NOT NULL");
         if (query.HasFailure)
-            Where("p.last_failure IS NOT NULL");
+            Where($"p.last_failure IS NOT NULL");
         if (query.HasRejectedUpgrade)
-            Where("p.rejection IS NOT NULL");
+            Where($"p.rejection IS NOT NULL");
         if (query.Status == ProgramStatus.Suspended)
-            Where("p.suspension IS NOT NULL");
+            Where($"p.suspension IS NOT NULL");
         if (query.WaitingAt is { } place)
-            Where("p.waits_at = ? AND p.waits_at IS NOT NULL", ColumnCodec.Encode(place.ToString()));
+            Where($"p.waits_at = {place.ToString():encoded} AND p.waits_at IS NOT NULL");
         if (query.CreatedSince is { } since)
-            Where("p.created_at >= ?", since);
+            Where($"p.created_at >= {since}");
         if (query.CreatedBefore is { } before)
-            Where("p.created_at < ?", before);
+            Where($"p.created_at < {before}");
     }
 
     /// <summary>
@@ -59,92 +58,77 @@ internal sealed class CatalogFilter
             _ => null,
         };
 
-    public SqlValue[] Arguments => [.. _arguments];
-
     /// <summary>Whether any row can match. No name has these characters, and PostgreSQL rejects them.</summary>
     public static bool IsPossible(ProgramQuery query) => IsStorable(query.NamePrefix) && IsStorable(query.Deployment);
 
-    public CatalogFilter Where(string condition)
+    public CatalogFilter Where(SqlText condition)
     {
         _conditions.Add(condition);
         return this;
     }
 
-    /// <param name="condition">A question mark stands for the argument.</param>
-    public CatalogFilter Where(string condition, SqlValue argument) =>
-        Where(condition.Replace("?", Parameter(argument)));
-
     public CatalogFilter OfTenant(string tenant)
     {
-        _tenant = $"(SELECT id FROM iridium_tenant WHERE name = {Parameter(tenant)})";
+        _tenant = tenant;
         return this;
-    }
-
-    public string Parameter(SqlValue argument)
-    {
-        _arguments.Add(argument);
-        return $"${_arguments.Count}";
     }
 
     /// <summary>Returns the ORDER BY clause for the rows that an index finds.</summary>
     /// <param name="index">Null for rows of the catalog alone.</param>
-    public string OrderOf(string? index) =>
+    public SqlText OrderOf(string? index) =>
         _query.Order switch
         {
-            ProgramOrder.Newest => "ORDER BY p.created_at DESC, p.name DESC",
-            ProgramOrder.Oldest => "ORDER BY p.created_at, p.name",
-            _ => $"ORDER BY {TableOf(index)}.name",
+            ProgramOrder.Newest => (SqlText)$"ORDER BY p.created_at DESC, p.name DESC",
+            ProgramOrder.Oldest => (SqlText)$"ORDER BY p.created_at, p.name",
+            _ => (SqlText)$"ORDER BY {TableOf(index)}.name",
         };
 
     /// <summary>
     /// Completes the filter for an index, and returns the FROM and WHERE clauses, in which a program is <c>p</c>.
     /// </summary>
-    public string Rows(string index)
+    public SqlText Rows(string index)
     {
         if (_tenant is not null)
-            Where($"{TableOf(index)}.tenant = {_tenant}");
+            Where($"{TableOf(index)}.tenant = {TenantTable.IdOf(_tenant)}");
         LimitNames($"{TableOf(index)}.name");
         LimitTimes();
         foreach ((int position, (string key, string value)) in _labels.Index())
         {
-            string label =
-                $"l.instance = p.instance AND l.key = {Parameter(ColumnCodec.Encode(key))} "
-                + $"AND l.value = {Parameter(ColumnCodec.Encode(value))}";
-            Where(
-                index == LabelIndex && position == 0 ? label : $"EXISTS (SELECT 1 FROM iridium_label l WHERE {label})"
-            );
+            SqlText label = $"l.instance = p.instance AND l.key = {key:encoded} AND l.value = {value:encoded}";
+            bool isJoined = index == LabelIndex && position == 0;
+            Where(SqlText.If(isJoined, label, $"EXISTS (SELECT 1 FROM iridium_label l WHERE {label})"));
         }
-        string tables = index switch
+        SqlText tables = index switch
         {
-            LabelIndex => "iridium_label l {index iridium_label_value} CROSS JOIN iridium_program p",
-            KeyIndex => "iridium_program p {by_key}",
-            _ => $"iridium_program p {{index iridium_program_{index}}}",
+            LabelIndex => (SqlText)$"iridium_label l {Db.Index("iridium_label_value")} CROSS JOIN iridium_program p",
+            KeyIndex => (SqlText)$"iridium_program p {Db.ByKey}",
+            _ => (SqlText)$"iridium_program p {Db.Index("iridium_program_" + index)}",
         };
-        return $"FROM {tables} WHERE {string.Join(" AND ", _conditions)}";
+        return $"FROM {tables} WHERE {SqlText.Join(" AND ", _conditions)}";
     }
 
-    private static string TableOf(string? index) => index == LabelIndex ? "l" : "p";
+    private static SqlText TableOf(string? index) => SqlText.Raw(index == LabelIndex ? "l" : "p");
 
-    private void LimitNames(string column)
+    private void LimitNames(SqlText column)
     {
         // One lower bound, because SQLite would seek to either of two and filter by the other.
         string prefix = _query.NamePrefix ?? "";
         string after = _query is { Order: ProgramOrder.Name, After: { } name } ? name.Split('\0')[0] : "";
         if (CatalogQueries.CompareNames(after, prefix) >= 0)
-            Where($"{column} > ?", Repair(after));
+            Where($"{column} > {Repair(after)}");
         else
-            Where($"{column} >= ?", prefix);
+            Where($"{column} >= {prefix}");
         if (Successor(prefix) is { } end)
-            Where($"{column} < ?", end);
+            Where($"{column} < {end}");
     }
 
     private void LimitTimes()
     {
         if (_query.ParseTimePosition() is not var (createdAt, name))
             return;
-        char beyond = _query.Order == ProgramOrder.Newest ? '<' : '>';
-        string time = Parameter(createdAt);
-        Where($"p.created_at {beyond}= {time} AND (p.created_at {beyond} {time} OR p.name {beyond} ?)", Repair(name));
+        SqlText beyond = SqlText.Raw(_query.Order == ProgramOrder.Newest ? "<" : ">");
+        Where($"p.created_at {beyond}= {createdAt}");
+        Where($"(p.created_at {beyond} {createdAt} OR p.name {beyond} {Repair(name)})");
     }
 
     private static bool IsStorable(string? text) => text is null || (!text.Contains('\0') && Repair(text) == text);

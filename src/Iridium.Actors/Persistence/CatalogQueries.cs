@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Iridium.Actors.Persistence.Sql;
 
@@ -6,33 +7,67 @@ namespace Iridium.Actors.Persistence;
 /// <summary>
 /// Reads pages of the catalog. In the order of names, each filter is a range of an index that is already in that order.
 /// </summary>
-internal static class CatalogQueries
+internal sealed class CatalogQueries(SqlDatabase database)
 {
+    private const int PageSize = 500;
+
     private static readonly Comparer<byte[]> ByteOrder = Comparer<byte[]>.Create(
         (left, right) => left.AsSpan().SequenceCompareTo(right)
     );
 
-    /// <inheritdoc cref="IProgramStore.ListUnionAsync"/>
-    public static async ValueTask<IReadOnlyList<ProgramRecord>> ListUnionAsync(
-        SqlTransaction transaction,
+    /// <summary>Reads one page of the rows that either of two queries with the same order finds.</summary>
+    /// <remarks>Both read one snapshot, so a program that is activated or passivated meanwhile is not missed.</remarks>
+    public Task<IReadOnlyList<ProgramRecord>> ListUnionAsync(
         string tenant,
         ProgramQuery first,
         ProgramQuery second,
         int limit
     )
     {
-        ProgramRecord[] all =
-        [
-            .. await ListAsync(transaction, tenant, first, limit).ConfigureAwait(false),
-            .. await ListAsync(transaction, tenant, second, limit).ConfigureAwait(false),
-        ];
-        return [.. all.DistinctBy(row => row.Id).Order(ComparerOf(first.Order)).Take(limit)];
+        return database.ReadAsync(ReadAsync, subject: first);
+
+        async ValueTask<IReadOnlyList<ProgramRecord>> ReadAsync(SqlTransaction transaction)
+        {
+            ProgramRecord[] all =
+            [
+                .. await ListAsync(transaction, tenant, first, limit).ConfigureAwait(false),
+                .. await ListAsync(transaction, tenant, second, limit).ConfigureAwait(false),
+            ];
+            return [.. all.DistinctBy(row => row.Id).Order(ComparerOf(first.Order)).Take(limit)];
+        }
+    }
+
+    /// <summary>
+    /// Reads one page of the catalog, in the query's order. Names are compared by their UTF-8 bytes. The status filter
+    /// applies to the stored status.
+    /// </summary>
+    public Task<IReadOnlyList<ProgramRecord>> ListAsync(string tenant, ProgramQuery query, int limit) =>
+        database.ReadAsync(transaction => ListAsync(transaction, tenant, query, limit), subject: query);
+
+    /// <summary>Reads all rows that match a query, page by page.</summary>
+    public async IAsyncEnumerable<ProgramRecord> ReadAllAsync(
+        string tenant,
+        ProgramQuery query,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        while (true)
+        {
+            IReadOnlyList<ProgramRecord> page = await ListAsync(tenant, query, PageSize)
+                .WaitAsync(cancellationToken)
+                .ConfigureAwait(false);
+            foreach (ProgramRecord program in page)
+                yield return program;
+            if (page.Count < PageSize)
+                yield break;
+            query = query with { After = page[^1].Id.Name };
+        }
     }
 
     /// <remarks>
     /// The status <see cref="ProgramStatus.Running"/> finds every active program, and no other status does.
     /// </remarks>
-    public static async ValueTask<IReadOnlyList<ProgramRecord>> ListAsync(
+    private static async ValueTask<IReadOnlyList<ProgramRecord>> ListAsync(
         SqlTransaction transaction,
         string tenant,
         ProgramQuery query,
@@ -60,16 +95,16 @@ internal static class CatalogQueries
             IEnumerable<CatalogFilter> ranges =
                 narrow == "rejection" ? origins!.Select(OfOrigin)
                 : origins is null ? [OfTenant()]
-                : [OfTenant().Where("+p.origin {in ?}", origins.ToArray())];
+                : [OfTenant().Where($"+p.origin IN {origins.ToArray()}")];
             foreach (CatalogFilter range in ranges)
-                AddPage(hasStatus ? range.Where("+p.status {in ?}", codes) : range, narrow);
+                AddPage(hasStatus ? range.Where($"+p.status IN {codes}") : range, narrow);
         }
         else if (origins is not null)
         {
             foreach (long origin in origins)
             {
                 foreach (long code in codes)
-                    AddPage(OfOrigin(origin).Where("p.status = ?", code), "origin");
+                    AddPage(OfOrigin(origin).Where($"p.status = {code}"), "origin");
             }
         }
         else if (hasStatus)
@@ -79,8 +114,11 @@ internal static class CatalogQueries
             const long Idle = (long)StoredStatus.Passivated;
             foreach (long code in codes)
             {
-                CatalogFilter range = OfTenant().Where("p.status = ?", code);
-                AddPage(code == Idle ? range : range.Where($"p.status <> {Idle}"), code == Idle ? "name" : "status");
+                CatalogFilter range = OfTenant().Where($"p.status = {code}");
+                AddPage(
+                    code == Idle ? range : range.Where($"p.status <> {Idle:literal}"),
+                    code == Idle ? "name" : "status"
+                );
             }
         }
         else
@@ -96,31 +134,31 @@ internal static class CatalogQueries
 
         CatalogFilter OfTenant() => new CatalogFilter(query).OfTenant(tenant).Where(CatalogTable.IsVisible);
 
-        CatalogFilter OfOrigin(long origin) => new CatalogFilter(query).Where("p.origin = ?", origin);
+        CatalogFilter OfOrigin(long origin) => new CatalogFilter(query).Where($"p.origin = {origin}");
 
         void AddPage(CatalogFilter filter, string index)
         {
-            string rows = filter.Where(ImportTable.IsPublished("p")).Rows(index);
-            string sql = $"""
+            SqlText rows = filter.Where(ImportTable.IsPublished("p")).Rows(index);
+            SqlText sql = $"""
                 SELECT {CatalogTable.Columns}
-                FROM (SELECT p.* {rows} {filter.OrderOf(index)} LIMIT {filter.Parameter(limit)}) p
+                FROM (SELECT p.* {rows} {filter.OrderOf(index)} LIMIT {limit}) p
                 JOIN iridium_origin o ON o.id = p.origin {filter.OrderOf(null)}
                 """;
-            pages.Add(transaction.Add(sql, row => CatalogTable.Read(row, tenant), filter.Arguments));
+            pages.Add(transaction.Add(sql, row => CatalogTable.Read(row, tenant)));
         }
     }
 
-    /// <summary>Counts the rows that <see cref="ListAsync"/> finds, without those that show another status.</summary>
+    /// <summary>Counts the rows that a list finds, without those that show another status.</summary>
     /// <remarks>The usual filters read nothing but an index, so the few suspended rows are subtracted.</remarks>
     public static async ValueTask<long> CountAsync(SqlTransaction transaction, string tenant, ProgramQuery query)
     {
         if (!CatalogFilter.IsPossible(query))
             return 0;
-        string wrong = $"NOT {ImportTable.IsPublished("p")}";
+        SqlText wrong = $"NOT {ImportTable.IsPublished("p")}";
         if (query.Status == ProgramStatus.Suspended)
-            wrong += $" OR p.status >= {StoredStatus.FirstStopped}";
+            wrong = $"{wrong} OR p.status >= {StoredStatus.FirstStopped:literal}";
         else if (query.Status is not null)
-            wrong += $" OR p.status < {StoredStatus.FirstStopped}";
+            wrong = $"{wrong} OR p.status < {StoredStatus.FirstStopped:literal}";
         SqlQuery<long> all = Count(new CatalogFilter(query), new CatalogFilter(query).NarrowIndex ?? "origin");
         SqlQuery<long> hidden = Count(
             new CatalogFilter(query).Where($"p.suspension IS NOT NULL AND ({wrong})"),
@@ -134,22 +172,22 @@ internal static class CatalogQueries
             bool isByOrigin = IsByOrigin(index);
             RestrictToOrigins(filter, tenant, query, index);
             if (query.Status is not null || query.IsAlive || index == "origin")
-                filter.Where($"{(isByOrigin ? "" : "+")}p.status {{in ?}}", StoredStatus.CodesOf(query));
-            return transaction.Add($"SELECT COUNT(*) {filter.Rows(index)}", row => row.Long(), filter.Arguments);
+                filter.Where($"{SqlText.If(!isByOrigin, $"+")}p.status IN {StoredStatus.CodesOf(query)}");
+            return transaction.Add<long>($"SELECT COUNT(*) {filter.Rows(index)}");
         }
     }
 
     /// <summary>Limits a filter to the tenant's visible programs of the query's deployment and version.</summary>
     public static CatalogFilter RestrictToOrigins(CatalogFilter filter, string tenant, ProgramQuery query, string index)
     {
-        string origins = $"""
+        SqlText origins = $"""
             SELECT o.id FROM iridium_origin o JOIN iridium_tenant t ON t.id = o.tenant
-            WHERE t.name = {filter.Parameter(tenant)} AND o.deleted_by IS NULL
+            WHERE t.name = {tenant} AND o.deleted_by IS NULL
             """;
         if (query.Deployment is not null)
-            origins += $" AND o.deployment = {filter.Parameter(query.Deployment)}";
+            origins = $"{origins} AND o.deployment = {query.Deployment}";
         if (query.Version is { } version)
-            origins += $" AND o.version = {filter.Parameter(version)}";
+            origins = $"{origins} AND o.version = {version}";
         return IsByOrigin(index)
             ? filter.Where($"p.origin IN ({origins})")
             : filter.Where($"+p.origin IN ({origins})").OfTenant(tenant);
@@ -176,88 +214,91 @@ internal static class CatalogQueries
     public static IEnumerable<ProgramRecord> OrderByName(IEnumerable<ProgramRecord> programs) =>
         programs.OrderBy(program => Encoding.UTF8.GetBytes(program.Id.Name), ByteOrder);
 
+    /// <summary>Returns the tenants that have due programs, without reading more than one program of each.</summary>
     /// <remarks>It steps from one tenant to the next in the index.</remarks>
-    public static Task<IReadOnlyList<string>> ListDueTenantsAsync(SqlDatabase database, DateTimeOffset until)
+    public Task<IReadOnlyList<string>> ListDueTenantsAsync(DateTimeOffset until)
     {
-        const string Waiting = """
-            FROM iridium_program p {index iridium_program_tenant_wake}
+        SqlText waiting = $"""
+            FROM iridium_program p {Db.Index("iridium_program_tenant_wake")}
             WHERE p.wake_at IS NOT NULL AND p.suspension IS NULL
             """;
-        return database.QueryAsync(
+        return database.QueryAsync<string>(
             $"""
             WITH RECURSIVE waiting (id) AS (
-                SELECT (SELECT MIN(p.tenant) {Waiting})
-                UNION ALL SELECT (SELECT MIN(p.tenant) {Waiting} AND p.tenant > waiting.id) FROM waiting
+                SELECT (SELECT MIN(p.tenant) {waiting})
+                UNION ALL SELECT (SELECT MIN(p.tenant) {waiting} AND p.tenant > waiting.id) FROM waiting
                     WHERE waiting.id IS NOT NULL)
             SELECT t.name FROM waiting JOIN iridium_tenant t ON t.id = waiting.id
-            WHERE t.is_suspended = 0 AND (SELECT MIN(p.wake_at) {Waiting} AND p.tenant = t.id) <= $1
-            """,
-            row => row.Text(),
-            until
+            WHERE t.is_suspended = 0 AND (SELECT MIN(p.wake_at) {waiting} AND p.tenant = t.id) <= {until}
+            """
         );
     }
 
-    public static Task<IReadOnlyList<DueProgram>> ListDueAsync(
-        SqlDatabase database,
+    /// <summary>
+    /// Reads programs whose <see cref="CatalogState.WakeAt"/> is at or before a time, ordered by that time and
+    /// instance, except those of suspended tenants.
+    /// </summary>
+    /// <param name="tenant">Null for all.</param>
+    public Task<IReadOnlyList<DueProgram>> ListDueProgramsAsync(
         DateTimeOffset until,
         DueProgram? after,
         int limit,
-        string? tenant
+        string? tenant = null
     )
     {
-        string rows = tenant is null
-            ? "{index iridium_program_wake} WHERE $5 = ''"
-            : "{index iridium_program_tenant_wake} WHERE p.tenant = (SELECT id FROM iridium_tenant WHERE name = $5)";
-        string select = $$"""
+        SqlText rows = SqlText.If(
+            tenant is null,
+            $"{Db.Index("iridium_program_wake")} WHERE",
+            $"{Db.Index("iridium_program_tenant_wake")} WHERE p.tenant = {TenantTable.IdOf(tenant)} AND"
+        );
+        SqlText due = $"""
             SELECT (SELECT t.name FROM iridium_tenant t WHERE t.id = p.tenant) AS tenant, p.name, p.instance, p.wake_at
-            FROM iridium_program p {{rows}}
-                AND (SELECT t.is_suspended FROM iridium_tenant t WHERE t.id = p.tenant) = 0 AND p.wake_at <= $1
-                AND p.suspension IS NULL
-                AND {{CatalogTable.IsVisible}}
+            FROM iridium_program p {rows} (SELECT t.is_suspended FROM iridium_tenant t WHERE t.id = p.tenant) = 0
+                AND p.wake_at <= {until} AND p.suspension IS NULL AND {CatalogTable.IsVisible}
             """;
-
+        SqlText page = $"ORDER BY p.wake_at, p.instance LIMIT {limit}";
+        DateTimeOffset time = after?.WakeAt ?? DueProgram.Stalled;
+        long instance = after?.Instance ?? long.MaxValue;
         // Two ranges, because SQLite would seek only by the time of a row value, and many programs can be due at the
         // same time.
         return database.QueryAsync(
             $"""
-            SELECT * FROM ({select} AND p.wake_at = $2 AND p.instance > $3 ORDER BY p.wake_at, p.instance LIMIT $4) tied
-            UNION ALL SELECT * FROM ({select} AND p.wake_at > $2 ORDER BY p.wake_at, p.instance LIMIT $4) later
-            ORDER BY wake_at, instance LIMIT $4
+            SELECT * FROM ({due} AND p.wake_at = {time} AND p.instance > {instance} {page}) tied
+            UNION ALL SELECT * FROM ({due} AND p.wake_at > {time} {page}) later
+            ORDER BY wake_at, instance LIMIT {limit}
             """,
-            row => new DueProgram(new ProgramId(row.Text(), row.Text()), row.Long(), row.Time()),
-            until,
-            after?.WakeAt ?? DueProgram.Stalled,
-            after?.Instance ?? long.MaxValue,
-            limit,
-            tenant ?? ""
+            row => new DueProgram(
+                new ProgramId(row.Text("tenant"), row.Text("name")),
+                row.Long("instance"),
+                row.Time("wake_at")
+            )
         );
     }
 
-    public static Task<IReadOnlyList<long>> FindInstancesAsync(SqlDatabase database, long[] instances) =>
-        database.QueryAsync(
-            $$"""SELECT instance FROM iridium_program WHERE instance {in $1} AND {{CatalogTable.IsVisible}}""",
-            row => row.Long(),
-            instances
+    /// <summary>Returns those of the instances that have not been deleted.</summary>
+    public Task<IReadOnlyList<long>> FindInstancesAsync(long[] instances) =>
+        database.QueryAsync<long>(
+            $"SELECT instance FROM iridium_program WHERE instance IN {instances} AND {CatalogTable.IsVisible}"
         );
 
-    public static Task<IReadOnlyList<long>> FindSendingAsync(SqlDatabase database, string tenant, long[] senders)
+    /// <summary>Returns those of a tenant's programs that may have a message to another program outstanding.</summary>
+    /// <param name="senders">The ids under which the programs send.</param>
+    public Task<IReadOnlyList<long>> FindSendingAsync(string tenant, long[] senders)
     {
         // A program that is passivated with a message outstanding gets a wake-up time. One that was ended in the
         // catalog has a detail instead, and would send its messages after a restore.
-        string isAtRest = $"""
+        SqlText isAtRest = $"""
             owner IS NULL AND wake_at IS NULL AND (status IN {StoredStatus.PassivatedCodes}
-                OR (status >= {StoredStatus.FirstFinal} AND detail IS NULL))
+                OR (status >= {StoredStatus.FirstFinal:literal} AND detail IS NULL))
             """;
-        return database.QueryAsync(
-            $$"""
+        return database.QueryAsync<long>(
+            $"""
             SELECT instance FROM iridium_program
-            WHERE instance {in $2} AND +tenant = {{TenantTable.IdByName}} AND NOT ({{isAtRest}})
+            WHERE instance IN {senders} AND +tenant = {TenantTable.IdOf(tenant)} AND NOT ({isAtRest})
             UNION ALL SELECT sender FROM iridium_program
-            WHERE tenant = {{TenantTable.IdByName}} AND sender {in $2} AND sender IS NOT NULL AND NOT ({{isAtRest}})
-            """,
-            row => row.Long(),
-            tenant,
-            senders
+            WHERE tenant = {TenantTable.IdOf(tenant)} AND sender IN {senders} AND sender IS NOT NULL
+                AND NOT ({isAtRest})
+            """
         );
     }
 }

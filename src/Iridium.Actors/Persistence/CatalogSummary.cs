@@ -25,7 +25,7 @@ internal static class CatalogSummary
             : [];
         SqlQuery<Group> unpublished = Suspended($"NOT {ImportTable.IsPublished("p")}");
         SqlQuery<Group> suspended = Suspended(
-            $"{ImportTable.IsPublished("p")} AND p.status < {StoredStatus.FirstStopped}"
+            $"{ImportTable.IsPublished("p")} AND p.status < {StoredStatus.FirstStopped:literal}"
         );
         await transaction.FlushAsync().ConfigureAwait(false);
         IEnumerable<Group> all = narrow is null
@@ -49,24 +49,29 @@ internal static class CatalogSummary
 
         SqlQuery<long> Count(long code)
         {
-            CatalogFilter filter = Restrict(new CatalogFilter(query), "origin").Where("p.status = ?", code);
-            return transaction.Add($"SELECT COUNT(*) {filter.Rows("origin")}", row => row.Long(), filter.Arguments);
+            CatalogFilter filter = Restrict(new CatalogFilter(query), "origin").Where($"p.status = {code}");
+            return transaction.Add<long>($"SELECT COUNT(*) {filter.Rows("origin")}");
         }
 
-        SqlQuery<Group> Suspended(string condition) =>
+        SqlQuery<Group> Suspended(SqlText condition) =>
             GroupRows(new CatalogFilter(query).Where($"p.suspension IS NOT NULL AND {condition}"), "suspended");
 
         SqlQuery<Group> GroupRows(CatalogFilter filter, string index)
         {
             if (index == "waiting")
-                filter.Where("p.waits_at IS NOT NULL");
+                filter.Where($"p.waits_at IS NOT NULL");
             // Without a narrow index the ranges have the statuses, and the rows of one line are adjacent.
-            string code = narrow is null && index == "waiting" ? "MIN(p.status)" : "p.status";
-            string rows = Restrict(filter, index).Where($"+p.status <> {Active}").Rows(index);
+            bool isByLine = narrow is null && index == "waiting";
+            SqlText status = SqlText.Raw(isByLine ? "MIN(p.status)" : "p.status");
+            SqlText groups = SqlText.Raw(isByLine ? "1" : "1, 2");
+            SqlText rows = Restrict(filter, index).Where($"+p.status <> {Active:literal}").Rows(index);
             return transaction.Add(
-                $"SELECT p.waits_at, {code}, COUNT(*) {rows} GROUP BY {(code == "p.status" ? "1, 2" : "1")}",
-                row => new Group(StoredStatus.ReadPlace(row.BytesOrNull()), row.Long(), row.Long()),
-                filter.Arguments
+                $"SELECT p.waits_at, {status} AS status, COUNT(*) AS programs {rows} GROUP BY {groups}",
+                row => new Group(
+                    StoredStatus.ReadPlace(row.BytesOrNull("waits_at")),
+                    row.Long("status"),
+                    row.Long("programs")
+                )
             );
         }
 

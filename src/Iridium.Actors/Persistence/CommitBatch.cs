@@ -268,11 +268,11 @@ internal sealed class CommitBatch(SqlTransaction transaction, StoreOptions optio
             if (commit.OriginBlobs is not null)
                 OriginTable.Assign(transaction, pending.Origin!, pending.Instance);
             if (commit.State is { Status.IsFinal: true })
-                WatchTable.MakeDue(transaction, commit.Program.Id);
+                WatchTable.MakeDue(transaction, TenantTable.IdOf(tenant), commit.Program.Id.Name);
             else if (commit.WakesCallers || commit.State?.Status == ProgramStatus.Faulted)
                 WatchTable.WakeCallers(transaction, commit.Program.Id);
             if (commit.DropsWatches)
-                WatchTable.DeleteByTarget(transaction, commit.Program.Id);
+                WatchTable.DeleteByTarget(transaction, TenantTable.IdOf(tenant), commit.Program.Id.Name);
         }
     }
 }

@@ -9,10 +9,8 @@ namespace Iridium.Actors.Persistence;
 /// their own. Tenants take turns.
 /// </remarks>
 /// <param name="lanes">The number of batches that can be in flight, apart from those that wait for locks.</param>
-internal sealed class CommitQueue(int lanes)
+internal sealed class CommitQueue(int lanes, int lanesOfTenant = 2)
 {
-    private const int MaxLanesOfTenant = 2;
-
     private const int MaxBatchCommits = 512;
 
     /// <summary>A larger commit has a transaction of its own, so that it fails alone.</summary>
@@ -111,7 +109,7 @@ internal sealed class CommitQueue(int lanes)
         }
         return waits
             ? used < Math.Max(1, lanes / 2) && usedByTenant == 0
-            : used < lanes && usedByTenant < MaxLanesOfTenant;
+            : used < lanes && usedByTenant < lanesOfTenant;
     }
 
     private Line LineOf(string tenant, CommitMode mode)

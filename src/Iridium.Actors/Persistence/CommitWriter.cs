@@ -7,7 +7,7 @@ namespace Iridium.Actors.Persistence;
 internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, ILogger logger)
 {
     private readonly Lock _gate = new();
-    private readonly CommitQueue _queue = new(database.Lanes);
+    private readonly CommitQueue _queue = new(database.Lanes, database.LanesOfTenant);
     private TaskCompletionSource? _drained;
 
     public Task<CommitOutcome> CommitAsync(ProgramCommit commit)
@@ -22,7 +22,8 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
         return isLarge ? Task.Run(() => Enqueue(commit)) : Enqueue(commit);
     }
 
-    /// <inheritdoc cref="IProgramStore.TryCommitTogetherAsync"/>
+    /// <summary>Writes the commits of several existing programs, either all or none.</summary>
+    /// <returns>False if one of them was rejected, or its program was being written.</returns>
     public async Task<bool> TryCommitTogetherAsync(IReadOnlyList<ProgramCommit> commits)
     {
         if (commits is [var only])
@@ -34,8 +35,10 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
         {
             // In this mode, one guard that fails rolls the whole transaction back.
             return await database
-                .WriteAsync("commit", transaction =>
-                    new CommitBatch(transaction, options).WriteAsync(pending, CommitMode.Optimistic)
+                .WriteAsync(
+                    "commit",
+                    transaction => new CommitBatch(transaction, options).WriteAsync(pending, CommitMode.Optimistic),
+                    subject: pending
                 )
                 .ConfigureAwait(false);
         }
@@ -121,7 +124,11 @@ internal sealed class CommitWriter(SqlDatabase database, StoreOptions options, I
         try
         {
             await database
-                .WriteAsync("commit", transaction => new CommitBatch(transaction, options).WriteAsync(commits, mode))
+                .WriteAsync(
+                    "commit",
+                    transaction => new CommitBatch(transaction, options).WriteAsync(commits, mode),
+                    subject: commits
+                )
                 .ConfigureAwait(false);
             foreach (PendingCommit commit in commits)
                 commit.SetResult(commit.Outcome);

@@ -14,11 +14,12 @@ internal sealed class DeletionJobs(SqlDatabase database)
     private const int PageSize = 256;
 
     /// <summary>No tenant's name contains a number sign.</summary>
-    private const string HideTenant = "UPDATE iridium_tenant SET name = '#' || CAST(id AS TEXT), is_suspended = 1";
+    private static readonly SqlText HideTenant =
+        $"UPDATE iridium_tenant SET name = '#' || CAST(id AS TEXT), is_suspended = 1";
 
     /// <summary>No deployment's name contains a slash.</summary>
-    private const string HideOrigins =
-        "UPDATE iridium_origin SET deleted_by = $1, deployment = '/' || CAST(id AS TEXT)";
+    private static SqlText HideOrigins(long job) =>
+        $"UPDATE iridium_origin SET deleted_by = {job}, deployment = '/' || CAST(id AS TEXT)";
 
     /// <returns>
     /// The job that removes the deployment, which may be one that is already running; null if there is no such
@@ -33,19 +34,16 @@ internal sealed class DeletionJobs(SqlDatabase database)
         int? maxJobs = null
     )
     {
-        IReadOnlyList<long> count = await database
-            .QueryAsync(
+        long count = await database
+            .FindAsync<long>(
                 $"""
                 SELECT COUNT(*) FROM iridium_program WHERE origin IN (
-                    SELECT id FROM iridium_origin WHERE tenant = {TenantTable.IdByName} AND deployment = $2)
-                """,
-                row => row.Long(),
-                tenant,
-                name
+                    SELECT id FROM iridium_origin WHERE tenant = {TenantTable.IdOf(tenant)} AND deployment = {name})
+                """
             )
             .ConfigureAwait(false);
         long id = database.Environment.NewAscendingId();
-        JobRecord job = JobRecord.New(id, JobAction.DeleteDeployment, tenant, name, rate, count[0], now);
+        JobRecord job = JobRecord.New(id, JobAction.DeleteDeployment, tenant, name, rate, count, now);
         return await database
             .DeleteAsync(transaction => HideDeploymentAsync(transaction, job, maxJobs))
             .ConfigureAwait(false);
@@ -56,7 +54,7 @@ internal sealed class DeletionJobs(SqlDatabase database)
     /// </returns>
     public async Task<JobRecord?> DeleteTenantAsync(string tenant, int? rate, DateTimeOffset now)
     {
-        TenantDescription? found = await TenantTable.FindAsync(database, tenant).ConfigureAwait(false);
+        TenantDescription? found = await new TenantTable(database).FindAsync(tenant).ConfigureAwait(false);
         JobRecord job = JobRecord.New(
             database.Environment.NewAscendingId(),
             JobAction.DeleteTenant,
@@ -103,19 +101,12 @@ internal sealed class DeletionJobs(SqlDatabase database)
     {
         string name = job.Description.Deployment!;
         DeletionLog.Hold(transaction, isAlone: true);
-        if (
-            await TenantTable.LockAsync(transaction, job.Description.Tenant).ConfigureAwait(false) is not { Id: var id }
-        )
+        if (await TenantTable.LockAsync(transaction, job.Description.Tenant).ConfigureAwait(false) is not { } id)
             return null;
 
         // This waits for the creations and upgrades in flight, so the next statement sees their origins.
         SqlStatement versions = DeploymentTable.Delete(transaction, id, name);
-        SqlStatement origins = transaction.Add(
-            $"{HideOrigins} WHERE tenant = $2 AND deployment = $3",
-            job.Id,
-            id,
-            name
-        );
+        SqlStatement origins = transaction.Add($"{HideOrigins(job.Id)} WHERE tenant = {id} AND deployment = {name}");
         await transaction.FlushAsync().ConfigureAwait(false);
         if (versions.Changes + origins.Changes == 0)
             return await JobTable.JoinAsync(transaction, job).ConfigureAwait(false);
@@ -133,13 +124,13 @@ internal sealed class DeletionJobs(SqlDatabase database)
 
         // The suspension keeps the scheduler from the tenant's timers and watches.
         List<long> hidden = await transaction
-            .QueryAsync($"{HideTenant} WHERE name = $1 RETURNING id", row => row.Long(), tenant)
+            .QueryAsync<long>($"{HideTenant} WHERE name = {tenant} RETURNING id")
             .ConfigureAwait(false);
         if (hidden is not [long id])
             return await JobTable.JoinAsync(transaction, job).ConfigureAwait(false);
 
         // The job takes over from the deletions of the tenant's deployments.
-        transaction.Add($"{HideOrigins} WHERE tenant = $2", job.Id, id);
+        transaction.Add($"{HideOrigins(job.Id)} WHERE tenant = {id}");
         JobTable.DeleteOwned(transaction, tenant);
         TokenTable.RevokeTenant(transaction, tenant);
         BlobTable.ReleaseTenant(transaction, id);
@@ -160,14 +151,11 @@ internal sealed class DeletionJobs(SqlDatabase database)
     private static async ValueTask<int> DeleteProgramsAsync(SqlTransaction transaction, JobRecord job, int limit)
     {
         List<long> page = await transaction
-            .QueryAsync(
-                """
+            .QueryAsync<long>(
+                $"""
                 SELECT instance FROM iridium_program
-                WHERE origin IN (SELECT id FROM iridium_origin WHERE deleted_by = $1) LIMIT $2
-                """,
-                row => row.Long(),
-                job.Id,
-                limit
+                WHERE origin IN (SELECT id FROM iridium_origin WHERE deleted_by = {job.Id}) LIMIT {limit}
+                """
             )
             .ConfigureAwait(false);
         if (page.Count == 0)
@@ -184,42 +172,33 @@ internal sealed class DeletionJobs(SqlDatabase database)
     private static async ValueTask<bool> DeleteRemainsAsync(SqlTransaction transaction, JobRecord job)
     {
         // A store that has gone back to before the deletion has the tenant again, under the same id.
-        List<long> running = await transaction
-            .QueryAsync("SELECT id FROM iridium_job WHERE id = $1 AND ended_at IS NULL", row => row.Long(), job.Id)
-            .ConfigureAwait(false);
-        if (running.Count == 0)
+        SqlText isRunning = $"SELECT 1 FROM iridium_job WHERE id = {job.Id} AND ended_at IS NULL";
+        if (!await transaction.FindAsync<bool>(isRunning).ConfigureAwait(false))
             return false;
         if (await FailureTable.PurgeAsync(transaction, job.TenantId).ConfigureAwait(false))
             return true;
         if (await BatchTable.PurgeAsync(transaction, job).ConfigureAwait(false))
             return true;
         List<long> origins = await transaction
-            .QueryAsync(
-                "SELECT id FROM iridium_origin WHERE deleted_by = $1 LIMIT $2",
-                row => row.Long(),
-                job.Id,
-                PageSize
-            )
+            .QueryAsync<long>($"SELECT id FROM iridium_origin WHERE deleted_by = {job.Id} LIMIT {PageSize}")
             .ConfigureAwait(false);
         OriginTable.DeleteUnused(transaction, [.. origins]);
         if (job.Description.Action != JobAction.DeleteTenant)
             return origins.Count == PageSize;
-        SqlStatement watches = transaction.Add(
-            "DELETE FROM iridium_watch WHERE {rows FROM iridium_watch WHERE tenant = $1 LIMIT $2}",
-            job.TenantId,
-            PageSize
-        );
+        SqlStatement[] pages =
+        [
+            .. StoreTable
+                .All.Where(table => table.IsDeletedWithTenant)
+                .Select(table => transaction.Add(Db.DeletePage(table.Name, $"tenant = {job.TenantId}", PageSize))),
+        ];
         List<string> deployments = await transaction
-            .QueryAsync(
-                "SELECT name FROM iridium_deployment WHERE tenant = $1 LIMIT $2",
-                row => row.Text(),
-                job.TenantId,
-                PageSize
-            )
+            .QueryAsync<string>($"SELECT name FROM iridium_deployment WHERE tenant = {job.TenantId} LIMIT {PageSize}")
             .ConfigureAwait(false);
         foreach (string name in deployments.Distinct())
             DeploymentTable.Delete(transaction, job.TenantId, name);
-        return origins.Count == PageSize || watches.Changes == PageSize || deployments.Count == PageSize;
+        return origins.Count == PageSize
+            || pages.Any(page => page.Changes == PageSize)
+            || deployments.Count == PageSize;
     }
 
     private static async ValueTask<bool> CompleteAsync(SqlTransaction transaction, JobRecord job, DateTimeOffset now)
@@ -230,9 +209,9 @@ internal sealed class DeletionJobs(SqlDatabase database)
             return false;
         if (job.Description.Action == JobAction.DeleteTenant)
         {
-            transaction.Add("DELETE FROM iridium_tenant WHERE id = $1", job.TenantId);
-            transaction.Add("DELETE FROM iridium_usage WHERE tenant = $1", job.TenantId);
-            transaction.Add("DELETE FROM iridium_usage_sample WHERE tenant = $1", job.TenantId);
+            transaction.Add($"DELETE FROM iridium_tenant WHERE id = {job.TenantId}");
+            transaction.Add($"DELETE FROM iridium_usage WHERE tenant = {job.TenantId}");
+            transaction.Add($"DELETE FROM iridium_usage_sample WHERE tenant = {job.TenantId}");
             BlobTable.ForgetTenant(transaction, job.TenantId);
         }
 

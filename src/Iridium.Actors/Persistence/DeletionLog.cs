@@ -46,13 +46,14 @@ internal static class DeletionLog
 
     private const int PageSize = 1024;
 
-    private const string Latest = "(SELECT COALESCE(MAX(number), 0) FROM iridium_deletion)";
+    private static readonly SqlText Latest = $"(SELECT COALESCE(MAX(number), 0) FROM iridium_deletion)";
 
-    private const string Next = $$"""(SELECT MAX(n) FROM (SELECT {{Latest}} + 1 AS n UNION ALL SELECT {now}) later)""";
+    private static readonly SqlText Next =
+        $"(SELECT MAX(n) FROM (SELECT {Latest} + 1 AS n UNION ALL SELECT {Db.Now}) later)";
 
-    private const string Insert = "INSERT INTO iridium_deletion (tenant, subject, is_replacement, number)";
+    private static readonly SqlText Insert = $"INSERT INTO iridium_deletion (tenant, subject, is_replacement, number)";
 
-    private const string KeepLater = """
+    private static readonly SqlText KeepLater = $"""
         ON CONFLICT (tenant, subject) DO UPDATE SET number = excluded.number, is_replacement = excluded.is_replacement
             WHERE excluded.number > iridium_deletion.number
         """;
@@ -63,13 +64,11 @@ internal static class DeletionLog
 
     /// <summary>Has a write transaction update <see cref="SqlDatabase.LatestDeletion"/> once it is committed.</summary>
     public static void ReadLatest(SqlTransaction transaction) =>
-        transaction.LatestDeletion = transaction.Add($"SELECT {Latest}", row => row.Long());
+        transaction.LatestDeletion = transaction.Add<long>($"SELECT {Latest}");
 
     /// <summary>Updates <see cref="SqlDatabase.LatestDeletion"/>.</summary>
     public static async Task ReadLatestAsync(SqlDatabase database) =>
-        database.LatestDeletion.Raise(
-            (await database.QueryAsync($"SELECT {Latest}", row => row.Long()).ConfigureAwait(false))[0]
-        );
+        database.LatestDeletion.Raise(await database.FindAsync<long>($"SELECT {Latest}").ConfigureAwait(false));
 
     /// <summary>
     /// Reads the deletions of a name. The program of a deleted deployment counts although it still has its row.
@@ -77,20 +76,21 @@ internal static class DeletionLog
     /// <returns>They, and the store's latest deletion.</returns>
     public static SqlQuery<(NameDeletions OfName, long Latest)> Find(SqlTransaction transaction, ProgramId id) =>
         transaction.Add(
-            $$"""
-            SELECT MAX(number), MAX(number * (1 - is_replacement)), {{Latest}} FROM (
+            $"""
+            SELECT MAX(number) AS of_name, MAX(number * (1 - is_replacement)) AS except_replacement,
+                {Latest} AS latest FROM (
                 SELECT number, is_replacement FROM iridium_deletion
-                WHERE tenant = $1 AND subject IN ($3, $4, (
-                    SELECT o.deleted_by FROM iridium_program p {index iridium_program_name}
+                WHERE tenant = {id.Tenant} AND subject IN ({SubjectOf(id.Name)}, {WholeTenant}, (
+                    SELECT o.deleted_by FROM iridium_program p {Db.Index("iridium_program_name")}
                         JOIN iridium_origin o ON o.id = p.origin
-                    WHERE p.tenant = {{TenantTable.IdByName}} AND p.name = $2))
-                UNION ALL SELECT expired_deletion, 0 FROM iridium_tenant WHERE name = $1) found
+                    WHERE p.tenant = {TenantTable.IdOf(id.Tenant)} AND p.name = {id.Name}))
+                UNION ALL SELECT expired_deletion, 0 FROM iridium_tenant WHERE name = {id.Tenant}) found
             """,
-            row => (new NameDeletions(row.LongOrNull() ?? 0, row.LongOrNull() ?? 0), row.Long()),
-            id.Tenant,
-            id.Name,
-            SubjectOf(id.Name),
-            WholeTenant
+            row =>
+                (
+                    new NameDeletions(row.LongOrNull("of_name") ?? 0, row.LongOrNull("except_replacement") ?? 0),
+                    row.Long("latest")
+                )
         );
 
     /// <summary>
@@ -114,21 +114,18 @@ internal static class DeletionLog
         Invariant.Require(transaction.MayNumberDeletions, "A deletion begins with Hold, before it locks any row.");
         foreach (LockedProgram program in programs.Where(one => MayHaveRunRequests(one.Record)))
         {
+            ProgramId id = program.Record.Id;
             // The program of a deleted deployment was deleted with that. A new number would reject the requests that
             // were made for its successor since.
             transaction.Add(
                 $"""
-                {Insert} SELECT $1, $2, $3, number FROM (
+                {Insert} SELECT {id.Tenant}, {SubjectOf(id.Name)}, {isReplacement}, number FROM (
                     SELECT CASE WHEN o.deleted_by IS NULL THEN {Next}
-                        ELSE (SELECT number FROM iridium_deletion WHERE tenant = $1 AND subject = o.deleted_by)
+                        ELSE (SELECT number FROM iridium_deletion WHERE tenant = {id.Tenant} AND subject = o.deleted_by)
                         END AS number
-                    FROM iridium_origin o WHERE o.id = $4) found
+                    FROM iridium_origin o WHERE o.id = {program.Origin}) found
                 WHERE number IS NOT NULL {KeepLater}
-                """,
-                program.Record.Id.Tenant,
-                SubjectOf(program.Record.Id.Name),
-                isReplacement,
-                program.Origin
+                """
             );
         }
         ReadLatest(transaction);
@@ -137,7 +134,7 @@ internal static class DeletionLog
     /// <summary>Records the deletion of a deployment or a tenant.</summary>
     public static void Add(SqlTransaction transaction, string tenant, long subject)
     {
-        transaction.Add($"{Insert} VALUES ($1, $2, 0, {Next}) {KeepLater}", tenant, subject);
+        transaction.Add($"{Insert} VALUES ({tenant}, {subject}, 0, {Next}) {KeepLater}");
         ReadLatest(transaction);
     }
 
@@ -149,16 +146,13 @@ internal static class DeletionLog
     {
         IReadOnlyList<Deletion> latest = await database
             .QueryAsync(
-                """
-                SELECT CASE WHEN EXISTS (SELECT 1 FROM iridium_origin WHERE deleted_by = subject) THEN $2
-                    ELSE subject END, number, is_replacement FROM iridium_deletion WHERE tenant = $1
-                UNION ALL SELECT $2, expired_deletion, 0 FROM iridium_tenant WHERE name = $1
-                ORDER BY 2 DESC LIMIT $3
+                $"""
+                SELECT CASE WHEN EXISTS (SELECT 1 FROM iridium_origin WHERE deleted_by = subject) THEN {WholeTenant}
+                    ELSE subject END AS subject, number, is_replacement FROM iridium_deletion WHERE tenant = {tenant}
+                UNION ALL SELECT {WholeTenant}, expired_deletion, 0 FROM iridium_tenant WHERE name = {tenant}
+                ORDER BY number DESC LIMIT {MaxExported}
                 """,
-                row => new Deletion(row.Long(), row.Long(), row.Bool()),
-                tenant,
-                WholeTenant,
-                MaxExported
+                row => new Deletion(row.Long("subject"), row.Long("number"), row.Bool("is_replacement"))
             )
             .ConfigureAwait(false);
         List<Deletion> named = [.. latest.Take(MaxExported - 1).Where(one => one.Subject != WholeTenant)];
@@ -169,19 +163,19 @@ internal static class DeletionLog
     /// <summary>Records an archive's deletions. Those for which the tenant has no room count for every name.</summary>
     public static async ValueTask ImportAsync(SqlTransaction transaction, string tenant, List<Deletion> deletions)
     {
-        const string Count = "SELECT COUNT(*) FROM (SELECT 1 FROM iridium_deletion WHERE tenant = $1 LIMIT $2) kept";
-        List<long> rows = await transaction
-            .QueryAsync(Count, row => row.Long(), tenant, MaxExported)
+        long rows = await transaction
+            .FindAsync<long>(
+                $"""
+                SELECT COUNT(*) FROM (SELECT 1 FROM iridium_deletion WHERE tenant = {tenant} LIMIT {MaxExported}) kept
+                """
+            )
             .ConfigureAwait(false);
         foreach ((int index, Deletion deletion) in deletions.Index())
         {
-            bool hasRoom = rows[0] + index < MaxExported;
+            (long subject, bool isReplacement) =
+                rows + index < MaxExported ? (deletion.Subject, deletion.IsReplacement) : (WholeTenant, false);
             transaction.Add(
-                $"{Insert} VALUES ($1, $2, $3, {Imported("$4")}) {KeepLater}",
-                tenant,
-                hasRoom ? deletion.Subject : WholeTenant,
-                hasRoom && deletion.IsReplacement,
-                deletion.Number
+                $"{Insert} VALUES ({tenant}, {subject}, {isReplacement}, {Imported(deletion.Number)}) {KeepLater}"
             );
         }
     }
@@ -190,8 +184,8 @@ internal static class DeletionLog
     /// Returns an expression for a number from an archive. Nodes pass it on to the requests of all tenants, so it must
     /// be below that of any deletion that has yet to be committed.
     /// </summary>
-    public static string Imported(string argument) =>
-        $$"""(SELECT MIN(n) FROM (SELECT CAST({{argument}} AS BIGINT) AS n UNION ALL SELECT {now} - 1) earlier)""";
+    public static SqlText Imported(long number) =>
+        $"(SELECT MIN(n) FROM (SELECT CAST({number} AS BIGINT) AS n UNION ALL SELECT {Db.Now} - 1) earlier)";
 
     /// <summary>Removes a page of the rows before a time. The latest stays, so that numbers never go back.</summary>
     /// <returns>Whether there may be more.</returns>
@@ -200,12 +194,10 @@ internal static class DeletionLog
         IReadOnlyList<(string Tenant, long Subject, long Number)> page = await database
             .QueryAsync(
                 $"""
-                SELECT tenant, subject, number FROM iridium_deletion WHERE number < $1 AND number < {Latest}
-                ORDER BY number LIMIT $2
+                SELECT tenant, subject, number FROM iridium_deletion WHERE number < {cutoff} AND number < {Latest}
+                ORDER BY number LIMIT {PageSize}
                 """,
-                row => (row.Text(), row.Long(), row.Long()),
-                cutoff,
-                PageSize
+                row => (row.Text("tenant"), row.Long("subject"), row.Long("number"))
             )
             .ConfigureAwait(false);
         // One transaction for each tenant, and no waiting for a row, because deletions lock both in other orders.
@@ -225,19 +217,16 @@ internal static class DeletionLog
     private static SqlStatement Expire(SqlTransaction transaction, string tenant, long number, long[] subjects)
     {
         transaction.Add(
-            "UPDATE iridium_tenant SET expired_deletion = $2 WHERE name = $1 AND expired_deletion < $2",
-            tenant,
-            number
+            $"""
+            UPDATE iridium_tenant SET expired_deletion = {number} WHERE name = {tenant} AND expired_deletion < {number}
+            """
         );
         return transaction.Add(
-            """
-            DELETE FROM iridium_deletion WHERE tenant = $1 AND subject IN (
+            $"""
+            DELETE FROM iridium_deletion WHERE tenant = {tenant} AND subject IN (
                 SELECT subject FROM iridium_deletion
-                WHERE tenant = $1 AND subject {in $3} AND number <= $2 {skip_locked})
-            """,
-            tenant,
-            number,
-            subjects
+                WHERE tenant = {tenant} AND subject IN {subjects} AND number <= {number} {Db.SkipLocked})
+            """
         );
     }
 

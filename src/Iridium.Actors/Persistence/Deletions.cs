@@ -6,9 +6,16 @@ namespace Iridium.Actors.Persistence;
 /// Deletes programs. A program's row is replaced by a tombstone, and <see cref="Tombstones"/> purges its data. The
 /// <see cref="DeletionLog"/> keeps its requests from its successors.
 /// </summary>
-internal static class Deletions
+internal sealed class Deletions(SqlDatabase database)
 {
-    public static Task<ProgramRecord?> DeleteProgramAsync(SqlDatabase database, long instance, bool isReplacement) =>
+    /// <summary>
+    /// Frees a program's name, fences its activation, updates its tenant and makes its watches due, in one transaction.
+    /// Its data is left for <see cref="PurgeProgramAsync"/> or the <see cref="Sweeper"/>. A durable script's deployment
+    /// is deleted with it.
+    /// </summary>
+    /// <param name="isReplacement">Whether the program has ended, and a request needs its name.</param>
+    /// <returns>The row as it was; null if it does not exist.</returns>
+    public Task<ProgramRecord?> DeleteProgramAsync(long instance, bool isReplacement = false) =>
         database.DeleteAsync(async transaction =>
         {
             DeletionLog.Hold(transaction);
@@ -20,33 +27,23 @@ internal static class Deletions
             return programs.SingleOrDefault()?.Record;
         });
 
-    /// <summary>Deletes programs, and has all nodes look for their activations.</summary>
-    public static Task DeleteProgramsAsync(SqlDatabase database, long[] instances) =>
-        database.DeleteAsync(async transaction =>
-        {
-            DeletionLog.Hold(transaction);
-            Delete(transaction, await CatalogTable.LockAsync(transaction, instances).ConfigureAwait(false));
-            return Revisions.Advance(transaction, tenant: null);
-        });
-
     /// <summary>
     /// Removes the data of a deleted program, its children without names, and the sources that only they used.
     /// </summary>
     /// <returns>Whether it has found such children.</returns>
-    public static async Task<bool> PurgeProgramAsync(SqlDatabase database, long instance)
+    public async Task<bool> PurgeProgramAsync(long instance)
     {
         IReadOnlyList<(long Tenant, bool HasOrphans)> found = await database
             .QueryAsync(
                 $"""
-                SELECT tenant, CASE WHEN {Tombstones.HasOrphans} THEN 1 ELSE 0 END
-                FROM iridium_tombstone WHERE instance = $1
+                SELECT tenant, CASE WHEN {Tombstones.HasOrphans} THEN 1 ELSE 0 END AS has_orphans
+                FROM iridium_tombstone WHERE instance = {instance}
                 """,
-                row => (row.Long(), row.Bool()),
-                instance
+                row => (row.Long("tenant"), row.Bool("has_orphans"))
             )
             .ConfigureAwait(false);
         if (found is [(var ofFamily, HasOrphans: true)])
-            await PurgeTenantAsync(database, ofFamily).ConfigureAwait(false);
+            await PurgeTenantAsync(ofFamily).ConfigureAwait(false);
         while (await Tombstones.PurgeProgramAsync(database, instance).ConfigureAwait(false))
             continue;
         // Without a tombstone, the sweep has come first, and goes on to remove the sources.
@@ -58,7 +55,7 @@ internal static class Deletions
     }
 
     /// <summary>Removes the data of all deleted programs of a tenant, and the sources that only they used.</summary>
-    public static async Task PurgeTenantAsync(SqlDatabase database, long tenant)
+    public async Task PurgeTenantAsync(long tenant)
     {
         while (await Tombstones.PurgeTenantAsync(database, tenant).ConfigureAwait(false))
             continue;
@@ -70,17 +67,14 @@ internal static class Deletions
     /// Takes a name from a program that waits for the job of its deleted deployment, so that a new program can have it.
     /// </summary>
     /// <returns>Whether such a program had the name.</returns>
-    public static async Task<bool> FreeNameAsync(SqlDatabase database, ProgramId id)
+    public async Task<bool> FreeNameAsync(ProgramId id)
     {
         IReadOnlyList<long> holders = await database
-            .QueryAsync(
+            .QueryAsync<long>(
                 $"""
                 SELECT instance FROM iridium_program
-                WHERE tenant = {TenantTable.IdByName} AND name = $2 AND NOT {CatalogTable.IsVisible}
-                """,
-                row => row.Long(),
-                id.Tenant,
-                id.Name
+                WHERE tenant = {TenantTable.IdOf(id.Tenant)} AND name = {id.Name} AND NOT {CatalogTable.IsVisible}
+                """
             )
             .ConfigureAwait(false);
         return holders.Count > 0
@@ -95,10 +89,9 @@ internal static class Deletions
                     foreach (LockedProgram program in locked)
                     {
                         // No program's name starts with a slash.
+                        string name = $"/{program.Instance:x}";
                         transaction.Add(
-                            "UPDATE iridium_program SET name = $2 WHERE instance = $1",
-                            program.Instance,
-                            $"/{program.Instance:x}"
+                            $"UPDATE iridium_program SET name = {name} WHERE instance = {program.Instance}"
                         );
                         EndWatches(transaction, program);
                     }
@@ -118,9 +111,7 @@ internal static class Deletions
         foreach (LockedProgram program in programs)
         {
             transaction.Add(
-                "UPDATE iridium_tombstone SET sender = $2 WHERE instance = $1",
-                program.Instance,
-                program.Record.Sender
+                $"UPDATE iridium_tombstone SET sender = {program.Record.Sender} WHERE instance = {program.Instance}"
             );
         }
     }
@@ -136,11 +127,12 @@ internal static class Deletions
         DeletionLog.Add(transaction, programs, isReplacement);
         long[] instances = [.. programs.Select(program => program.Instance)];
         transaction.Add(
-            "INSERT INTO iridium_tombstone (instance, tenant) "
-                + "SELECT instance, tenant FROM iridium_program WHERE instance {in $1}",
-            instances
+            $"""
+            INSERT INTO iridium_tombstone (instance, tenant) SELECT instance, tenant FROM iridium_program
+            WHERE instance IN {instances}
+            """
         );
-        transaction.Add("DELETE FROM iridium_program WHERE instance {in $1}", instances);
+        transaction.Add($"DELETE FROM iridium_program WHERE instance IN {instances}");
         OriginTable.DeleteUnused(transaction, [.. programs.Select(program => program.Origin).Distinct()]);
         foreach (IGrouping<long, LockedProgram> tenant in programs.GroupBy(program => program.Tenant))
         {
@@ -165,7 +157,7 @@ internal static class Deletions
         );
         foreach (LockedProgram script in scripts)
         {
-            TenantTable.Lock(transaction, script.Record.Id.Tenant);
+            TenantTable.Lock(transaction, script.Tenant);
             DeploymentTable.Delete(transaction, script.Tenant, script.Record.Origin.Deployment);
         }
         foreach (string tenant in scripts.Select(script => script.Record.Id.Tenant).Distinct())
@@ -175,7 +167,7 @@ internal static class Deletions
     /// <summary>Notifies the program's watchers, and drops the calls that a successor would otherwise get.</summary>
     private static void EndWatches(SqlTransaction transaction, LockedProgram program)
     {
-        WatchTable.MakeDue(transaction, program.Tenant, program.Record.Id.Name);
-        WatchTable.DeleteByTarget(transaction, program.Tenant, program.Record.Id.Name);
+        WatchTable.MakeDue(transaction, $"{program.Tenant}", program.Record.Id.Name);
+        WatchTable.DeleteByTarget(transaction, $"{program.Tenant}", program.Record.Id.Name);
     }
 }

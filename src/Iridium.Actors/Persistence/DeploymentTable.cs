@@ -8,163 +8,137 @@ namespace Iridium.Actors.Persistence;
 internal sealed record UsedVersion(string Tenant, string Deployment, int Number, BlobHash Template, long Instances);
 
 /// <summary>The versions of deployments, and which of them instances use.</summary>
-internal static class DeploymentTable
+internal sealed class DeploymentTable(SqlDatabase database, StoreOptions options)
 {
-    private static readonly string Select = $"""
-        SELECT name, version, template, image, deployed_at, canary_percent, stable_version, suspension
-        FROM iridium_deployment d WHERE tenant = {TenantTable.IdByName} AND {ImportTable.IsPublished("d")}
+    private static SqlText Select(string tenant) =>
+        $"""
+            SELECT name, version, template, image, deployed_at, canary_percent, stable_version, suspension
+            FROM iridium_deployment d WHERE tenant = {TenantTable.IdOf(tenant)} AND {ImportTable.IsPublished("d")}
+            """;
+
+    private static SqlText SelectVersions(string tenant, string name) =>
+        $"{Select(tenant)} AND name = {name} ORDER BY version";
+
+    private static SqlText Origins(string tenant, string name) =>
+        $"FROM iridium_origin o WHERE o.tenant = {TenantTable.IdOf(tenant)} AND o.deployment = {name}";
+
+    private static readonly SqlText NotEnded = $"""
+        FROM iridium_program p {Db.Index("iridium_program_origin")}
+        WHERE p.origin = o.id AND p.status < {StoredStatus.FirstFinal}
         """;
 
-    private static readonly string SelectVersions = $"{Select} AND name = $2 ORDER BY version";
+    /// <summary>Adds a version if it directly follows the latest one, and creates the tenant if necessary.</summary>
+    /// <returns>Whether it was added.</returns>
+    public Task<bool> AddAsync(DeploymentRecord deployment) => database.WriteAsync("deploy", async transaction =>
+        {
+            (_, string name, int version, _, _, _) = deployment;
+            long tenant = await TenantTable.CreateAndLockAsync(transaction, deployment.Tenant).ConfigureAwait(false);
+            if (version == 1 && await DeploymentNames.IsTakenAsync(transaction, tenant, name).ConfigureAwait(false))
+                return false;
+            SqlText versions = $"FROM iridium_deployment WHERE tenant = {tenant} AND name = {name}";
+            SqlText suspension = $"""
+                COALESCE((SELECT suspension {versions} AND version = {version - 1}),
+                    (SELECT moved_by FROM iridium_tenant WHERE id = {tenant}))
+                """;
+            SqlText followsLatest = $"{version - 1} = COALESCE((SELECT MAX(version) {versions}), 0)";
+            if (
+                await transaction
+                    .ExecuteAsync($"{Insert(tenant, deployment, suspension)} WHERE {followsLatest}")
+                    .ConfigureAwait(false) == 0
+            )
+                return false;
+            VersionPruning.Schedule(transaction, tenant, deployment, options.KeptVersions);
+            Revisions.Advance(transaction, deployment.Tenant);
+            return true;
+        });
 
-    private const string Origins =
-        $"FROM iridium_origin o WHERE o.tenant = {TenantTable.IdByName} AND o.deployment = $2";
+    /// <summary>Returns the statement that adds a version. A condition can follow it.</summary>
+    public static SqlText Insert(long tenant, DeploymentRecord version, SqlText suspension)
+    {
+        (string, SqlValue)[] columns =
+        [
+            ("tenant", tenant),
+            ("name", version.Name),
+            ("version", version.Version),
+            ("template", version.Template.Hex),
+            ("image", version.Image.Hex),
+            ("deployed_at", version.DeployedAt),
+            ("canary_percent", version.Canary?.Percent ?? 0),
+            ("stable_version", version.Canary?.StableVersion ?? 0),
+        ];
+        return $"INSERT INTO iridium_deployment ({columns:names}, suspension) SELECT {columns:values}, {suspension}";
+    }
 
-    private const string NotEnded =
-        "FROM iridium_program p {index iridium_program_origin} WHERE p.origin = o.id AND p.status < $3";
-
-    public static async Task<bool> AddAsync(SqlDatabase database, DeploymentRecord deployment, int keptVersions) =>
-        await database
-            .WriteAsync("deploy", async transaction =>
-            {
-                LockedTenant tenant = await TenantTable
-                    .CreateAndLockAsync(transaction, deployment.Tenant)
-                    .ConfigureAwait(false);
-                bool isTaken =
-                    deployment.Version == 1
-                    && await DeploymentNames
-                        .IsTakenAsync(transaction, tenant.Id, deployment.Name)
-                        .ConfigureAwait(false);
-                if (isTaken)
-                    return false;
-                SqlStatement insert = transaction.Add(
-                    """
-                    INSERT INTO iridium_deployment (tenant, name, version, template, image, deployed_at, canary_percent,
-                        stable_version, suspension)
-                    SELECT $1, $2, $3, $4, $5, $6, $7, $8,
-                        COALESCE((SELECT suspension FROM iridium_deployment
-                            WHERE tenant = $1 AND name = $2 AND version = $3 - 1),
-                            (SELECT moved_by FROM iridium_tenant WHERE id = $1))
-                    WHERE $3 - 1 = COALESCE((SELECT MAX(version) FROM iridium_deployment WHERE tenant = $1
-                        AND name = $2), 0)
-                    """,
-                    tenant.Id,
-                    deployment.Name,
-                    deployment.Version,
-                    deployment.Template.Hex,
-                    deployment.Image.Hex,
-                    deployment.DeployedAt,
-                    deployment.Canary?.Percent ?? 0,
-                    deployment.Canary?.StableVersion ?? 0
-                );
-                await transaction.FlushAsync().ConfigureAwait(false);
-                if (insert.Changes > 0)
-                    VersionPruning.Schedule(transaction, tenant.Id, deployment, keptVersions);
-                return await AdvanceIfChangedAsync(transaction, deployment.Tenant, insert).ConfigureAwait(false);
-            })
-            .ConfigureAwait(false);
-
-    public static void InsertSuspended(
-        SqlTransaction transaction,
-        long tenant,
-        DeploymentRecord version,
-        long import
-    ) =>
-        transaction.Add(
-            """
-            INSERT INTO iridium_deployment (tenant, name, version, template, image, deployed_at, canary_percent,
-                stable_version, suspension)
-            VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)
-            """,
-            tenant,
-            version.Name,
-            version.Version,
-            version.Template.Hex,
-            version.Image.Hex,
-            version.DeployedAt,
-            version.Canary?.Percent ?? 0,
-            version.Canary?.StableVersion ?? 0,
-            import
-        );
-
-    public static Task<bool> SetCanaryAsync(SqlDatabase database, DeploymentRecord deployment, int? percent) =>
+    /// <summary>Changes the size of a canary, or with null gives its version to all keys.</summary>
+    /// <returns>False if the version is no longer the latest, or cannot be limited because all keys have it.</returns>
+    public Task<bool> SetCanaryAsync(DeploymentRecord deployment, int? percent) =>
         database.WriteAsync("deploy", async transaction =>
         {
             if (await TenantTable.LockAsync(transaction, deployment.Tenant).ConfigureAwait(false) is not { } tenant)
                 return false;
-            SqlStatement update = transaction.Add(
-                """
-                UPDATE iridium_deployment SET canary_percent = $4
-                    WHERE tenant = $1 AND name = $2 AND version = $3 AND (canary_percent > 0 OR $4 = 0)
-                    AND NOT EXISTS (SELECT 1 FROM iridium_deployment later WHERE later.tenant = $1 AND later.name = $2
-                    AND later.version > $3)
-                """,
-                tenant.Id,
-                deployment.Name,
-                deployment.Version,
-                percent ?? 0
-            );
-            return await AdvanceIfChangedAsync(transaction, deployment.Tenant, update).ConfigureAwait(false);
+            SqlText isDeployment = $"tenant = {tenant} AND name = {deployment.Name}";
+            SqlText update = $"""
+                UPDATE iridium_deployment SET canary_percent = {percent ?? 0}
+                WHERE {isDeployment} AND version = {deployment.Version} AND (canary_percent > 0 OR {percent ?? 0} = 0)
+                    AND NOT EXISTS (SELECT 1 FROM iridium_deployment
+                        WHERE {isDeployment} AND version > {deployment.Version})
+                """;
+            if (await transaction.ExecuteAsync(update).ConfigureAwait(false) == 0)
+                return false;
+            Revisions.Advance(transaction, deployment.Tenant);
+            return true;
         });
 
-    public static Task<DeploymentRecord?> FindAsync(SqlDatabase database, string tenant, string name, int? version) =>
+    /// <param name="version">Null for the latest.</param>
+    public Task<DeploymentRecord?> FindAsync(string tenant, string name, int? version = null) =>
         database.FindAsync(
-            $"{Select} AND name = $2 AND version BETWEEN $3 AND $4 ORDER BY version DESC LIMIT 1",
-            row => Read(row, tenant),
-            tenant,
-            name,
-            version ?? 0,
-            version ?? int.MaxValue
+            $"""
+            {Select(tenant)} AND name = {name} AND version BETWEEN {version ?? 0} AND {version ?? int.MaxValue}
+            ORDER BY version DESC LIMIT 1
+            """,
+            row => Read(row, tenant)
         );
 
-    public static Task<IReadOnlyList<DeploymentRecord>> ListAsync(
-        SqlDatabase database,
-        string tenant,
-        string? after,
-        int limit
-    ) =>
+    /// <summary>Reads one page of latest versions, ordered by name.</summary>
+    public Task<IReadOnlyList<DeploymentRecord>> ListAsync(string tenant, string? after, int limit) =>
         database.QueryAsync(
             $"""
-            {Select} AND name > $2 AND version = (SELECT MAX(v.version) FROM iridium_deployment v
+            {Select(tenant)} AND name > {after ?? ""} AND version = (SELECT MAX(v.version) FROM iridium_deployment v
                 WHERE v.tenant = d.tenant AND v.name = d.name)
-            ORDER BY name LIMIT $3
+            ORDER BY name LIMIT {limit}
             """,
-            row => Read(row, tenant),
-            tenant,
-            after ?? "",
-            limit
+            row => Read(row, tenant)
         );
 
-    public static Task<IReadOnlyList<DeploymentRecord>> ListVersionsAsync(
-        SqlDatabase database,
-        string tenant,
-        string name
-    ) => database.QueryAsync(SelectVersions, row => Read(row, tenant), tenant, name);
+    /// <summary>Reads all versions, the oldest first.</summary>
+    public Task<IReadOnlyList<DeploymentRecord>> ListVersionsAsync(string tenant, string name) =>
+        database.QueryAsync(SelectVersions(tenant, name), row => Read(row, tenant));
 
     public static ValueTask<List<DeploymentRecord>> ListVersionsAsync(
         SqlTransaction transaction,
         string tenant,
         string name
-    ) => transaction.QueryAsync(SelectVersions, row => Read(row, tenant), tenant, name);
+    ) => transaction.QueryAsync(SelectVersions(tenant, name), row => Read(row, tenant));
 
-    public static Task<IReadOnlyList<int>> ListUsedVersionsAsync(SqlDatabase database, string tenant, string name) =>
-        database.QueryAsync(
-            $"SELECT DISTINCT o.version {Origins} AND EXISTS (SELECT 1 {NotEnded}) ORDER BY o.version",
-            row => row.Int(),
-            tenant,
-            name,
-            StoredStatus.FirstFinal
+    /// <summary>
+    /// Returns the versions that programs which have not ended are on, in ascending order, without counting the
+    /// programs.
+    /// </summary>
+    public Task<IReadOnlyList<int>> ListUsedVersionsAsync(string tenant, string name) =>
+        database.QueryAsync<int>(
+            $"SELECT DISTINCT o.version {Origins(tenant, name)} AND EXISTS (SELECT 1 {NotEnded}) ORDER BY o.version"
         );
 
     /// <summary>Reads those of all tenants that are not being deleted, and an index entry for each instance.</summary>
-    public static Task<IReadOnlyList<UsedVersion>> ListAllUsedAsync(SqlDatabase database) =>
+    public Task<IReadOnlyList<UsedVersion>> ListAllUsedAsync() =>
         database.QueryAsync(
-            $$"""
-            SELECT t.name, u.deployment, u.version, u.template, CAST(SUM(u.instances) AS BIGINT)
+            $"""
+            SELECT t.name, u.deployment, u.version, u.template, CAST(SUM(u.instances) AS BIGINT) AS instances
             FROM (
                 SELECT o.tenant, o.deployment, o.version, o.template, COUNT(*) AS instances
-                FROM iridium_origin o CROSS JOIN iridium_program p {index iridium_program_origin}
-                WHERE p.origin = o.id AND p.status < $1 AND o.deleted_by IS NULL GROUP BY o.id
+                FROM iridium_origin o CROSS JOIN iridium_program p {Db.Index("iridium_program_origin")}
+                WHERE p.origin = o.id AND p.status < {(long)ProgramStatus.Completed} AND o.deleted_by IS NULL
+                GROUP BY o.id
                 UNION ALL
                 SELECT d.tenant, d.name, d.version, d.template, 0
                 FROM iridium_deployment latest JOIN iridium_deployment d ON d.tenant = latest.tenant
@@ -175,30 +149,29 @@ internal static class DeploymentTable
             ) u JOIN iridium_tenant t ON t.id = u.tenant
             WHERE t.name NOT LIKE '#%' GROUP BY t.name, u.deployment, u.version, u.template
             """,
-            row => new UsedVersion(row.Text(), row.Text(), row.Int(), new BlobHash(row.Text()), row.Long()),
-            (long)ProgramStatus.Completed
+            row => new UsedVersion(
+                row.Text("name"),
+                row.Text("deployment"),
+                row.Int("version"),
+                new BlobHash(row.Text("template")),
+                row.Long("instances")
+            )
         );
 
-    public static async Task<IReadOnlyList<VersionUsage>> CountInstancesAsync(
-        SqlDatabase database,
-        string tenant,
-        string name,
-        int rejectedVersion
-    )
+    /// <summary>Counts the programs that have not ended, by version. It reads an index entry for each.</summary>
+    /// <param name="rejectedVersion">The version whose rejections are counted.</param>
+    public async Task<IReadOnlyList<VersionUsage>> CountInstancesAsync(string tenant, string name, int rejectedVersion)
     {
         IReadOnlyList<VersionUsage> origins = await database
             .QueryAsync(
-                $$"""
-                SELECT o.version, (SELECT COUNT(*) {{NotEnded}}), (SELECT COUNT(*)
-                    FROM iridium_program p {index iridium_program_rejection}
-                    WHERE p.origin = o.id AND p.rejection IS NOT NULL AND p.held_version = $4 AND p.status < $3)
-                {{Origins}} ORDER BY o.version
+                $"""
+                SELECT o.version, (SELECT COUNT(*) {NotEnded}) AS instances, (SELECT COUNT(*)
+                    FROM iridium_program p {Db.Index("iridium_program_rejection")}
+                    WHERE p.origin = o.id AND p.rejection IS NOT NULL AND p.held_version = {rejectedVersion}
+                    AND p.status < {StoredStatus.FirstFinal}) AS rejected
+                {Origins(tenant, name)} ORDER BY o.version
                 """,
-                row => new VersionUsage(row.Int(), row.Long(), row.Long()),
-                tenant,
-                name,
-                StoredStatus.FirstFinal,
-                rejectedVersion
+                row => new VersionUsage(row.Int("version"), row.Long("instances"), row.Long("rejected"))
             )
             .ConfigureAwait(false);
         return
@@ -220,31 +193,26 @@ internal static class DeploymentTable
         SqlStatement deletion = BlobTable.DeleteReferences(
             transaction,
             "iridium_deployment",
-            "tenant = $1 AND name = $2",
-            tenant,
-            name
+            $"tenant = {tenant} AND name = {name}"
         );
         OriginTable.DeleteUnused(transaction, tenant, name);
         BlobTable.ReleaseDeployment(transaction, tenant, name);
         return deletion;
     }
 
-    private static async ValueTask<bool> AdvanceIfChangedAsync(
-        SqlTransaction transaction,
-        string tenant,
-        SqlStatement change
-    )
-    {
-        await transaction.FlushAsync().ConfigureAwait(false);
-        if (change.Changes > 0)
-            Revisions.Advance(transaction, tenant);
-        return change.Changes > 0;
-    }
-
     private static DeploymentRecord Read(SqlRow row, string tenant) =>
-        new(tenant, row.Text(), row.Int(), new BlobHash(row.Text()), new BlobHash(row.Text()), row.Time())
+        new(
+            tenant,
+            row.Text("name"),
+            row.Int("version"),
+            new BlobHash(row.Text("template")),
+            new BlobHash(row.Text("image")),
+            row.Time("deployed_at")
+        )
         {
-            Canary = new Canary(row.Int(), row.Int()) is { Percent: > 0 } canary ? canary : null,
-            IsSuspended = row.LongOrNull() is not null,
+            Canary = new Canary(row.Int("canary_percent"), row.Int("stable_version")) is { Percent: > 0 } canary
+                ? canary
+                : null,
+            IsSuspended = row.LongOrNull("suspension") is not null,
         };
 }

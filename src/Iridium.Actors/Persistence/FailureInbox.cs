@@ -21,27 +21,20 @@ internal static class FailureInbox
 
     public static void Append(SqlTransaction transaction, long instance, FailureOccurrence failure) =>
         transaction.Add(
-            """
+            $"""
             INSERT INTO iridium_occurrence (tenant, origin, instance, version, failed_at, times, type, place, message)
-            SELECT tenant, origin, instance, $2, $3, $4, $5, $6, $7 FROM iridium_program WHERE instance = $1
-            """,
-            instance,
-            failure.Version,
-            failure.At,
-            failure.Count,
-            ColumnCodec.Encode(failure.Type),
-            ColumnCodec.Encode(failure.Place.ToString()),
-            ColumnCodec.Encode(failure.Message)
+            SELECT tenant, origin, instance, {failure.Version}, {failure.At}, {failure.Count}, {failure.Type:encoded},
+                {failure.Place.ToString():encoded}, {failure.Message:encoded} FROM iridium_program
+                WHERE instance = {instance}
+            """
         );
 
     /// <summary>Groups what a tenant's programs have committed so far. It writes only if there is something.</summary>
     public static async Task DrainAsync(SqlDatabase database, string tenant)
     {
         IReadOnlyList<long> found = await database
-            .QueryAsync(
-                $"SELECT tenant FROM iridium_occurrence WHERE tenant = {TenantTable.IdByName} LIMIT 1",
-                row => row.Long(),
-                tenant
+            .QueryAsync<long>(
+                $"SELECT tenant FROM iridium_occurrence WHERE tenant = {TenantTable.IdOf(tenant)} LIMIT 1"
             )
             .ConfigureAwait(false);
         try
@@ -60,7 +53,7 @@ internal static class FailureInbox
     public static async Task<bool> SweepAsync(SqlDatabase database)
     {
         IReadOnlyList<long> oldest = await database
-            .QueryAsync("SELECT tenant FROM iridium_occurrence ORDER BY id LIMIT $1", row => row.Long(), PageSize)
+            .QueryAsync<long>($"SELECT tenant FROM iridium_occurrence ORDER BY id LIMIT {PageSize}")
             .ConfigureAwait(false);
         foreach (long tenant in oldest.Distinct())
             await GroupPageAsync(database, tenant).ConfigureAwait(false);
@@ -73,23 +66,20 @@ internal static class FailureInbox
     private static async ValueTask<bool> GroupPageAsync(SqlTransaction transaction, long tenant)
     {
         // The deletion of a deployment takes the same lock, so no group of it appears afterward.
-        transaction.Add("SELECT id FROM iridium_tenant WHERE id = $1 {lock}", _ => true, tenant);
+        TenantTable.Lock(transaction, tenant);
         SqlQuery<Entry> entries = transaction.Add(
-            """
-            SELECT c.id, c.instance, (SELECT p.name FROM iridium_program p WHERE p.instance = c.instance),
-                (SELECT o.deployment FROM iridium_origin o WHERE o.id = c.origin AND o.deleted_by IS NULL),
+            $"""
+            SELECT c.id, c.instance, (SELECT p.name FROM iridium_program p WHERE p.instance = c.instance) AS program,
+                (SELECT o.deployment FROM iridium_origin o
+                    WHERE o.id = c.origin AND o.deleted_by IS NULL) AS deployment,
                 c.type, c.place, c.version, c.failed_at, c.message, c.times
-            FROM iridium_occurrence c WHERE c.tenant = $1 ORDER BY c.id LIMIT $2
+            FROM iridium_occurrence c WHERE c.tenant = {tenant} ORDER BY c.id LIMIT {PageSize}
             """,
-            ReadEntry,
-            tenant,
-            PageSize
+            ReadEntry
         );
         List<(string Id, string Deployment)> existing = await transaction
-            .QueryAsync(
-                "SELECT id, deployment FROM iridium_failure WHERE tenant = $1 AND last_at > 0",
-                row => (row.Text(), row.Text()),
-                tenant
+            .QueryAsync($"SELECT id, deployment FROM iridium_failure WHERE tenant = {tenant} AND last_at > 0", row =>
+                (row.Text("id"), row.Text("deployment"))
             )
             .ConfigureAwait(false);
         Dictionary<string, string> groups = existing.ToDictionary(group => group.Id, group => group.Deployment);
@@ -97,7 +87,7 @@ internal static class FailureInbox
         foreach (IGrouping<string, Entry> same in admitted.GroupBy(entry => entry.Group))
             Add(transaction, tenant, same.Key, [.. same]);
         long[] ids = [.. entries.Rows.Select(entry => entry.Id)];
-        transaction.Add("DELETE FROM iridium_occurrence WHERE id {in $1}", ids);
+        transaction.Add($"DELETE FROM iridium_occurrence WHERE id IN {ids}");
         return ids.Length == PageSize;
 
         // No group ever makes room for another, so a flood of new kinds cannot hide an earlier failure.
@@ -119,27 +109,23 @@ internal static class FailureInbox
     private static void Add(SqlTransaction transaction, long tenant, string id, Entry[] entries)
     {
         Entry last = entries.OrderBy(entry => entry.Failure.At).Last();
-        SqlValue[] latest = [tenant, id, last.Failure.At, last.Program, ColumnCodec.Encode(last.Failure.Message)];
+        FailureOccurrence failure = last.Failure;
+        SqlText isGroup = $"tenant = {tenant} AND id = {id}";
         transaction.Add(
+            $"""
+            UPDATE iridium_failure SET last_at = {failure.At}, program = {last.Program},
+                message = {failure.Message:encoded}
+            WHERE {isGroup} AND last_at <= {failure.At}
             """
-            UPDATE iridium_failure SET last_at = $3, program = $4, message = $5
-            WHERE tenant = $1 AND id = $2 AND last_at <= $3
-            """,
-            latest
         );
+        DateTimeOffset firstAt = entries.Min(entry => entry.Failure.At);
         transaction.Add(
+            $"""
+            INSERT INTO iridium_failure (tenant, id, deployment, first_at, last_at, program, message, type, place)
+            SELECT {tenant}, {id}, {last.Deployment}, {firstAt}, {failure.At}, {last.Program},
+                {failure.Message:encoded}, {failure.Type:encoded}, {failure.Place.ToString():encoded}
+            WHERE NOT EXISTS (SELECT 1 FROM iridium_failure WHERE {isGroup})
             """
-            INSERT INTO iridium_failure (tenant, id, last_at, program, message, deployment, first_at, type, place)
-            SELECT $1, $2, $3, $4, $5, $6, $7, $8, $9
-            WHERE NOT EXISTS (SELECT 1 FROM iridium_failure WHERE tenant = $1 AND id = $2)
-            """,
-            [
-                .. latest,
-                last.Deployment,
-                entries.Min(entry => entry.Failure.At),
-                ColumnCodec.Encode(last.Failure.Type),
-                ColumnCodec.Encode(last.Failure.Place.ToString()),
-            ]
         );
         foreach (
             IGrouping<(DateTimeOffset End, int Version), Entry> minute in entries.GroupBy(entry =>
@@ -155,19 +141,19 @@ internal static class FailureInbox
 
     private static Entry ReadEntry(SqlRow row) =>
         new(
-            row.Long(),
-            row.Long(),
-            row.TextOrNull() ?? "",
-            row.TextOrNull(),
+            row.Long("id"),
+            row.Long("instance"),
+            row.TextOrNull("program") ?? "",
+            row.TextOrNull("deployment"),
             new FailureOccurrence(
-                ColumnCodec.DecodeText(row.Bytes()),
-                StoredStatus.ReadPlace(row.Bytes()) ?? SourceLocation.Unknown,
-                row.Int(),
-                row.Time(),
-                ColumnCodec.DecodeText(row.Bytes())
+                row.Decoded("type"),
+                StoredStatus.ReadPlace(row.Bytes("place")) ?? SourceLocation.Unknown,
+                row.Int("version"),
+                row.Time("failed_at"),
+                row.Decoded("message")
             )
             {
-                Count = row.Long(),
+                Count = row.Long("times"),
             }
         );
 

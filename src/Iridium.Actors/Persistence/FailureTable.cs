@@ -11,7 +11,8 @@ internal static class FailureTable
     private const int Hour = 60;
 
     /// <summary>No id contains a slash, so the group's successor does not meet it.</summary>
-    private const string Hide = "UPDATE iridium_failure SET last_at = 0, id = id || '/' || CAST(number AS TEXT)";
+    private static readonly SqlText Hide =
+        $"UPDATE iridium_failure SET last_at = 0, id = id || '/' || CAST(number AS TEXT)";
 
     private static readonly TimeSpan Retention = TimeSpan.FromDays(30);
 
@@ -34,33 +35,24 @@ internal static class FailureTable
         long times
     ) =>
         transaction.Add(
-            """
+            $"""
             INSERT INTO iridium_failure_count (tenant, failure, ends_at, minutes, version, times)
-            SELECT tenant, number, $3, $4, $5, $6 FROM iridium_failure WHERE tenant = $1 AND id = $2
+            SELECT tenant, number, {end}, {minutes}, {version}, {times} FROM iridium_failure
+            WHERE tenant = {tenant} AND id = {group}
             ON CONFLICT (failure, ends_at, minutes, version)
                 DO UPDATE SET times = iridium_failure_count.times + excluded.times
-            """,
-            tenant,
-            group,
-            end,
-            minutes,
-            version,
-            times
+            """
         );
 
-    public static Task<List<FailureGroup>> ListAsync(SqlDatabase database, string tenant, FailureQuery query) =>
-        database.ReadAsync(transaction =>
-            ReadAsync(
-                transaction,
-                tenant,
-                query.Since,
-                "f.last_at >= $2 AND ($3 = '' OR f.deployment = $3)",
-                query.Deployment ?? ""
-            )
-        );
+    public static Task<List<FailureGroup>> ListAsync(SqlDatabase database, string tenant, FailureQuery query)
+    {
+        SqlText ofDeployment = SqlText.If(query.Deployment is [_, ..], $"AND f.deployment = {query.Deployment}");
+        SqlText condition = $"f.last_at >= {query.Since ?? DateTimeOffset.UnixEpoch} {ofDeployment}";
+        return database.ReadAsync(transaction => ReadAsync(transaction, tenant, query.Since, condition));
+    }
 
     public static Task<List<FailureGroup>> ListAfterAsync(SqlDatabase database, string tenant, long number) =>
-        database.ReadAsync(transaction => ReadAsync(transaction, tenant, since: null, "f.number > $3", number));
+        database.ReadAsync(transaction => ReadAsync(transaction, tenant, since: null, $"f.number > {number}"));
 
     public static Task<FailureGroup?> FindAsync(
         SqlDatabase database,
@@ -70,21 +62,20 @@ internal static class FailureTable
     ) =>
         database.ReadAsync(async transaction =>
         {
-            if (await ReadAsync(transaction, tenant, since, "f.id = $3", id).ConfigureAwait(false) is not [var group])
+            if (await ReadAsync(transaction, tenant, since, $"f.id = {id}").ConfigureAwait(false) is not [var group])
                 return null;
             List<FailureCount> counts = await transaction
                 .QueryAsync(
-                    """
-                    SELECT ends_at, minutes, CAST(SUM(times) AS BIGINT) FROM iridium_failure_count
-                    WHERE failure = $1 AND ends_at > $2 GROUP BY ends_at, minutes ORDER BY ends_at
+                    $"""
+                    SELECT ends_at, minutes, CAST(SUM(times) AS BIGINT) AS times FROM iridium_failure_count
+                    WHERE failure = {group.Number} AND ends_at > {since ?? DateTimeOffset.UnixEpoch}
+                    GROUP BY ends_at, minutes ORDER BY ends_at
                     """,
-                    row =>
-                    {
-                        DateTimeOffset end = row.Time();
-                        return new FailureCount(end.AddMinutes(-row.Int()), end, row.Long());
-                    },
-                    group.Number,
-                    since ?? DateTimeOffset.UnixEpoch
+                    row => new FailureCount(
+                        row.Time("ends_at").AddMinutes(-row.Int("minutes")),
+                        row.Time("ends_at"),
+                        row.Long("times")
+                    )
                 )
                 .ConfigureAwait(false);
             return (FailureGroup?)(group with { Counts = [.. counts] });
@@ -95,58 +86,45 @@ internal static class FailureTable
     /// </summary>
     public static void Forget(SqlTransaction transaction, long tenant, long[] instances)
     {
-        Lock(transaction, tenant);
+        TenantTable.Lock(transaction, tenant);
         transaction.Add(
+            $"""
+            UPDATE iridium_failure SET program = '', message = {string.Empty:encoded}
+            WHERE tenant = {tenant} AND program IN (SELECT name FROM iridium_program WHERE instance IN {instances})
             """
-            UPDATE iridium_failure SET program = '', message = $3
-            WHERE tenant = $1 AND program IN (SELECT name FROM iridium_program WHERE instance {in $2})
-            """,
-            tenant,
-            instances,
-            ColumnCodec.Encode("")
         );
         transaction.Add(
-            "UPDATE iridium_occurrence SET message = $3 WHERE tenant = $1 AND instance {in $2}",
-            tenant,
-            instances,
-            ColumnCodec.Encode("")
+            $"""
+            UPDATE iridium_occurrence SET message = {string.Empty:encoded}
+            WHERE tenant = {tenant} AND instance IN {instances}
+            """
         );
     }
 
     /// <summary>The transaction must hold the tenant's lock.</summary>
     public static void HideDeployment(SqlTransaction transaction, long tenant, string deployment) =>
-        transaction.Add($"{Hide} WHERE tenant = $1 AND deployment = $2 AND last_at > 0", tenant, deployment);
+        transaction.Add($"{Hide} WHERE tenant = {tenant} AND deployment = {deployment} AND last_at > 0");
 
     public static void HideTenant(SqlTransaction transaction, long tenant) =>
-        transaction.Add($"{Hide} WHERE tenant = $1 AND last_at > 0", tenant);
+        transaction.Add($"{Hide} WHERE tenant = {tenant} AND last_at > 0");
 
     /// <summary>Deletes a page of a tenant's hidden groups, and of the failures of its deleted deployments.</summary>
     /// <returns>Whether there may be more.</returns>
     public static async ValueTask<bool> PurgeAsync(SqlTransaction transaction, long tenant)
     {
-        Lock(transaction, tenant);
-        SqlStatement occurrences = transaction.Add(
-            """
-            DELETE FROM iridium_occurrence WHERE {rows FROM iridium_occurrence c WHERE c.tenant = $1
-                AND NOT EXISTS (SELECT 1 FROM iridium_origin o WHERE o.id = c.origin AND o.deleted_by IS NULL) LIMIT $2}
-            """,
-            tenant,
-            PageSize
-        );
-        SqlStatement counts = transaction.Add(
-            """
-            DELETE FROM iridium_failure_count WHERE {rows FROM iridium_failure_count
-                WHERE failure IN (SELECT number FROM iridium_failure WHERE tenant = $1 AND last_at = 0) LIMIT $2}
-            """,
-            tenant,
-            PageSize
-        );
+        TenantTable.Lock(transaction, tenant);
+        SqlText isOfDeletedOrigin = $"""
+            tenant = {tenant} AND NOT EXISTS (
+                SELECT 1 FROM iridium_origin o WHERE o.id = iridium_occurrence.origin AND o.deleted_by IS NULL)
+            """;
+        SqlText isHidden = $"failure IN (SELECT number FROM iridium_failure WHERE tenant = {tenant} AND last_at = 0)";
+        SqlStatement occurrences = transaction.Add(Db.DeletePage("iridium_occurrence", isOfDeletedOrigin, PageSize));
+        SqlStatement counts = transaction.Add(Db.DeletePage("iridium_failure_count", isHidden, PageSize));
         transaction.Add(
-            """
-            DELETE FROM iridium_failure WHERE tenant = $1 AND last_at = 0
+            $"""
+            DELETE FROM iridium_failure WHERE tenant = {tenant} AND last_at = 0
                 AND NOT EXISTS (SELECT 1 FROM iridium_failure_count c WHERE c.failure = iridium_failure.number)
-            """,
-            tenant
+            """
         );
         await transaction.FlushAsync().ConfigureAwait(false);
         return occurrences.Changes == PageSize || counts.Changes == PageSize;
@@ -156,19 +134,15 @@ internal static class FailureTable
     /// <returns>Whether more work is waiting.</returns>
     public static async Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset now)
     {
-        const string Old = "SELECT tenant FROM iridium_failure_count WHERE minutes = $1 AND ends_at < $2 LIMIT 1";
         DateTimeOffset expiry = now - Retention;
+        SqlText counts = $"SELECT tenant FROM iridium_failure_count";
         IReadOnlyList<long> tenants = await database
-            .QueryAsync(
+            .QueryAsync<long>(
                 $"""
-                SELECT * FROM ({Old}) minutes UNION SELECT * FROM ({Old.Replace("$1", "$3").Replace("$2", "$4")}) hours
-                UNION SELECT * FROM (SELECT tenant FROM iridium_failure WHERE last_at < $4 LIMIT 1) expired
-                """,
-                row => row.Long(),
-                1,
-                now - MinuteRetention,
-                Hour,
-                expiry
+                SELECT * FROM ({counts} WHERE minutes = 1 AND ends_at < {now - MinuteRetention} LIMIT 1) minutes
+                UNION SELECT * FROM ({counts} WHERE minutes = {Hour:literal} AND ends_at < {expiry} LIMIT 1) hours
+                UNION SELECT * FROM (SELECT tenant FROM iridium_failure WHERE last_at < {expiry} LIMIT 1) expired
+                """
             )
             .ConfigureAwait(false);
         foreach (long tenant in tenants)
@@ -176,7 +150,7 @@ internal static class FailureTable
             await database
                 .WriteAsync("sweep", async transaction =>
                 {
-                    Lock(transaction, tenant);
+                    TenantTable.Lock(transaction, tenant);
                     await MergeMinutesAsync(transaction, tenant, now - MinuteRetention).ConfigureAwait(false);
                     await ExpireAsync(transaction, tenant, expiry).ConfigureAwait(false);
                     return await PurgeAsync(transaction, tenant).ConfigureAwait(false);
@@ -186,21 +160,16 @@ internal static class FailureTable
         return tenants.Count > 0;
     }
 
-    private static void Lock(SqlTransaction transaction, long tenant) =>
-        transaction.Add("SELECT id FROM iridium_tenant WHERE id = $1 {lock}", _ => true, tenant);
-
     private static async ValueTask MergeMinutesAsync(SqlTransaction transaction, long tenant, DateTimeOffset before)
     {
         List<(string Group, DateTimeOffset End, int Version, long Times)> minutes = await transaction
             .QueryAsync(
                 $"""
-                {DeleteCounts(minutes: 1)}
-                RETURNING COALESCE((SELECT f.id FROM iridium_failure f WHERE f.number = failure), ''),
+                {DeleteCounts(tenant, minutes: 1, before)}
+                RETURNING COALESCE((SELECT f.id FROM iridium_failure f WHERE f.number = failure), '') AS id,
                     ends_at, version, times
                 """,
-                row => (row.Text(), row.Time(), row.Int(), row.Long()),
-                tenant,
-                before
+                row => (row.Text("id"), row.Time("ends_at"), row.Int("version"), row.Long("times"))
             )
             .ConfigureAwait(false);
         foreach ((string group, DateTimeOffset end, int version, long times) in minutes)
@@ -209,13 +178,10 @@ internal static class FailureTable
 
     private static async ValueTask ExpireAsync(SqlTransaction transaction, long tenant, DateTimeOffset before)
     {
-        transaction.Add(DeleteCounts(Hour), tenant, before);
+        transaction.Add(DeleteCounts(tenant, Hour, before));
         List<string> expired = await transaction
-            .QueryAsync(
-                "SELECT id FROM iridium_failure WHERE tenant = $1 AND last_at > 0 AND last_at < $2 LIMIT 1",
-                row => row.Text(),
-                tenant,
-                before
+            .QueryAsync<string>(
+                $"SELECT id FROM iridium_failure WHERE tenant = {tenant} AND last_at > 0 AND last_at < {before} LIMIT 1"
             )
             .ConfigureAwait(false);
         if (expired is not [var id])
@@ -223,25 +189,23 @@ internal static class FailureTable
         SqlStatement members = LabelTable.RemoveFromFailureGroup(transaction, tenant, id, PageSize);
         await transaction.FlushAsync().ConfigureAwait(false);
         if (members.Changes < PageSize)
-            transaction.Add($"{Hide} WHERE tenant = $1 AND id = $2", tenant, id);
+            transaction.Add($"{Hide} WHERE tenant = {tenant} AND id = {id}");
     }
 
-    /// <summary>Deletes a page of the intervals of the tenant <c>$1</c> that have ended before <c>$2</c>.</summary>
-    private static string DeleteCounts(int minutes) =>
-        $$"""
-            DELETE FROM iridium_failure_count WHERE {rows FROM iridium_failure_count
-                WHERE minutes = {{minutes}} AND ends_at < $2 AND tenant = $1 LIMIT {{PageSize}} }
-            """;
+    /// <summary>Deletes a page of the intervals of a tenant that have ended before a time.</summary>
+    private static SqlText DeleteCounts(long tenant, int minutes, DateTimeOffset before) =>
+        Db.DeletePage(
+            "iridium_failure_count",
+            $"minutes = {minutes:literal} AND ends_at < {before} AND tenant = {tenant}",
+            PageSize
+        );
 
-    /// <param name="condition">
-    /// A condition on the group <c>f</c>, in which <c>$2</c> is the time and <c>$3</c> the argument.
-    /// </param>
+    /// <param name="condition">A condition on the group <c>f</c>.</param>
     private static async ValueTask<List<FailureGroup>> ReadAsync(
         SqlTransaction transaction,
         string tenant,
         DateTimeOffset? since,
-        string condition,
-        SqlValue argument
+        SqlText condition
     )
     {
         // One statement reads the groups and their counts, so that they are of the same moment.
@@ -249,15 +213,13 @@ internal static class FailureTable
             .QueryAsync(
                 $"""
                 SELECT f.place, f.id, f.deployment, f.type, f.number, f.first_at, f.last_at, f.program, f.message,
-                    c.version, CAST(COALESCE(SUM(c.times), 0) AS BIGINT)
-                FROM iridium_failure f LEFT JOIN iridium_failure_count c ON c.failure = f.number AND c.ends_at > $2
-                WHERE f.tenant = {TenantTable.IdByName} AND f.last_at > 0 AND {condition}
+                    c.version, CAST(COALESCE(SUM(c.times), 0) AS BIGINT) AS times
+                FROM iridium_failure f LEFT JOIN iridium_failure_count c ON c.failure = f.number
+                    AND c.ends_at > {since ?? DateTimeOffset.UnixEpoch}
+                WHERE f.tenant = {TenantTable.IdOf(tenant)} AND f.last_at > 0 AND {condition}
                 GROUP BY f.number, c.version ORDER BY f.number, c.version
                 """,
-                ReadVersion,
-                tenant,
-                since ?? DateTimeOffset.UnixEpoch,
-                argument
+                ReadVersion
             )
             .ConfigureAwait(false);
         return
@@ -276,21 +238,21 @@ internal static class FailureTable
 
     private static FailureGroup ReadVersion(SqlRow row)
     {
-        SourceLocation place = StoredStatus.ReadPlace(row.Bytes()) ?? SourceLocation.Unknown;
+        SourceLocation place = StoredStatus.ReadPlace(row.Bytes("place")) ?? SourceLocation.Unknown;
         return new FailureGroup
         {
-            Id = row.Text(),
-            Deployment = row.Text(),
-            Exception = ColumnCodec.DecodeText(row.Bytes()),
+            Id = row.Text("id"),
+            Deployment = row.Text("deployment"),
+            Exception = row.Decoded("type"),
             File = place.File,
             Line = place.Line,
-            Number = row.Long(),
-            FirstAt = row.Time(),
-            LastAt = row.Time(),
-            LastProgram = row.Text(),
-            Message = ColumnCodec.DecodeText(row.Bytes()),
-            Versions = row.LongOrNull() is > 0 and long version ? [(int)version] : [],
-            Count = row.Long(),
+            Number = row.Long("number"),
+            FirstAt = row.Time("first_at"),
+            LastAt = row.Time("last_at"),
+            LastProgram = row.Text("program"),
+            Message = row.Decoded("message"),
+            Versions = row.LongOrNull("version") is > 0 and long version ? [(int)version] : [],
+            Count = row.Long("times"),
         };
     }
 }

@@ -14,6 +14,9 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
     /// </summary>
     private const long MaxUnpackedBytes = 128 << 20;
 
+    /// <summary>
+    /// Reads what recovery needs, consistently. If the latest snapshot is corrupt, the previous one is used.
+    /// </summary>
     public async Task<StoredProgram> LoadAsync(long instance)
     {
         long? corrupt = null;
@@ -44,11 +47,17 @@ internal sealed class HistoryReader(SqlDatabase database, ILogger logger)
         }
     }
 
-    /// <inheritdoc cref="IProgramStore.LoadHistoryAsync"/>
-    public async Task<StoredHistory> LoadAllAsync(long instance, bool allowsDamage)
+    /// <summary>Reads the retained history, without the damaged segments before the latest snapshot.</summary>
+    /// <param name="allowsDamage">
+    /// Whether to read each segment up to its first damage instead, even if the program cannot be recovered.
+    /// </param>
+    public async Task<StoredHistory> LoadAllAsync(long instance, bool allowsDamage = false)
     {
         HistoryRows rows = await database
-            .ReadAsync(transaction => ValueTask.FromResult(HistoryTables.ReadAll(transaction, instance)))
+            .ReadAsync(
+                transaction => ValueTask.FromResult(HistoryTables.ReadAll(transaction, instance)),
+                subject: instance
+            )
             .ConfigureAwait(false);
         if (rows.Program is not [var program])
             return new StoredHistory([], []);

@@ -29,9 +29,12 @@ internal sealed record HistoryBounds(
 /// </summary>
 internal static class HistoryRetention
 {
-    /// <summary>The pins of the instance $1 that have not passed the age limit $3.</summary>
-    private const string Pins =
-        "FROM iridium_snapshot pin WHERE pin.instance = $1 AND pin.written_at >= $3 AND pin.pinned_after IS NOT NULL";
+    /// <summary>The pins of a program that have not passed the age limit.</summary>
+    private static SqlText Pins(long instance, DateTimeOffset cutoff) =>
+        $"""
+            FROM iridium_snapshot pin WHERE pin.instance = {instance} AND pin.written_at >= {cutoff}
+                AND pin.pinned_after IS NOT NULL
+            """;
 
     public static DateTimeOffset Cutoff(DateTimeOffset now, TimeSpan retention) =>
         now - DateTimeOffset.MinValue > retention ? now.ToUniversalTime() - retention : DateTimeOffset.MinValue;
@@ -51,15 +54,12 @@ internal static class HistoryRetention
     ) =>
         transaction.Add(
             $"""
-            UPDATE iridium_snapshot SET pinned_after = $4 WHERE instance = $1 AND sequence = $2 AND $5 > (
+            UPDATE iridium_snapshot SET pinned_after = {after} WHERE instance = {instance} AND sequence = {snapshot}
+                AND {maxBytes} > (
                 SELECT COALESCE(SUM(pin.bytes_before + length(pin.data) - COALESCE((SELECT s.bytes_before
-                    FROM iridium_snapshot s WHERE s.instance = $1 AND s.sequence = pin.pinned_after), 0)), 0) {Pins})
-            """,
-            instance,
-            snapshot,
-            cutoff,
-            after,
-            maxBytes
+                    FROM iridium_snapshot s WHERE s.instance = {instance} AND s.sequence = pin.pinned_after), 0)),
+                    0) {Pins(instance, cutoff)})
+            """
         );
 
     /// <summary>Returns one row, or none if the program has no snapshot.</summary>
@@ -70,25 +70,29 @@ internal static class HistoryRetention
         DateTimeOffset cutoff
     )
     {
-        const string Earlier = "FROM iridium_snapshot s WHERE s.instance = $1 AND s.sequence < latest.sequence";
-        const string FirstRecent = $"{Earlier} AND s.written_at >= $3 ORDER BY s.sequence LIMIT 1";
+        SqlText earlier = $"FROM iridium_snapshot s WHERE s.instance = {instance} AND s.sequence < latest.sequence";
+        SqlText firstRecent = $"{earlier} AND s.written_at >= {cutoff} ORDER BY s.sequence LIMIT 1";
         return transaction.Add(
             $"""
-            SELECT COALESCE((SELECT MAX(s.sequence) {Earlier}), 0),
-                CASE WHEN latest.total <= $2 THEN 0
-                    ELSE (SELECT s.sequence {Earlier} AND s.bytes_before >= latest.total - $2
-                    ORDER BY s.sequence LIMIT 1) END,
+            SELECT COALESCE((SELECT MAX(s.sequence) {earlier}), 0) AS previous,
+                CASE WHEN latest.total <= {maxBytes} THEN 0
+                    ELSE (SELECT s.sequence {earlier} AND s.bytes_before >= latest.total - {maxBytes}
+                    ORDER BY s.sequence LIMIT 1) END AS by_size,
                 COALESCE((SELECT MAX(a.sequence) FROM iridium_snapshot a
-                    WHERE a.instance = $1 AND a.sequence < COALESCE((SELECT s.sequence {FirstRecent}),
-                        latest.sequence)), 0),
-                (SELECT s.written_at {FirstRecent})
-            FROM (SELECT sequence, bytes_before + length(data) AS total FROM iridium_snapshot WHERE instance = $1
+                    WHERE a.instance = {instance} AND a.sequence < COALESCE((SELECT s.sequence {firstRecent}),
+                        latest.sequence)), 0) AS by_age,
+                (SELECT s.written_at {firstRecent}) AS next_at
+            FROM (SELECT sequence, bytes_before + length(data) AS total FROM iridium_snapshot
+                WHERE instance = {instance}
                 ORDER BY sequence DESC LIMIT 1) latest
             """,
-            row => new HistoryBounds(row.Long(), row.LongOrNull(), row.Long(), row.TimeOrNull(), cutoff),
-            instance,
-            maxBytes,
-            cutoff
+            row => new HistoryBounds(
+                row.Long("previous"),
+                row.LongOrNull("by_size"),
+                row.Long("by_age"),
+                row.TimeOrNull("next_at"),
+                cutoff
+            )
         );
     }
 
@@ -107,33 +111,31 @@ internal static class HistoryRetention
         if (found is not [{ Previous: > 0 } bounds])
             return;
         long start = Math.Min(bounds.Start, waiting?.WholeStart ?? long.MaxValue);
-        const string OldSnapshots = $"""
-            FROM iridium_snapshot WHERE instance = $1 AND sequence < $2
-                AND NOT EXISTS (SELECT 1 {Pins} AND iridium_snapshot.sequence BETWEEN pin.pinned_after AND pin.sequence)
+        DateTimeOffset? nextAt = start < bounds.Start ? waiting!.NextAt : bounds.NextAt;
+        SqlText pins = Pins(instance, bounds.Cutoff);
+        SqlText oldSnapshots = $"""
+            FROM iridium_snapshot WHERE instance = {instance} AND sequence < {start}
+            AND NOT EXISTS (SELECT 1 {pins} AND iridium_snapshot.sequence BETWEEN pin.pinned_after AND pin.sequence)
             """;
-        const string OldEntries = $"""
-            FROM iridium_journal WHERE instance = $1 AND sequence <= $2
-                AND NOT EXISTS (SELECT 1 {Pins} AND pin.sequence >= iridium_journal.sequence
+        SqlText oldEntries = $"""
+            FROM iridium_journal WHERE instance = {instance} AND sequence <= {start}
+            AND NOT EXISTS (SELECT 1 {pins} AND pin.sequence >= iridium_journal.sequence
                 AND pin.pinned_after < iridium_journal.sequence)
             """;
         transaction.Add(
             $"""
             UPDATE iridium_program SET oldest_at = COALESCE(
-                    CASE WHEN oldest_at IS NULL OR $4 < oldest_at THEN $4 ELSE oldest_at END,
-                    (SELECT MIN(pin.written_at) {Pins})),
+                CASE WHEN oldest_at IS NULL OR {nextAt} < oldest_at THEN {nextAt} ELSE oldest_at END,
+                (SELECT MIN(pin.written_at) {pins})),
                 unbilled_bytes = unbilled_bytes
-                    - (SELECT COALESCE(SUM({StoredBytes.OfRow}), 0) {OldSnapshots})
-                    - (SELECT COALESCE(SUM({StoredBytes.OfRow}), 0) {OldEntries} AND +sequence <= billed_sequence)
-            WHERE instance = $1
-            """,
-            instance,
-            start,
-            bounds.Cutoff,
-            start < bounds.Start ? waiting!.NextAt : bounds.NextAt
+                - (SELECT COALESCE(SUM({StoredBytes.OfRow}), 0) {oldSnapshots})
+                - (SELECT COALESCE(SUM({StoredBytes.OfRow}), 0) {oldEntries} AND +sequence <= billed_sequence)
+            WHERE instance = {instance}
+            """
         );
         if (start == 0)
             return;
-        transaction.Add($"DELETE {OldEntries}", instance, start, bounds.Cutoff);
-        transaction.Add($"DELETE {OldSnapshots}", instance, start, bounds.Cutoff);
+        transaction.Add($"DELETE {oldEntries}");
+        transaction.Add($"DELETE {oldSnapshots}");
     }
 }

@@ -8,47 +8,46 @@ internal static class HistoryTables
     /// <summary>
     /// An expression over a row of <c>iridium_program</c>: a sequence number that its journal is known to have reached.
     /// </summary>
-    public const string ProvenSequence =
-        "CASE WHEN proven_sequence > billed_sequence THEN proven_sequence ELSE billed_sequence END";
+    public static readonly SqlText ProvenSequence =
+        $"CASE WHEN proven_sequence > billed_sequence THEN proven_sequence ELSE billed_sequence END";
 
-    /// <summary>The sequence number of the latest entry of the program <c>$1</c>.</summary>
-    public const string LatestSequence = "COALESCE((SELECT MAX(sequence) FROM iridium_journal WHERE instance = $1), 0)";
+    /// <summary>The sequence number of the latest entry of a program.</summary>
+    public static SqlText LatestSequence(long instance) =>
+        $"COALESCE((SELECT MAX(sequence) FROM iridium_journal WHERE instance = {instance}), 0)";
 
-    private const string InsertEntry = "INSERT INTO iridium_journal (instance, sequence, written_at, checksum, data)";
+    private static readonly SqlText InsertEntry =
+        $"INSERT INTO iridium_journal (instance, sequence, written_at, checksum, data)";
 
     // A store that has gone back in time lacks the predecessor, and must not get a journal with a hole.
-    private const string IfEpoch = $"""
-        SELECT instance, $2, $3, $4, $5 FROM iridium_program WHERE instance = $1 AND epoch = $6 AND ($2 = 1
-            OR EXISTS (SELECT 1 FROM iridium_journal j WHERE j.instance = $1 AND j.sequence = $2 - 1)
-            OR EXISTS (SELECT 1 FROM iridium_snapshot s WHERE s.instance = $1 AND s.sequence = $2 - 1))
-            AND {CatalogTable.IsVisible}
-        """;
-    private const string SelectEntries =
-        "SELECT sequence, written_at, checksum, length(data), data FROM iridium_journal WHERE instance = $1";
-    private const string SelectSnapshots =
-        "SELECT sequence, written_at, checksum, size, data FROM iridium_snapshot WHERE instance = $1";
+    private static SqlText InsertIfEpoch(long instance, long epoch, PackedEntry entry) =>
+        $"""
+            {InsertEntry} SELECT instance, {entry.SequenceNr}, {entry.Timestamp}, {entry.Checksum}, {entry.Data}
+            FROM iridium_program WHERE instance = {instance} AND epoch = {epoch} AND ({entry.SequenceNr} = 1
+                OR EXISTS (SELECT 1 FROM iridium_journal WHERE instance = {instance}
+                    AND sequence = {entry.SequenceNr - 1})
+                OR EXISTS (SELECT 1 FROM iridium_snapshot WHERE instance = {instance}
+                    AND sequence = {entry.SequenceNr - 1}))
+                AND {CatalogTable.IsVisible}
+            """;
+
+    /// <summary>Selects rows of the journal for <see cref="Read"/>.</summary>
+    public static readonly SqlText SelectEntries =
+        $"SELECT instance, sequence, written_at, checksum, length(data) AS size, data FROM iridium_journal";
+
+    /// <summary>Selects snapshots for <see cref="Read"/>.</summary>
+    public static readonly SqlText SelectSnapshots =
+        $"SELECT instance, sequence, written_at, checksum, size, pinned_after, data FROM iridium_snapshot";
 
     public static void Insert(SqlTransaction transaction, long instance, PackedEntry entry) =>
         transaction.Add(
-            $"{InsertEntry} VALUES ($1, $2, $3, $4, $5)",
-            instance,
-            entry.SequenceNr,
-            entry.Timestamp,
-            entry.Checksum,
-            entry.Data
+            $"""
+            {InsertEntry} VALUES ({instance}, {entry.SequenceNr}, {entry.Timestamp}, {entry.Checksum}, {entry.Data})
+            """
         );
 
     /// <summary>Inserts an entry if the program has the epoch, and the entry directly follows the last one.</summary>
     public static SqlStatement Append(SqlTransaction transaction, long instance, long epoch, PackedEntry entry) =>
-        transaction.Add(
-            $$"""{{InsertEntry}} {{IfEpoch}} {lock} ON CONFLICT DO NOTHING""",
-            instance,
-            entry.SequenceNr,
-            entry.Timestamp,
-            entry.Checksum,
-            entry.Data,
-            epoch
-        );
+        transaction.Add($"{InsertIfEpoch(instance, epoch, entry)} {Db.Lock} ON CONFLICT DO NOTHING");
 
     /// <summary>
     /// Like <see cref="Append"/>, for an activation's first entry. Since recovery read the journal, the previous
@@ -63,18 +62,12 @@ internal static class HistoryTables
         PackedEntry entry
     ) =>
         transaction.Add(
-            $$"""
-            {{InsertEntry}} {{IfEpoch}} AND NOT EXISTS (SELECT 1 FROM iridium_snapshot s WHERE s.instance = $1
-            AND s.sequence >= $2) AND $7 IN (-1, fuel)
-            {lock} ON CONFLICT DO NOTHING
-            """,
-            instance,
-            entry.SequenceNr,
-            entry.Timestamp,
-            entry.Checksum,
-            entry.Data,
-            epoch,
-            fuel
+            $"""
+            {InsertIfEpoch(instance, epoch, entry)} AND {fuel} IN (-1, fuel)
+                AND NOT EXISTS (SELECT 1 FROM iridium_snapshot WHERE instance = {instance}
+                    AND sequence >= {entry.SequenceNr})
+            {Db.Lock} ON CONFLICT DO NOTHING
+            """
         );
 
     /// <summary>
@@ -84,16 +77,13 @@ internal static class HistoryTables
     public static SqlStatement CheckEnd(SqlTransaction transaction, long instance, long epoch, long fuel, long end) =>
         transaction.Add(
             $"""
-            UPDATE iridium_program SET epoch = epoch WHERE instance = $1 AND epoch = $2 AND ($3 = 0 OR $3 = (
+            UPDATE iridium_program SET epoch = epoch WHERE instance = {instance} AND epoch = {epoch}
+                AND ({end} = 0 OR {end} = (
                 SELECT MAX(sequence) FROM (
-                    SELECT MAX(sequence) AS sequence FROM iridium_journal WHERE instance = $1
-                    UNION ALL SELECT MAX(sequence) FROM iridium_snapshot WHERE instance = $1) latest))
-                AND $4 IN (-1, fuel) AND {CatalogTable.IsVisible}
-            """,
-            instance,
-            epoch,
-            end,
-            fuel
+                    SELECT MAX(sequence) AS sequence FROM iridium_journal WHERE instance = {instance}
+                    UNION ALL SELECT MAX(sequence) FROM iridium_snapshot WHERE instance = {instance}) latest))
+                AND {fuel} IN (-1, fuel) AND {CatalogTable.IsVisible}
+            """
         );
 
     /// <summary>
@@ -104,92 +94,82 @@ internal static class HistoryTables
         database.ExecuteAsync(
             "repair",
             $"""
-            {InsertEntry} SELECT instance, $2, 0, $3, $4 FROM iridium_program WHERE instance = $1
+            {InsertEntry} SELECT instance, {sequenceNr}, 0, {long.MaxValue}, {Array.Empty<byte>()} FROM iridium_program
+            WHERE instance = {instance}
             ON CONFLICT DO NOTHING
-            """,
-            instance,
-            sequenceNr,
-            long.MaxValue,
-            Array.Empty<byte>()
+            """
         );
 
     public static void PutSnapshot(SqlTransaction transaction, long instance, PackedEntry snapshot)
     {
-        const string Previous =
-            "FROM iridium_snapshot WHERE instance = $1 AND sequence < $2 ORDER BY sequence DESC LIMIT 1";
+        long sequence = snapshot.SequenceNr;
+        SqlText snapshots = $"FROM iridium_snapshot WHERE instance = {instance}";
+        SqlText previous = $"{snapshots} AND sequence < {sequence} ORDER BY sequence DESC LIMIT 1";
         transaction.Add(
             $"""
-            UPDATE iridium_program
-            SET unbilled_bytes = unbilled_bytes + $3 - COALESCE((SELECT {StoredBytes.OfRow} FROM iridium_snapshot
-                WHERE instance = $1 AND sequence = $2), 0)
-            WHERE instance = $1
-            """,
-            instance,
-            snapshot.SequenceNr,
-            StoredBytes.Of(snapshot.Data.Length)
+            UPDATE iridium_program SET unbilled_bytes = unbilled_bytes + {StoredBytes.Of(snapshot.Data.Length)}
+                - COALESCE((SELECT {StoredBytes.OfRow} {snapshots} AND sequence = {sequence}), 0)
+            WHERE instance = {instance}
+            """
         );
-        transaction.Add(
-            "DELETE FROM iridium_snapshot WHERE instance = $1 AND sequence = $2",
-            instance,
-            snapshot.SequenceNr
-        );
-        transaction.Add(
-            $"""
-            INSERT INTO iridium_snapshot (instance, sequence, written_at, checksum, size, data, bytes_before)
-                VALUES ($1, $2, $3, $4, $5, $6,
-                COALESCE((SELECT bytes_before + length(data) {Previous}), 0) + (SELECT COALESCE(SUM(length(data)), 0)
-                FROM iridium_journal
-                    WHERE instance = $1 AND sequence > COALESCE((SELECT sequence {Previous}), 0) AND sequence <= $2))
-            """,
-            instance,
-            snapshot.SequenceNr,
-            snapshot.Timestamp,
-            snapshot.Checksum,
-            snapshot.Size,
-            snapshot.Data
-        );
+        transaction.Add($"DELETE {snapshots} AND sequence = {sequence}");
+        SqlText bytesBefore = $"""
+            COALESCE((SELECT bytes_before + length(data) {previous}), 0)
+            + (SELECT COALESCE(SUM(length(data)), 0) FROM iridium_journal WHERE instance = {instance}
+                AND sequence > COALESCE((SELECT sequence {previous}), 0) AND sequence <= {sequence})
+            """;
+        InsertSnapshot(transaction, instance, snapshot, bytesBefore);
     }
 
+    /// <param name="bytesBefore">The size of the history that precedes the snapshot.</param>
+    public static void InsertSnapshot(
+        SqlTransaction transaction,
+        long instance,
+        PackedEntry snapshot,
+        SqlText bytesBefore
+    ) =>
+        transaction.Add(
+            $"""
+            INSERT INTO iridium_snapshot (instance, sequence, written_at, checksum, size, pinned_after, data,
+                bytes_before)
+            VALUES ({instance}, {snapshot.SequenceNr}, {snapshot.Timestamp}, {snapshot.Checksum}, {snapshot.Size},
+                {snapshot.PinnedAfter}, {snapshot.Data}, {bytesBefore})
+            """
+        );
+
     /// <summary>Reads the latest snapshot before a sequence number, and all entries after that snapshot.</summary>
-    public static HistoryRows ReadLatest(SqlTransaction transaction, long instance, long before) =>
-        new(
+    public static HistoryRows ReadLatest(SqlTransaction transaction, long instance, long before)
+    {
+        SqlText earlier = $"WHERE instance = {instance} AND sequence < {before}";
+        SqlText start = $"COALESCE((SELECT MAX(sequence) FROM iridium_snapshot {earlier}), 0)";
+        return new(
             instance,
             ReadProgram(transaction, instance),
+            transaction.Add($"{SelectSnapshots} {earlier} ORDER BY sequence DESC LIMIT 1", Read).Rows,
             transaction
-                .Add($"{SelectSnapshots} AND sequence < $2 ORDER BY sequence DESC LIMIT 1", Read, instance, before)
-                .Rows,
-            transaction
-                .Add(
-                    $"""
-                    {SelectEntries} AND sequence > COALESCE((SELECT MAX(sequence) FROM iridium_snapshot
-                        WHERE instance = $1 AND sequence < $2), 0)
-                    ORDER BY sequence
-                    """,
-                    Read,
-                    instance,
-                    before
-                )
+                .Add($"{SelectEntries} WHERE instance = {instance} AND sequence > {start} ORDER BY sequence", Read)
                 .Rows
         );
+    }
 
     public static HistoryRows ReadAll(SqlTransaction transaction, long instance) =>
         new(
             instance,
             ReadProgram(transaction, instance),
-            transaction.Add($"{SelectSnapshots} ORDER BY sequence", Read, instance).Rows,
-            transaction.Add($"{SelectEntries} ORDER BY sequence", Read, instance).Rows
+            transaction.Add($"{SelectSnapshots} WHERE instance = {instance} ORDER BY sequence", Read).Rows,
+            transaction.Add($"{SelectEntries} WHERE instance = {instance} ORDER BY sequence", Read).Rows
         );
 
     private static List<(long, long)> ReadProgram(SqlTransaction transaction, long instance) =>
         transaction
             .Add(
-                $"SELECT {ProvenSequence}, output_end FROM iridium_program WHERE instance = $1",
-                row => (row.Long(), row.Long()),
-                instance
+                $"SELECT {ProvenSequence} AS proven, output_end FROM iridium_program WHERE instance = {instance}",
+                row => (row.Long("proven"), row.Long("output_end"))
             )
             .Rows;
 
-    public static PackedEntry Read(SqlRow row) => new(row.Long(), row.Time(), row.Long(), row.Long(), row.Bytes());
+    public static PackedEntry Read(SqlRow row) =>
+        new(row.Long("sequence"), row.Time("written_at"), row.Long("checksum"), row.Long("size"), row.Bytes("data"));
 }
 
 /// <summary>What one transaction read of a program's history, before it is verified.</summary>

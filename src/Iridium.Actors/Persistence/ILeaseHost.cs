@@ -18,7 +18,7 @@ internal interface ILeaseHost
     /// <inheritdoc cref="Membership.JoinProblem"/>
     string? JoinProblem { get; }
 
-    /// <inheritdoc cref="IProgramStore.HasGoneBack"/>
+    /// <inheritdoc cref="Sql.SqlDatabase.HasGoneBack"/>
     bool HasGoneBack { get; }
 
     /// <summary>Opens the store, and calls <see cref="LeaseMachine.OnOpened"/>.</summary>

@@ -82,21 +82,9 @@ internal sealed class ImportBatch
     /// <param name="bytesBefore">The size of the history that precedes the snapshot.</param>
     public void AddSnapshot(StagedProgram program, PackedEntry snapshot, long bytesBefore)
     {
-        AddData(program, StoredBytes.Of(snapshot.Data.Length), transaction => transaction.Add(
-                """
-                INSERT INTO iridium_snapshot (instance, sequence, written_at, checksum, size, bytes_before,
-                    pinned_after, data)
-                VALUES ($1, $2, $3, $4, $5, $6, $7, $8)
-                """,
-                program.Record.Instance,
-                snapshot.SequenceNr,
-                snapshot.Timestamp,
-                snapshot.Checksum,
-                snapshot.Size,
-                bytesBefore,
-                snapshot.PinnedAfter,
-                snapshot.Data
-            ));
+        AddData(program, StoredBytes.Of(snapshot.Data.Length), transaction =>
+            HistoryTables.InsertSnapshot(transaction, program.Record.Instance, snapshot, $"{bytesBefore}")
+        );
         Parts[^1].CanExpire = true;
     }
 
@@ -110,15 +98,7 @@ internal sealed class ImportBatch
 
     public void AddResult(StagedProgram program, ResultRow result) =>
         AddData(program, StoredBytes.Of(result.Data.Length, result.Key), transaction =>
-            transaction.Add(
-                $"INSERT INTO iridium_call (instance, sequence, {ResultRow.Columns}) VALUES ($1, $2, $3, $4, $5, $6)",
-                program.Record.Instance,
-                program.LastSequence,
-                result.Key,
-                result.ExpiresAt,
-                result.Checksum,
-                result.Data
-            )
+            transaction.Add(ResultTable.Insert(program.Record.Instance, result, $"{program.LastSequence}"))
         );
 
     /// <remarks>A trigger bills the row.</remarks>

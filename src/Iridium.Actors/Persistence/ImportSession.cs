@@ -83,10 +83,10 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     private async ValueTask<bool> PublishAsync(SqlTransaction transaction)
     {
         await LockAsync(transaction).ConfigureAwait(false);
-        List<long> staged = await transaction
-            .QueryAsync("SELECT COUNT(*) FROM iridium_deployment WHERE suspension = $1", row => row.Long(), Id)
+        long staged = await transaction
+            .FindAsync<long>($"SELECT COUNT(*) FROM iridium_deployment WHERE suspension = {Id}")
             .ConfigureAwait(false);
-        bool hasLostVersions = staged[0] != _stagedVersions;
+        bool hasLostVersions = staged != _stagedVersions;
         if (_joined is not null)
         {
             List<DeploymentRecord> versions = await ReadVersionsAsync(transaction, _joined.Name).ConfigureAwait(false);
@@ -106,7 +106,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
 
     private async ValueTask LockAsync(SqlTransaction transaction)
     {
-        long? tenantId = (await TenantTable.LockAsync(transaction, tenant).ConfigureAwait(false))?.Id;
+        long? tenantId = await TenantTable.LockAsync(transaction, tenant).ConfigureAwait(false);
         if (tenantId != _tenantId)
             throw new ProgramRejectedException($"The tenant {tenant} was deleted during the import. {Unchanged}");
         if (!await ImportTable.TryRenewAsync(transaction, Id).ConfigureAwait(false))
@@ -171,7 +171,7 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
                     );
                 if (same is not null)
                     continue;
-                DeploymentTable.InsertSuspended(transaction, _tenantId, version, Id);
+                transaction.Add(DeploymentTable.Insert(_tenantId, version, $"{Id}"));
                 inserted++;
             }
         }
@@ -219,64 +219,39 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     private SqlStatement Insert(SqlTransaction transaction, ImportBatch.Part part, long origin)
     {
         ProgramRecord program = part.Program.Record;
-        CatalogState state = program.State;
+        (string, SqlValue)[] columns =
+        [
+            .. CatalogTable.ColumnsOfNew(program, program.State),
+            ("tenant", _tenantId),
+            ("origin", origin),
+            ("sender", program.Sender),
+            ("suspension", Id),
+            ("billed_bytes", part.StoredBytes),
+            ("billed_sequence", part.Program.LastSequence),
+            ("output_end", part.Program.OutputEnd),
+            ("oldest_at", OldestOf(part)),
+            ("parent", program.Parent?.NameHash),
+            ("parent_sender", program.Parent?.Sender),
+        ];
         SqlStatement insert = transaction.Add(
             $"""
-            INSERT INTO iridium_program (instance, tenant, sender, name, origin, created_at, epoch, suspension, status,
-                wake_at, ended_at, exit_code, restarts, calls, fuel, memory_bytes, failures, held_version, detail,
-                last_failure, rejection, billed_bytes, billed_sequence, output_end, oldest_at, unobserved_failures,
-                waits_at, labels, started_by, previous_deletion, parent, parent_sender)
-            SELECT $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22,
-                $23, $24, $25, $26, $27, $28, $29, {DeletionLog.Imported("$30")}, $31, $32
-            WHERE NOT EXISTS (SELECT 1 FROM iridium_program WHERE instance = $3 AND tenant = $2)
+            INSERT INTO iridium_program ({columns:names}, previous_deletion)
+            SELECT {columns:values}, {DeletionLog.Imported(program.PreviousDeletion)}
+            WHERE NOT EXISTS (SELECT 1 FROM iridium_program WHERE instance = {program.Sender} AND tenant = {_tenantId})
             ON CONFLICT DO NOTHING
-            """,
-            program.Instance,
-            _tenantId,
-            program.Sender,
-            program.Id.Name,
-            origin,
-            program.Origin.CreatedAt,
-            program.Epoch,
-            Id,
-            StoredStatus.CodeOf(state, dismissed: 0),
-            state.WakeAt,
-            state.EndedAt,
-            state.ExitCode,
-            state.Restarts,
-            state.Calls,
-            state.Fuel,
-            state.MemoryBytes,
-            state.Failures,
-            state.HeldVersion,
-            ColumnCodec.EncodeDetail(state.Detail, state.Tasks),
-            ColumnCodec.Encode(state.LastFailure),
-            state.Rejection is null ? null : ColumnCodec.Encode(state.Rejection),
-            part.StoredBytes,
-            part.Program.LastSequence,
-            part.Program.OutputEnd,
-            OldestOf(part),
-            state.UnobservedFailures,
-            StoredStatus.PlaceOf(state),
-            ColumnCodec.Encode(state.Labels),
-            program.StartedBy,
-            program.PreviousDeletion,
-            program.Parent?.NameHash,
-            program.Parent?.Sender
+            """
         );
-        LabelTable.Replace(transaction, program.Instance, "", state.Labels);
+        LabelTable.Replace(transaction, program.Instance, "", program.State.Labels);
         return insert;
     }
 
     private static SqlStatement Extend(SqlTransaction transaction, ImportBatch.Part part) =>
         transaction.Add(
+            $"""
+            UPDATE iridium_program SET billed_bytes = billed_bytes + {part.StoredBytes}, oldest_at = COALESCE(oldest_at,
+                {OldestOf(part)})
+            WHERE instance = {part.Program.Record.Instance}
             """
-            UPDATE iridium_program SET billed_bytes = billed_bytes + $2, oldest_at = COALESCE(oldest_at, $3)
-            WHERE instance = $1
-            """,
-            part.Program.Record.Instance,
-            part.StoredBytes,
-            OldestOf(part)
         );
 
     /// <summary>Nothing is older than the program. The sweep finds the exact time when this one has passed.</summary>
@@ -286,15 +261,15 @@ internal sealed class ImportSession(SqlDatabase database, string tenant, TenantL
     private async ValueTask<Exception> ExplainAsync(SqlTransaction transaction, ImportBatch.Part part)
     {
         ProgramRecord program = part.Program.Record;
-        const string Select =
-            $"SELECT name, suspension FROM iridium_program WHERE {CatalogTable.IsVisible} AND tenant = $1";
+        SqlText select =
+            $"SELECT name, suspension FROM iridium_program WHERE {CatalogTable.IsVisible} AND tenant = {_tenantId}";
         List<(string Name, long? Suspension)> rivals = await transaction
             .QueryAsync(
-                $"{Select} AND name = $2 UNION ALL {Select} AND sender = $3 UNION ALL {Select} AND instance = $3",
-                row => (row.Text(), row.LongOrNull()),
-                _tenantId,
-                program.Id.Name,
-                program.Sender
+                $"""
+                {select} AND name = {program.Id.Name} UNION ALL {select} AND sender = {program.Sender}
+                UNION ALL {select} AND instance = {program.Sender}
+                """,
+                row => (row.Text("name"), row.LongOrNull("suspension"))
             )
             .ConfigureAwait(false);
         if (!part.IsFirst || rivals is not [var rival, ..])

@@ -17,8 +17,11 @@ internal static class ImportTable
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Returns a condition that is false for the staged rows of a table that has suspensions.</summary>
-    public static string IsPublished(string table) =>
-        $"({table}.suspension IS NULL OR NOT EXISTS (SELECT 1 FROM iridium_import i WHERE i.id = {table}.suspension))";
+    public static SqlText IsPublished(string table)
+    {
+        SqlText suspension = $"{SqlText.Raw(table)}.suspension";
+        return $"({suspension} IS NULL OR NOT EXISTS (SELECT 1 FROM iridium_import i WHERE i.id = {suspension}))";
+    }
 
     /// <summary>Registers an import. It waits for an earlier one of the tenant until that would have expired.</summary>
     /// <returns>The tenant's id.</returns>
@@ -38,11 +41,15 @@ internal static class ImportTable
                 .WriteAsync("import", async transaction =>
                 {
                     long locked = await ProvideTenantAsync(transaction, tenant).ConfigureAwait(false);
-                    const string Insert = """
-                        INSERT INTO iridium_import (id, tenant, renewed_at) VALUES ($1, $2, {now})
-                        ON CONFLICT DO NOTHING
-                        """;
-                    return (locked, transaction.Add(Insert, id, locked));
+                    return (
+                        locked,
+                        transaction.Add(
+                            $"""
+                            INSERT INTO iridium_import (id, tenant, renewed_at) VALUES ({id}, {locked}, {Db.Now})
+                            ON CONFLICT DO NOTHING
+                            """
+                        )
+                    );
                 })
                 .ConfigureAwait(false);
             if (insert.Changes > 0)
@@ -60,33 +67,22 @@ internal static class ImportTable
     /// <summary>Deletes an import's row, which publishes the rows that it still has.</summary>
     public static void Delete(SqlTransaction transaction, long id, long tenant)
     {
-        transaction.Add("DELETE FROM iridium_import WHERE id = $1", id);
-        transaction.Add("UPDATE iridium_tenant SET is_provisional = 0 WHERE id = $1", tenant);
+        transaction.Add($"DELETE FROM iridium_import WHERE id = {id}");
+        transaction.Add($"UPDATE iridium_tenant SET is_provisional = 0 WHERE id = {tenant}");
         BlobTable.ReleaseDeployment(transaction, tenant, HoldName(id));
     }
 
     /// <summary>Locks the import's row, unless it has been abandoned.</summary>
-    public static async ValueTask<bool> TryRenewAsync(SqlTransaction transaction, long id)
-    {
-        SqlStatement update = transaction.Add(
-            "UPDATE iridium_import SET renewed_at = {now} WHERE id = $1 AND renewed_at > 0",
-            id
-        );
-        await transaction.FlushAsync().ConfigureAwait(false);
-        return update.Changes > 0;
-    }
+    public static async ValueTask<bool> TryRenewAsync(SqlTransaction transaction, long id) =>
+        await transaction
+            .ExecuteAsync($"UPDATE iridium_import SET renewed_at = {Db.Now} WHERE id = {id} AND renewed_at > 0")
+            .ConfigureAwait(false) > 0;
 
     /// <summary>Counts a transaction of the import, unless the store has lost an earlier one.</summary>
-    public static async ValueTask<bool> TryStepAsync(SqlTransaction transaction, long id, long earlierSteps)
-    {
-        SqlStatement update = transaction.Add(
-            "UPDATE iridium_import SET steps = steps + 1 WHERE id = $1 AND steps = $2",
-            id,
-            earlierSteps
-        );
-        await transaction.FlushAsync().ConfigureAwait(false);
-        return update.Changes > 0;
-    }
+    public static async ValueTask<bool> TryStepAsync(SqlTransaction transaction, long id, long earlierSteps) =>
+        await transaction
+            .ExecuteAsync($"UPDATE iridium_import SET steps = steps + 1 WHERE id = {id} AND steps = {earlierSteps}")
+            .ConfigureAwait(false) > 0;
 
     /// <summary>Keeps an import alive while its archive arrives slowly.</summary>
     public static async Task KeepRenewingAsync(SqlDatabase database, long id, CancellationToken cancellationToken)
@@ -117,11 +113,7 @@ internal static class ImportTable
     public static async Task<bool> SweepAsync(SqlDatabase database)
     {
         IReadOnlyList<long> expired = await database
-            .QueryAsync(
-                "SELECT id FROM iridium_import WHERE {now} - renewed_at > $1 LIMIT 1",
-                row => row.Long(),
-                Expiry.Ticks
-            )
+            .QueryAsync<long>($"SELECT id FROM iridium_import WHERE {Db.Now} - renewed_at > {Expiry.Ticks} LIMIT 1")
             .ConfigureAwait(false);
         foreach (long id in expired)
             await RemovePageAsync(database, id, Expiry).ConfigureAwait(false);
@@ -131,32 +123,32 @@ internal static class ImportTable
     private static string HoldName(long id) => $"/{id:x}";
 
     /// <summary>Locks a tenant's row. If there is none, it adds a provisional one.</summary>
-    private static async ValueTask<long> ProvideTenantAsync(SqlTransaction transaction, string tenant)
-    {
-        const string Upsert = """
-            INSERT INTO iridium_tenant (name, is_provisional) VALUES ($1, 1)
+    private static ValueTask<long> ProvideTenantAsync(SqlTransaction transaction, string tenant) =>
+        transaction.FindAsync<long>(
+            $"""
+            INSERT INTO iridium_tenant (name, is_provisional) VALUES ({tenant}, 1)
             ON CONFLICT (name) DO UPDATE SET is_provisional = iridium_tenant.is_provisional RETURNING id
-            """;
-        return (await transaction.QueryAsync(Upsert, row => row.Long(), tenant).ConfigureAwait(false))[0];
-    }
+            """
+        );
 
     /// <summary>Removes the tenant that a failed import has added, unless a script has used it meanwhile.</summary>
     private static void RemoveTenantIfUnused(SqlTransaction transaction, long tenant)
     {
         // The lock waits for creations in flight, so the next statement sees their origins.
-        transaction.Add("SELECT id FROM iridium_tenant WHERE id = $1 {exclusive}", _ => true, tenant);
+        TenantTable.ExcludeCreations(transaction, tenant);
         transaction.Add(
+            $"""
+            DELETE FROM iridium_tenant WHERE id = {tenant} AND name NOT LIKE '#%'
+                AND NOT EXISTS (SELECT 1 FROM iridium_origin WHERE tenant = {tenant})
+                AND NOT EXISTS (SELECT 1 FROM iridium_watch WHERE tenant = {tenant})
+                AND NOT EXISTS (SELECT 1 FROM iridium_usage WHERE tenant = {tenant} AND fuel > 0)
             """
-            DELETE FROM iridium_tenant WHERE id = $1 AND name NOT LIKE '#%'
-                AND NOT EXISTS (SELECT 1 FROM iridium_origin WHERE tenant = $1)
-                AND NOT EXISTS (SELECT 1 FROM iridium_watch WHERE tenant = $1)
-                AND NOT EXISTS (SELECT 1 FROM iridium_usage WHERE tenant = $1 AND fuel > 0)
-            """,
-            tenant
         );
         transaction.Add(
-            "DELETE FROM iridium_usage WHERE tenant = $1 AND NOT EXISTS (SELECT 1 FROM iridium_tenant WHERE id = $1)",
-            tenant
+            $"""
+            DELETE FROM iridium_usage WHERE tenant = {tenant} AND NOT EXISTS (SELECT 1 FROM iridium_tenant
+                WHERE id = {tenant})
+            """
         );
         BlobTable.ForgetTenant(transaction, tenant);
     }
@@ -168,29 +160,28 @@ internal static class ImportTable
         {
             // The locks are in the same order as in a transaction of the import itself.
             DeletionLog.Hold(transaction);
-            transaction.Add(
-                "SELECT id FROM iridium_tenant WHERE id = (SELECT tenant FROM iridium_import WHERE id = $1) {lock}",
-                _ => true,
-                id
+            transaction.Add<long>(
+                $"""
+                SELECT id FROM iridium_tenant WHERE id = (SELECT tenant FROM iridium_import WHERE id = {id}) {Db.Lock}
+                """
             );
             List<long> tenants = await transaction
-                .QueryAsync(
-                    "UPDATE iridium_import SET renewed_at = 0 WHERE id = $1 AND {now} - renewed_at > $2 "
-                        + "RETURNING tenant",
-                    row => row.Long(),
-                    id,
-                    silence.Ticks
+                .QueryAsync<long>(
+                    $"""
+                    UPDATE iridium_import SET renewed_at = 0 WHERE id = {id} AND {Db.Now} - renewed_at > {silence.Ticks}
+                    RETURNING tenant
+                    """
                 )
                 .ConfigureAwait(false);
             if (tenants is not [long tenant])
                 return false;
             if (await RemoveRowsAsync(transaction, id, tenant).ConfigureAwait(false))
                 return true;
-            List<bool> isProvisional = await transaction
-                .QueryAsync("SELECT is_provisional FROM iridium_tenant WHERE id = $1", row => row.Bool(), tenant)
+            bool isProvisional = await transaction
+                .FindAsync<bool>($"SELECT is_provisional FROM iridium_tenant WHERE id = {tenant}")
                 .ConfigureAwait(false);
             Delete(transaction, id, tenant);
-            if (isProvisional is [true])
+            if (isProvisional)
                 RemoveTenantIfUnused(transaction, tenant);
             return false;
         });
@@ -198,18 +189,9 @@ internal static class ImportTable
     /// <returns>Whether there were any.</returns>
     private static async ValueTask<bool> RemoveRowsAsync(SqlTransaction transaction, long id, long tenant)
     {
-        SqlStatement watches = transaction.Add(
-            "DELETE FROM iridium_watch WHERE {rows FROM iridium_watch WHERE suspension = $1 LIMIT $2}",
-            id,
-            PageSize
-        );
+        SqlStatement watches = transaction.Add(Db.DeletePage("iridium_watch", $"suspension = {id}", PageSize));
         List<long> programs = await transaction
-            .QueryAsync(
-                "SELECT instance FROM iridium_program WHERE suspension = $1 LIMIT $2",
-                row => row.Long(),
-                id,
-                PageSize
-            )
+            .QueryAsync<long>($"SELECT instance FROM iridium_program WHERE suspension = {id} LIMIT {PageSize}")
             .ConfigureAwait(false);
         if (programs.Count > 0)
         {
@@ -217,17 +199,12 @@ internal static class ImportTable
             return true;
         }
         List<string> deployments = await transaction
-            .QueryAsync(
-                "SELECT name FROM iridium_deployment WHERE suspension = $1 LIMIT $2",
-                row => row.Text(),
-                id,
-                PageSize
-            )
+            .QueryAsync<string>($"SELECT name FROM iridium_deployment WHERE suspension = {id} LIMIT {PageSize}")
             .ConfigureAwait(false);
         foreach (string name in deployments.Distinct())
         {
-            const string Staged = "tenant = $1 AND name = $2 AND suspension = $3";
-            BlobTable.DeleteReferences(transaction, "iridium_deployment", Staged, tenant, name, id);
+            SqlText isStaged = $"tenant = {tenant} AND name = {name} AND suspension = {id}";
+            BlobTable.DeleteReferences(transaction, "iridium_deployment", isStaged);
             OriginTable.DeleteUnused(transaction, tenant, name);
         }
         return watches.Changes + deployments.Count > 0;

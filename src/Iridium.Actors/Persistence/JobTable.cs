@@ -9,33 +9,33 @@ internal sealed class JobTable(SqlDatabase database)
     public const int MaxEnded = 100;
 
     /// <summary>The condition of the index <c>iridium_job_running</c>.</summary>
-    private const string IsRunning = "status = 0";
+    private static readonly SqlText IsRunning = $"status = 0";
 
     /// <summary>The condition that the kind is <see cref="JobAction.Call"/> or a later one.</summary>
-    public const string IsBatch = "kind >= 3";
+    public static readonly SqlText IsBatch = $"kind >= 3";
 
     /// <summary>
     /// A batch that is dropped can have more outcomes than one transaction may delete. It is hidden by an end at the
     /// time 0, so the sweep removes it next.
     /// </summary>
-    public const string IsKept = "COALESCE(ended_at, 1) <> 0";
+    public static readonly SqlText IsKept = $"COALESCE(ended_at, 1) <> 0";
 
     /// <summary>What <see cref="Read"/> needs.</summary>
-    public const string Columns = """
+    public static readonly SqlText Columns = $"""
         id, kind, tenant, deployment, status, total, succeeded, failed, skipped, rate, created_at, ended_at, error,
         filter_text, function, tenant_id, step, after_name, selected
         """;
 
-    private const string Select = $"SELECT {Columns} FROM iridium_job";
+    private static readonly SqlText Select = $"SELECT {Columns} FROM iridium_job";
 
-    public Task<JobRecord?> FindAsync(long id) => database.FindAsync($"{Select} WHERE id = $1 AND {IsKept}", Read, id);
+    public Task<JobRecord?> FindAsync(long id) => database.FindAsync($"{Select} WHERE id = {id} AND {IsKept}", Read);
 
     /// <summary>Reads the jobs of one <see cref="JobRecord.Owner"/>, the newest first.</summary>
     public Task<IReadOnlyList<JobRecord>> ListAsync(string? owner) =>
-        database.QueryAsync($"{Select} WHERE owner = $1 AND {IsKept} ORDER BY id DESC", Read, owner ?? "");
+        database.QueryAsync($"{Select} WHERE owner = {owner ?? ""} AND {IsKept} ORDER BY id DESC", Read);
 
     public Task<IReadOnlyList<JobRecord>> ListRunningAsync() =>
-        database.QueryAsync($$"""{{Select}} {index iridium_job_running} WHERE {{IsRunning}} ORDER BY id""", Read);
+        database.QueryAsync($"{Select} {Db.Index("iridium_job_running")} WHERE {IsRunning} ORDER BY id", Read);
 
     /// <summary>Adds a job, unless one with the same goal is running.</summary>
     /// <param name="goal">What distinguishes the job from others of its action and deployment.</param>
@@ -55,12 +55,11 @@ internal sealed class JobTable(SqlDatabase database)
     /// <summary>Reads the programs that a job has selected, except those that have been deleted since.</summary>
     public Task<IReadOnlyList<ProgramRecord>> ReadProgramsAsync(string tenant, long[] instances) =>
         database.QueryAsync(
-            $$"""
-            SELECT {{CatalogTable.Columns}} FROM iridium_program p JOIN iridium_origin o ON o.id = p.origin
-            WHERE p.instance {in $1} AND o.deleted_by IS NULL
+            $"""
+            SELECT {CatalogTable.Columns} FROM iridium_program p JOIN iridium_origin o ON o.id = p.origin
+            WHERE p.instance IN {instances} AND o.deleted_by IS NULL
             """,
-            row => CatalogTable.Read(row, tenant),
-            instances
+            row => CatalogTable.Read(row, tenant)
         );
 
     /// <summary>
@@ -79,34 +78,27 @@ internal sealed class JobTable(SqlDatabase database)
                 End(transaction, job, JobStatus.Completed, error: null, now);
                 return true;
             }
+            string selected = string.Join(' ', next.Instances.Select(JobRecord.FormatId));
             transaction.Add(
-                $"UPDATE iridium_job SET after_name = $2, selected = $3 WHERE id = $1 AND {IsRunning}",
-                job.Id,
-                next.After,
-                string.Join(' ', next.Instances.Select(JobRecord.FormatId))
+                $"""
+                UPDATE iridium_job SET after_name = {next.After}, selected = {selected}
+                WHERE id = {job.Id} AND {IsRunning}
+                """
             );
             return true;
         });
 
     /// <summary>Locks a job to record its next step. A job that was cancelled still counts what the step did.</summary>
     /// <returns>False if another node has recorded that step.</returns>
-    public static async ValueTask<bool> TryTakeStepAsync(SqlTransaction transaction, JobRecord job)
-    {
-        SqlStatement fence = transaction.Add(
-            "UPDATE iridium_job SET step = step + 1 WHERE id = $1 AND step = $2",
-            job.Id,
-            job.Step
-        );
-        await transaction.FlushAsync().ConfigureAwait(false);
-        return fence.Changes == 1;
-    }
+    public static async ValueTask<bool> TryTakeStepAsync(SqlTransaction transaction, JobRecord job) =>
+        await transaction
+            .ExecuteAsync($"UPDATE iridium_job SET step = step + 1 WHERE id = {job.Id} AND step = {job.Step}")
+            .ConfigureAwait(false) == 1;
 
     public Task SetRateAsync(JobRecord job, int? rate) =>
         database.ExecuteAsync(
             "job",
-            $"UPDATE iridium_job SET rate = $2 WHERE id = $1 AND {IsRunning}",
-            job.Id,
-            (long?)rate
+            $"UPDATE iridium_job SET rate = {(long?)rate} WHERE id = {job.Id} AND {IsRunning}"
         );
 
     /// <summary>Ends a job early, if it is still running.</summary>
@@ -117,13 +109,9 @@ internal sealed class JobTable(SqlDatabase database)
     /// <returns>Whether there may be more.</returns>
     public static async Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset cutoff, int limit)
     {
+        cutoff = cutoff < DateTimeOffset.UnixEpoch ? DateTimeOffset.UnixEpoch : cutoff;
         IReadOnlyList<long> page = await database
-            .QueryAsync(
-                "SELECT id FROM iridium_job WHERE ended_at <= $1 LIMIT $2",
-                row => row.Long(),
-                cutoff < DateTimeOffset.UnixEpoch ? DateTimeOffset.UnixEpoch : cutoff,
-                limit
-            )
+            .QueryAsync<long>($"SELECT id FROM iridium_job WHERE ended_at <= {cutoff} LIMIT {limit}")
             .ConfigureAwait(false);
         return page.Count > 0
             && await database
@@ -131,7 +119,7 @@ internal sealed class JobTable(SqlDatabase database)
                 {
                     if (await BatchTable.DeleteOutcomesAsync(transaction, [.. page]).ConfigureAwait(false))
                         return true;
-                    transaction.Add("DELETE FROM iridium_job WHERE id {in $1}", page.ToArray());
+                    transaction.Add($"DELETE FROM iridium_job WHERE id IN {page.ToArray()}");
                     return page.Count == limit;
                 })
                 .ConfigureAwait(false);
@@ -143,16 +131,12 @@ internal sealed class JobTable(SqlDatabase database)
     {
         if (maxRunning is null)
             return;
-        List<long> count = await transaction
-            .QueryAsync(
-                $"SELECT COUNT(*) FROM iridium_job WHERE owner = $1 AND {IsRunning}",
-                row => row.Long(),
-                job.Owner
-            )
+        long count = await transaction
+            .FindAsync<long>($"SELECT COUNT(*) FROM iridium_job WHERE owner = {job.Owner} AND {IsRunning}")
             .ConfigureAwait(false);
-        if (count[0] >= maxRunning)
+        if (count >= maxRunning)
             throw new QuotaExceededException(
-                $"Tenant {job.Owner} has {count[0]:N0} running jobs; its limit is {maxRunning:N0} (MaxConcurrentJobs). "
+                $"Tenant {job.Owner} has {count:N0} running jobs; its limit is {maxRunning:N0} (MaxConcurrentJobs). "
                     + "Wait for one, or cancel it."
             )
             {
@@ -160,23 +144,17 @@ internal sealed class JobTable(SqlDatabase database)
             };
     }
 
-    public static void Insert(SqlTransaction transaction, JobRecord job, string goal = "") =>
+    public static void Insert(SqlTransaction transaction, JobRecord job, string goal = "")
+    {
+        JobDescription added = job.Description;
         transaction.Add(
-            """
+            $"""
             INSERT INTO iridium_job (id, owner, kind, tenant, tenant_id, deployment, goal, total, rate, created_at)
-            VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)
-            """,
-            job.Id,
-            job.Owner ?? "",
-            (long)job.Description.Action,
-            job.Description.Tenant,
-            job.TenantId,
-            job.Description.Deployment ?? "",
-            goal,
-            job.Description.Total,
-            (long?)job.Description.Rate,
-            job.Description.CreatedAt
+            VALUES ({job.Id}, {job.Owner ?? ""}, {(long)added.Action}, {added.Tenant}, {job.TenantId},
+                {added.Deployment ?? ""}, {goal}, {added.Total}, {(long?)added.Rate}, {added.CreatedAt})
+            """
         );
+    }
 
     /// <summary>Finds the latest running job that does the same as a new one.</summary>
     public static async ValueTask<JobRecord?> JoinAsync(SqlTransaction transaction, JobRecord job, string goal = "")
@@ -185,15 +163,11 @@ internal sealed class JobTable(SqlDatabase database)
         List<JobRecord> found = await transaction
             .QueryAsync(
                 $"""
-                {Select} WHERE owner = $1 AND {IsRunning} AND kind = $2 AND tenant = $3 AND deployment = $4
-                    AND goal = $5 ORDER BY id DESC LIMIT 1
+                {Select} WHERE owner = {job.Owner ?? ""} AND {IsRunning} AND kind = {(long)wanted.Action}
+                    AND tenant = {wanted.Tenant} AND deployment = {wanted.Deployment ?? ""}
+                    AND goal = {goal} ORDER BY id DESC LIMIT 1
                 """,
-                Read,
-                job.Owner ?? "",
-                (long)wanted.Action,
-                wanted.Tenant,
-                wanted.Deployment ?? "",
-                goal
+                Read
             )
             .ConfigureAwait(false);
         return found.SingleOrDefault();
@@ -201,12 +175,10 @@ internal sealed class JobTable(SqlDatabase database)
 
     public static void Count(SqlTransaction transaction, JobRecord job, JobCounts outcomes) =>
         transaction.Add(
-            "UPDATE iridium_job SET succeeded = succeeded + $2, failed = failed + $3, skipped = skipped + $4 "
-                + "WHERE id = $1",
-            job.Id,
-            outcomes.Succeeded,
-            outcomes.Failed,
-            outcomes.Skipped
+            $"""
+            UPDATE iridium_job SET succeeded = succeeded + {outcomes.Succeeded}, failed = failed + {outcomes.Failed},
+                skipped = skipped + {outcomes.Skipped} WHERE id = {job.Id}
+            """
         );
 
     /// <summary>Ends a job if it is running, and drops its owner's oldest jobs beyond <see cref="MaxEnded"/>.</summary>
@@ -221,27 +193,20 @@ internal sealed class JobTable(SqlDatabase database)
         // The name of a program must not outlive the program in a job that has ended.
         SqlStatement update = transaction.Add(
             $"""
-            UPDATE iridium_job SET status = $2, error = $3, ended_at = $4, after_name = NULL, selected = '',
-                definition = NULL,
-                total = CASE WHEN $2 = {(int)JobStatus.Completed} THEN succeeded + failed + skipped ELSE total END
-            WHERE id = $1 AND {IsRunning}
-            """,
-            job.Id,
-            (long)status,
-            error,
-            now
+            UPDATE iridium_job SET status = {(long)status}, error = {error}, ended_at = {now}, after_name = NULL,
+                selected = '', definition = NULL,
+                total = CASE WHEN {(long)status} = {(int)JobStatus.Completed:literal} THEN succeeded + failed + skipped
+                ELSE total END
+            WHERE id = {job.Id} AND {IsRunning}
+            """
         );
-        const string IsSurplus = """
-            owner = $1 AND ended_at > 0 AND id NOT IN (
-                SELECT id FROM iridium_job WHERE owner = $1 AND ended_at IS NOT NULL
-                ORDER BY ended_at DESC, id DESC LIMIT $2)
+        SqlText isSurplus = $"""
+            owner = {job.Owner ?? ""} AND ended_at > 0 AND id NOT IN (
+                SELECT id FROM iridium_job WHERE owner = {job.Owner ?? ""} AND ended_at IS NOT NULL
+                ORDER BY ended_at DESC, id DESC LIMIT {MaxEnded})
             """;
-        transaction.Add(
-            $"UPDATE iridium_job SET ended_at = 0 WHERE {IsBatch} AND {IsSurplus}",
-            job.Owner ?? "",
-            MaxEnded
-        );
-        transaction.Add($"DELETE FROM iridium_job WHERE {IsSurplus}", job.Owner ?? "", MaxEnded);
+        transaction.Add($"UPDATE iridium_job SET ended_at = 0 WHERE {IsBatch} AND {isSurplus}");
+        transaction.Add($"DELETE FROM iridium_job WHERE {isSurplus}");
         return update;
     }
 
@@ -251,10 +216,8 @@ internal sealed class JobTable(SqlDatabase database)
         JobDescription deleted = deletion.Description;
         List<JobRecord> running = await transaction
             .QueryAsync(
-                $"{Select} WHERE owner = $1 AND deployment = $2 AND {IsRunning}",
-                Read,
-                deleted.Tenant,
-                deleted.Deployment
+                $"{Select} WHERE owner = {deleted.Tenant} AND deployment = {deleted.Deployment} AND {IsRunning}",
+                Read
             )
             .ConfigureAwait(false);
         foreach (JobRecord job in running.Where(job => !job.IsDeletion))
@@ -262,35 +225,35 @@ internal sealed class JobTable(SqlDatabase database)
     }
 
     public static void DeleteOwned(SqlTransaction transaction, string tenant) =>
-        transaction.Add("DELETE FROM iridium_job WHERE owner = $1", tenant);
+        transaction.Add($"DELETE FROM iridium_job WHERE owner = {tenant}");
 
     public static JobRecord Read(SqlRow row)
     {
-        long id = row.Long();
+        long id = row.Long("id");
         var description = new JobDescription
         {
             Id = JobRecord.FormatId(id),
-            Action = (JobAction)row.Int(),
-            Tenant = row.Text(),
-            Deployment = row.Text() is { Length: > 0 } deployment ? deployment : null,
-            Status = (JobStatus)row.Int(),
-            Total = row.Long(),
-            Succeeded = row.Long(),
-            Failed = row.Long(),
-            Skipped = row.Long(),
-            Rate = (int?)row.LongOrNull(),
-            CreatedAt = row.Time(),
-            EndedAt = row.TimeOrNull(),
-            Error = row.TextOrNull(),
-            Filter = row.BytesOrNull() is { } filter ? ColumnCodec.DecodeText(filter) : null,
-            Function = row.BytesOrNull() is { } function ? ColumnCodec.DecodeText(function) : null,
+            Action = (JobAction)row.Int("kind"),
+            Tenant = row.Text("tenant"),
+            Deployment = row.Text("deployment") is { Length: > 0 } deployment ? deployment : null,
+            Status = (JobStatus)row.Int("status"),
+            Total = row.Long("total"),
+            Succeeded = row.Long("succeeded"),
+            Failed = row.Long("failed"),
+            Skipped = row.Long("skipped"),
+            Rate = (int?)row.LongOrNull("rate"),
+            CreatedAt = row.Time("created_at"),
+            EndedAt = row.TimeOrNull("ended_at"),
+            Error = row.TextOrNull("error"),
+            Filter = row.DecodedOrNull("filter_text"),
+            Function = row.DecodedOrNull("function"),
         };
         return new JobRecord(id, JobRecord.Judge(description))
         {
-            TenantId = row.Long(),
-            Step = row.Long(),
-            After = row.TextOrNull(),
-            Selected = [.. row.Text().Split(' ').Select(JobRecord.ParseId).OfType<long>()],
+            TenantId = row.Long("tenant_id"),
+            Step = row.Long("step"),
+            After = row.TextOrNull("after_name"),
+            Selected = [.. row.Text("selected").Split(' ').Select(JobRecord.ParseId).OfType<long>()],
         };
     }
 }

@@ -17,55 +17,34 @@ internal static class LabelTable
         SortedDictionary<string, string> old = ProgramLabels.Parse(before) ?? [];
         SortedDictionary<string, string> current = ProgramLabels.Parse(after) ?? [];
         foreach (string key in old.Keys.Except(current.Keys))
-            transaction.Add(
-                "DELETE FROM iridium_label WHERE instance = $1 AND key = $2",
-                instance,
-                ColumnCodec.Encode(key)
-            );
+            transaction.Add($"DELETE FROM iridium_label WHERE instance = {instance} AND key = {key:encoded}");
         foreach ((string key, string value) in current.Except(old))
         {
-            transaction.Add(
-                old.ContainsKey(key)
-                    ? "UPDATE iridium_label SET value = $3 WHERE instance = $1 AND key = $2"
-                    : """
-                    INSERT INTO iridium_label (instance, tenant, name, key, value)
-                    SELECT instance, tenant, name, $2, $3 FROM iridium_program WHERE instance = $1
-                    ON CONFLICT DO NOTHING
-                    """,
-                instance,
-                ColumnCodec.Encode(key),
-                ColumnCodec.Encode(value)
-            );
+            SqlText update =
+                $"UPDATE iridium_label SET value = {value:encoded} WHERE instance = {instance} AND key = {key:encoded}";
+            SqlText insert = $"""
+                INSERT INTO iridium_label (instance, tenant, name, key, value)
+                SELECT instance, tenant, name, {key:encoded}, {value:encoded} FROM iridium_program
+                WHERE instance = {instance} ON CONFLICT DO NOTHING
+                """;
+            transaction.Add(old.ContainsKey(key) ? update : insert);
         }
     }
 
     /// <remarks>The lock keeps a program from being deleted before its row here is visible to the purge.</remarks>
     public static void AddToFailureGroup(SqlTransaction transaction, string group, long[] instances) =>
         transaction.Add(
-            """
+            $"""
             INSERT INTO iridium_label (instance, tenant, name, key, value)
-            SELECT instance, tenant, name, $2, $3 FROM iridium_program WHERE instance {in $1} ORDER BY instance {share}
+            SELECT instance, tenant, name, {FailureKey:encoded}, {group:encoded} FROM iridium_program
+            WHERE instance IN {instances} ORDER BY instance {Db.Share}
             ON CONFLICT DO NOTHING
-            """,
-            instances,
-            ColumnCodec.Encode(FailureKey),
-            ColumnCodec.Encode(group)
+            """
         );
 
-    public static SqlStatement RemoveFromFailureGroup(
-        SqlTransaction transaction,
-        long tenant,
-        string group,
-        int limit
-    ) =>
-        transaction.Add(
-            """
-            DELETE FROM iridium_label
-            WHERE {rows FROM iridium_label WHERE tenant = $1 AND key = $2 AND value = $3 LIMIT $4}
-            """,
-            tenant,
-            ColumnCodec.Encode(FailureKey),
-            ColumnCodec.Encode(group),
-            limit
-        );
+    public static SqlStatement RemoveFromFailureGroup(SqlTransaction transaction, long tenant, string group, int limit)
+    {
+        SqlText isMember = $"tenant = {tenant} AND key = {FailureKey:encoded} AND value = {group:encoded}";
+        return transaction.Add(Db.DeletePage("iridium_label", isMember, limit));
+    }
 }

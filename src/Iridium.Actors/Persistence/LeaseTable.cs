@@ -32,20 +32,20 @@ internal sealed class LeaseTable(SqlDatabase database)
     /// <summary>Lists the nodes that host programs, and those that are still joining.</summary>
     public static ValueTask<List<RegisteredNode>> DescribeAsync(SqlTransaction transaction) =>
         transaction.QueryAsync(
-            """
-            SELECT alias, address, ABS({now} - renewed_at),
-                CASE WHEN uid = 0 AND is_revoked = 1 AND has_crashed = 0 THEN 1 ELSE 0 END,
+            $"""
+            SELECT alias, address, ABS({Db.Now} - renewed_at) AS silence,
+                CASE WHEN uid = 0 AND is_revoked = 1 AND has_crashed = 0 THEN 1 ELSE 0 END AS is_joining,
                 problem, iridium_version, host_functions
             FROM iridium_node WHERE is_removed = 0 AND (is_stopping = 0 OR is_revoked = 0) ORDER BY alias
             """,
             row => new RegisteredNode(
-                row.Text(),
-                row.Text(),
-                TimeSpan.FromTicks(row.Long()),
-                row.Bool(),
-                row.TextOrNull(),
-                row.Text(),
-                [.. row.Text().Split(' ', StringSplitOptions.RemoveEmptyEntries)]
+                row.Text("alias"),
+                row.Text("address"),
+                TimeSpan.FromTicks(row.Long("silence")),
+                row.Bool("is_joining"),
+                row.TextOrNull("problem"),
+                row.Text("iridium_version"),
+                [.. row.Text("host_functions").Split(' ', StringSplitOptions.RemoveEmptyEntries)]
             )
         );
 
@@ -76,8 +76,7 @@ internal sealed class LeaseTable(SqlDatabase database)
                 return before;
             Register(transaction, node);
             transaction.Add(
-                "UPDATE iridium_node SET is_revoked = 0, has_crashed = 0, is_removed = 0 WHERE id = $1",
-                node.Id
+                $"UPDATE iridium_node SET is_revoked = 0, has_crashed = 0, is_removed = 0 WHERE id = {node.Id}"
             );
             Renew(transaction, node);
             return new Reading(transaction, _revisions);
@@ -89,8 +88,9 @@ internal sealed class LeaseTable(SqlDatabase database)
     public Task ReturnAsync(long node) =>
         database.ExecuteAsync(
             Operation,
-            "UPDATE iridium_node SET has_crashed = 1 - is_removed, is_revoked = 1, is_stopping = 1 WHERE id = $1",
-            node
+            $"""
+            UPDATE iridium_node SET has_crashed = 1 - is_removed, is_revoked = 1, is_stopping = 1 WHERE id = {node}
+            """
         );
 
     /// <summary>Makes a decision from the whole table, and writes it in the same transaction.</summary>
@@ -110,12 +110,13 @@ internal sealed class LeaseTable(SqlDatabase database)
     /// <summary>Returns whether a node that owns programs holds a lease, and if not, whether it has crashed.</summary>
     public async Task<OwnerStatus> FindOwnerAsync(long node) =>
         await database
-            .QueryAsync("SELECT is_revoked, has_crashed FROM iridium_node WHERE id = $1", ToOwnerStatus, node)
+            .QueryAsync($"SELECT is_revoked, has_crashed FROM iridium_node WHERE id = {node}", ToOwnerStatus)
             .ConfigureAwait(false)
             is [var status]
             ? status
             : OwnerStatus.Crashed;
 
+    /// <summary>Writes to the journal as a commit does, and removes what it wrote in the same transaction.</summary>
     /// <remarks>
     /// No program has a negative instance id, and each node uses its own, so that a probe waits for nobody.
     /// </remarks>
@@ -125,19 +126,19 @@ internal sealed class LeaseTable(SqlDatabase database)
         return database.WriteAsync("probe", transaction =>
         {
             HistoryTables.Insert(transaction, -node, PackedEntry.Pack(-node, entry, compress: false));
-            return ValueTask.FromResult(transaction.Add("DELETE FROM iridium_journal WHERE instance = $1", -node));
+            return ValueTask.FromResult(transaction.Add($"DELETE FROM iridium_journal WHERE instance = {-node}"));
         });
     }
 
+    /// <summary>Reads all programs whose rows name a node as their owner.</summary>
     public Task<IReadOnlyList<(long Instance, ProgramId Id)>> ListOwnedAsync(long node) =>
         database.QueryAsync(
-            $$"""
-            SELECT p.instance, t.name, p.name FROM iridium_program p {index iridium_program_owner}
+            $"""
+            SELECT p.instance, t.name AS tenant, p.name FROM iridium_program p {Db.Index("iridium_program_owner")}
                 JOIN iridium_tenant t ON t.id = p.tenant
-            WHERE p.owner = $1 AND {{CatalogTable.IsVisible}}
+            WHERE p.owner = {node} AND {CatalogTable.IsVisible}
             """,
-            row => (row.Long(), new ProgramId(row.Text(), row.Text())),
-            node
+            row => (row.Long("instance"), new ProgramId(row.Text("tenant"), row.Text("name")))
         );
 
     /// <summary>
@@ -149,21 +150,15 @@ internal sealed class LeaseTable(SqlDatabase database)
         database.WriteAsync("release", async transaction =>
         {
             List<long> page = await transaction
-                .QueryAsync(
-                    "SELECT instance FROM iridium_program WHERE owner = $1 LIMIT $2",
-                    row => row.Long(),
-                    node,
-                    limit
-                )
+                .QueryAsync<long>($"SELECT instance FROM iridium_program WHERE owner = {node} LIMIT {limit}")
                 .ConfigureAwait(false);
             if (page.Count == 0)
                 return 0;
             // The lock keeps the node from taking a new lease meanwhile, under which it would activate programs again.
             List<OwnerStatus> owner = await transaction
                 .QueryAsync(
-                    "SELECT is_revoked, has_crashed FROM iridium_node WHERE id = $1 {lock}",
-                    ToOwnerStatus,
-                    node
+                    $"SELECT is_revoked, has_crashed FROM iridium_node WHERE id = {node} {Db.Lock}",
+                    ToOwnerStatus
                 )
                 .ConfigureAwait(false);
             if (owner is [OwnerStatus.HasLease])
@@ -175,19 +170,19 @@ internal sealed class LeaseTable(SqlDatabase database)
                 CatalogState state = program.Record.State;
                 if (owner is [OwnerStatus.Revoked] && state.Status == ProgramStatus.Running)
                     state = state with { Status = StoredStatus.Passivated };
+                long status = StoredStatus.CodeOf(state, program.Record.DismissedFailures);
                 transaction.Add(
-                    "UPDATE iridium_program SET epoch = epoch + 1, owner = NULL, status = $2, wake_at = $3 "
-                        + "WHERE instance = $1",
-                    program.Instance,
-                    StoredStatus.CodeOf(state, program.Record.DismissedFailures),
-                    now
+                    $"""
+                    UPDATE iridium_program SET epoch = epoch + 1, owner = NULL, status = {status}, wake_at = {now}
+                    WHERE instance = {program.Instance}
+                    """
                 );
             }
             return owned.Count;
         });
 
     private static OwnerStatus ToOwnerStatus(SqlRow row) =>
-        (IsRevoked: row.Bool(), HasCrashed: row.Bool()) switch
+        (IsRevoked: row.Bool("is_revoked"), HasCrashed: row.Bool("has_crashed")) switch
         {
             { IsRevoked: false } => OwnerStatus.HasLease,
             { HasCrashed: false } => OwnerStatus.Revoked,
@@ -204,32 +199,23 @@ internal sealed class LeaseTable(SqlDatabase database)
 
     private static void Register(SqlTransaction transaction, NodeRecord node) =>
         transaction.Add(
-            """
+            $"""
             INSERT INTO iridium_node
                 (id, alias, address, uid, iridium_version, host_functions, registered_at, renewed_at, is_revoked)
-            VALUES ($1, $2, $3, $4, $5, $6, {now}, {now}, 1) ON CONFLICT (id) DO NOTHING
-            """,
-            node.Id,
-            node.Alias,
-            node.Member.Address,
-            node.Member.Uid,
-            Release,
-            string.Join(' ', node.HostFunctions)
+            VALUES ({node.Id}, {node.Alias}, {node.Member.Address}, {node.Member.Uid}, {Release},
+                {string.Join(' ', node.HostFunctions)}, {Db.Now}, {Db.Now}, 1) ON CONFLICT (id) DO NOTHING
+            """
         );
 
     private static void Renew(SqlTransaction transaction, NodeRecord node)
     {
         DeletionLog.ReadLatest(transaction);
         transaction.Add(
+            $"""
+            UPDATE iridium_node SET renewed_at = {Db.Now}, uid = {node.Member.Uid}, is_stopping = {node.IsStopping},
+                unreachable = {string.Join(' ', node.Unreachable)}, problem = {node.Problem}
+            WHERE id = {node.Id} AND is_removed = 0
             """
-            UPDATE iridium_node SET renewed_at = {now}, uid = $2, is_stopping = $3, unreachable = $4, problem = $5
-            WHERE id = $1 AND is_removed = 0
-            """,
-            node.Id,
-            node.Member.Uid,
-            node.IsStopping,
-            string.Join(' ', node.Unreachable),
-            node.Problem
         );
     }
 
@@ -239,20 +225,16 @@ internal sealed class LeaseTable(SqlDatabase database)
         if (verdict is Verdict.Revoke revocation)
         {
             return transaction.Add(
-                "UPDATE iridium_node SET is_revoked = 1, has_crashed = $3 WHERE id = $1 AND renewed_at = $2",
-                node.Id,
-                node.RenewedAt,
-                revocation.HasCrashed
+                $"""
+                UPDATE iridium_node SET is_revoked = 1, has_crashed = {revocation.HasCrashed}
+                WHERE id = {node.Id} AND renewed_at = {node.RenewedAt}
+                """
             );
         }
         if (verdict is Verdict.Forget)
-            return transaction.Add(
-                "DELETE FROM iridium_node WHERE id = $1 AND renewed_at = $2",
-                node.Id,
-                node.RenewedAt
-            );
+            return transaction.Add($"DELETE FROM iridium_node WHERE id = {node.Id} AND renewed_at = {node.RenewedAt}");
         Register(transaction, node);
-        return transaction.Add("UPDATE iridium_node SET is_removed = 1, renewed_at = {now} WHERE id = $1", node.Id);
+        return transaction.Add($"UPDATE iridium_node SET is_removed = 1, renewed_at = {Db.Now} WHERE id = {node.Id}");
     }
 
     private async Task<NodeReading> WriteAsync(Func<SqlTransaction, ValueTask<Reading>> body) =>
@@ -272,15 +254,16 @@ internal sealed class LeaseTable(SqlDatabase database)
         /// The claim of a dying node can commit after its row has been deleted. An owner without a row therefore counts
         /// as a node that has crashed. The recursion reads one entry of the index for each owner.
         /// </summary>
-        private const string NodesQuery = """
+        private static readonly SqlText NodesQuery = $"""
             WITH RECURSIVE owners (id) AS (
-                SELECT MIN(owner) FROM iridium_program {index iridium_program_owner} WHERE owner IS NOT NULL
+                SELECT MIN(owner) FROM iridium_program {Db.Index("iridium_program_owner")} WHERE owner IS NOT NULL
                 UNION ALL
-                SELECT (SELECT MIN(owner) FROM iridium_program {index iridium_program_owner} WHERE owner > owners.id)
+                SELECT (SELECT MIN(owner) FROM iridium_program {Db.Index("iridium_program_owner")}
+                    WHERE owner > owners.id)
                 FROM owners WHERE id IS NOT NULL
             )
-            SELECT n.id, alias, address, uid, is_revoked, has_crashed, is_stopping, is_removed,
-                CASE WHEN o.id IS NULL THEN 0 ELSE 1 END, registered_at, renewed_at, unreachable
+            SELECT n.id AS id, alias, address, uid, is_revoked, has_crashed, is_stopping, is_removed,
+                CASE WHEN o.id IS NULL THEN 0 ELSE 1 END AS owns_programs, registered_at, renewed_at, unreachable
             FROM iridium_node n LEFT JOIN owners o ON o.id = n.id
             UNION ALL
             SELECT id, '', '', 0, 1, 1, 0, 0, 1, 0, 0, ''
@@ -291,8 +274,8 @@ internal sealed class LeaseTable(SqlDatabase database)
         private readonly SqlQuery<NodeRecord> _nodes = transaction.Add(NodesQuery, ToNode);
 
         private readonly SqlQuery<(long Revision, DateTimeOffset Now)> _store = transaction.Add(
-            "SELECT revision, {now} FROM iridium_store",
-            row => (row.Long(), row.Time())
+            $"SELECT revision, {Db.Now} AS now FROM iridium_store",
+            row => (row.Long("revision"), row.Time("now"))
         );
 
         private readonly SqlQuery<(long Revision, string Tenant)> _changes = known.ReadLog(transaction);
@@ -314,18 +297,18 @@ internal sealed class LeaseTable(SqlDatabase database)
         }
 
         private static NodeRecord ToNode(SqlRow row) =>
-            new(row.Long(), row.Text(), new MemberId(row.Text(), row.Long()))
+            new(row.Long("id"), row.Text("alias"), new MemberId(row.Text("address"), row.Long("uid")))
             {
-                HasLease = !row.Bool(),
-                HasCrashed = row.Bool(),
-                IsStopping = row.Bool(),
-                IsRemoved = row.Bool(),
-                OwnsPrograms = row.Bool(),
-                RegisteredAt = row.Time(),
-                RenewedAt = row.Time(),
+                HasLease = !row.Bool("is_revoked"),
+                HasCrashed = row.Bool("has_crashed"),
+                IsStopping = row.Bool("is_stopping"),
+                IsRemoved = row.Bool("is_removed"),
+                OwnsPrograms = row.Bool("owns_programs"),
+                RegisteredAt = row.Time("registered_at"),
+                RenewedAt = row.Time("renewed_at"),
                 Unreachable =
                 [
-                    .. row.Text()
+                    .. row.Text("unreachable")
                         .Split(' ', StringSplitOptions.RemoveEmptyEntries)
                         .Select(id => long.Parse(id, CultureInfo.InvariantCulture)),
                 ],

@@ -20,6 +20,10 @@ internal sealed class NameLookups(SqlDatabase database)
     private readonly Queue<Pending> _waiting = [];
     private int _busyLanes;
 
+    /// <summary>
+    /// Reads from one snapshot which program has a name, even if its import has not been published, and which deletions
+    /// a new one would come after.
+    /// </summary>
     public Task<NameLookup> FindAsync(ProgramId id)
     {
         var pending = new Pending(id);
@@ -56,12 +60,14 @@ internal sealed class NameLookups(SqlDatabase database)
         try
         {
             var queries = await database
-                .ReadAsync(transaction =>
-                    ValueTask.FromResult(
-                        Array.ConvertAll(batch, one =>
-                            (CatalogTable.Find(transaction, one.Id), DeletionLog.Find(transaction, one.Id))
-                        )
-                    )
+                .ReadAsync(
+                    transaction =>
+                        ValueTask.FromResult(
+                            Array.ConvertAll(batch, one =>
+                                (CatalogTable.Find(transaction, one.Id), DeletionLog.Find(transaction, one.Id))
+                            )
+                        ),
+                    subject: batch
                 )
                 .ConfigureAwait(false);
             foreach ((Pending pending, var (programs, deletions)) in batch.Zip(queries))
@@ -86,7 +92,7 @@ internal sealed class NameLookups(SqlDatabase database)
     private bool IsOutage(Exception error) =>
         error is StoreUnavailableException && !database.IsRejection(error.InnerException);
 
-    private sealed class Pending(ProgramId id)
+    public sealed class Pending(ProgramId id)
         : TaskCompletionSource<NameLookup>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public ProgramId Id => id;

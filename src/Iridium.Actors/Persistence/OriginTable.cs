@@ -30,12 +30,6 @@ internal sealed record OriginKey(
 
     /// <summary>Whether a new program gets the origin, which a suspended deployment does not allow.</summary>
     public bool IsForCreation { get; init; }
-
-    /// <summary>
-    /// The first seven arguments of a statement that uses <see cref="OriginTable.ByKey"/>. The last is for the column
-    /// <c>is_durable</c>; see <see cref="ObsoletePrograms"/>.
-    /// </summary>
-    public SqlValue[] ToArguments() => [Tenant, Deployment, Version, Template.Hex, Image.Hex, (long)Kind, true];
 }
 
 /// <summary>
@@ -43,18 +37,22 @@ internal sealed record OriginKey(
 /// </summary>
 internal static class OriginTable
 {
-    /// <summary>Selects the origin <c>o</c> with the key of <see cref="OriginKey.ToArguments"/>.</summary>
-    public const string ByKey = """
-        FROM iridium_tenant t JOIN iridium_origin o ON o.tenant = t.id WHERE t.name = $1 AND o.deployment = $2
-            AND o.version = $3 AND o.template = $4 AND o.image = $5 AND o.kind = $6 AND o.is_durable = $7
-        """;
+    /// <summary>Selects the origin <c>o</c> that has a key. The column <c>is_durable</c> is no longer used.</summary>
+    public static SqlText ByKey(OriginKey key) =>
+        $"""
+            FROM iridium_tenant t JOIN iridium_origin o ON o.tenant = t.id
+            WHERE t.name = {key.Tenant} AND o.deployment = {key.Deployment} AND o.version = {key.Version}
+                AND o.template = {key.Template.Hex} AND o.image = {key.Image.Hex} AND o.kind = {(long)key.Kind}
+                AND o.is_durable = 1
+            """;
 
-    private const string HasPrograms = "EXISTS (SELECT 1 FROM iridium_program p WHERE p.origin = iridium_origin.id)";
+    private static readonly SqlText HasPrograms =
+        $"EXISTS (SELECT 1 FROM iridium_program p WHERE p.origin = iridium_origin.id)";
 
     /// <summary>
     /// While its version exists, the history of a program that has left an origin may need the origin's blobs.
     /// </summary>
-    private const string HasVersion = """
+    private static readonly SqlText HasVersion = $"""
         EXISTS (SELECT 1 FROM iridium_deployment d
             WHERE d.tenant = iridium_origin.tenant AND d.name = iridium_origin.deployment
                 AND d.version = iridium_origin.version)
@@ -68,13 +66,9 @@ internal static class OriginTable
         if (key.Deployment.Length == 0)
             TenantTable.Create(transaction, key.Tenant);
         return transaction.Add(
-            $$"""
-            INSERT INTO iridium_origin (tenant, deployment, version, template, image, kind, is_durable)
-            SELECT t.id, $2, $3, $4, $5, $6, $7 FROM iridium_tenant t
-            WHERE t.name = $1 AND NOT EXISTS (SELECT 1 {{ByKey}}) AND {{IsDeployed(key)}} {share}
-            ON CONFLICT DO NOTHING
-            """,
-            key.ToArguments()
+            $"""
+            {Insert(key)} AND NOT EXISTS (SELECT 1 {ByKey(key)}) AND {IsDeployed(key)} {Db.Share} ON CONFLICT DO NOTHING
+            """
         );
     }
 
@@ -83,11 +77,7 @@ internal static class OriginTable
     /// until the transaction has ended.
     /// </summary>
     public static SqlQuery<long> Hold(SqlTransaction transaction, OriginKey key) =>
-        transaction.Add(
-            $$"""SELECT o.id {{ByKey}} AND {{IsDeployed(key)}} {share}""",
-            row => row.Long(),
-            key.ToArguments()
-        );
+        transaction.Add<long>($"SELECT o.id {ByKey(key)} AND {IsDeployed(key)} {Db.Share}");
 
     /// <summary>
     /// Like <see cref="Intern"/> and <see cref="Hold"/>, for an import. It needs no version, because the programs that
@@ -95,22 +85,13 @@ internal static class OriginTable
     /// </summary>
     public static SqlQuery<long> AddAndHold(SqlTransaction transaction, OriginKey key)
     {
-        transaction.Add(
-            """
-            INSERT INTO iridium_origin (tenant, deployment, version, template, image, kind, is_durable)
-            SELECT id, $2, $3, $4, $5, $6, $7 FROM iridium_tenant WHERE name = $1 ON CONFLICT DO NOTHING
-            """,
-            key.ToArguments()
-        );
-        return transaction.Add($$"""SELECT o.id {{ByKey}} {share}""", row => row.Long(), key.ToArguments());
+        transaction.Add($"{Insert(key)} ON CONFLICT DO NOTHING");
+        return transaction.Add<long>($"SELECT o.id {ByKey(key)} {Db.Share}");
     }
 
     /// <summary>Gives a program an origin that the transaction holds.</summary>
     public static void Assign(SqlTransaction transaction, OriginKey key, long instance) =>
-        transaction.Add(
-            $"UPDATE iridium_program SET origin = (SELECT o.id {ByKey}) WHERE instance = $8",
-            [.. key.ToArguments(), instance]
-        );
+        transaction.Add($"UPDATE iridium_program SET origin = (SELECT o.id {ByKey(key)}) WHERE instance = {instance}");
 
     /// <summary>Returns the origins that have programs.</summary>
     public static ValueTask<List<long>> ListAsync(
@@ -119,42 +100,45 @@ internal static class OriginTable
         string deployment,
         int? version
     ) =>
-        transaction.QueryAsync(
-            $"SELECT id FROM iridium_origin WHERE tenant = {TenantTable.IdByName} AND deployment = $2 AND "
-                + $"version BETWEEN $3 AND $4 AND {HasPrograms}",
-            row => row.Long(),
-            tenant,
-            deployment,
-            version ?? 0,
-            version ?? int.MaxValue
+        transaction.QueryAsync<long>(
+            $"""
+            SELECT id FROM iridium_origin WHERE tenant = {TenantTable.IdOf(tenant)} AND deployment = {deployment}
+                AND version BETWEEN {version ?? 0} AND {version ?? int.MaxValue} AND {HasPrograms}
+            """
         );
 
     public static void DeleteUnused(SqlTransaction transaction, long[] origins) =>
-        DeleteUnused(transaction, "id {in $1}", [origins]);
+        DeleteUnused(transaction, $"id IN {origins}");
 
     public static void DeleteUnused(SqlTransaction transaction, long tenant, string deployment) =>
-        DeleteUnused(transaction, "tenant = $1 AND deployment = $2", [tenant, deployment]);
+        DeleteUnused(transaction, $"tenant = {tenant} AND deployment = {deployment}");
 
-    private static string IsDeployed(OriginKey key) =>
-        $$"""
-            ($2 = '' OR EXISTS (SELECT 1 FROM iridium_deployment d WHERE d.tenant = t.id AND d.name = $2
-                AND d.version = $3 {{(key.IsFromDeployment ? "AND d.template = $4" : "")}}
-                {{(key.IsForCreation ? "AND d.suspension IS NULL" : "")}} {share}))
+    private static SqlText Insert(OriginKey key) =>
+        $"""
+            INSERT INTO iridium_origin (tenant, deployment, version, template, image, kind, is_durable)
+            SELECT t.id, {key.Deployment}, {key.Version}, {key.Template.Hex}, {key.Image.Hex}, {(long)key.Kind}, 1
+            FROM iridium_tenant t WHERE t.name = {key.Tenant}
             """;
 
-    private static void DeleteUnused(SqlTransaction transaction, string condition, SqlValue[] arguments)
+    private static SqlText IsDeployed(OriginKey key) =>
+        $"""
+            ({key.Deployment} = '' OR EXISTS (
+                SELECT 1 FROM iridium_deployment d
+                WHERE d.tenant = t.id AND d.name = {key.Deployment} AND d.version = {key.Version}
+                {SqlText.If(key.IsFromDeployment, $"AND d.template = {key.Template.Hex}")}
+                {SqlText.If(key.IsForCreation, $"AND d.suspension IS NULL")} {Db.Share}))
+            """;
+
+    private static void DeleteUnused(SqlTransaction transaction, SqlText condition)
     {
         // The lock waits for creations in flight, and for other deletions. Only a later statement sees their effects.
-        transaction.Add(
-            $$"""SELECT id FROM iridium_origin WHERE {{condition}} AND NOT {{HasVersion}} ORDER BY id {exclusive}""",
-            _ => true,
-            arguments
+        transaction.Add<long>(
+            $"SELECT id FROM iridium_origin WHERE {condition} AND NOT {HasVersion} ORDER BY id {Db.Exclusive}"
         );
         BlobTable.DeleteReferences(
             transaction,
             "iridium_origin",
-            $"{condition} AND NOT {HasVersion} AND NOT {HasPrograms}",
-            arguments
+            $"{condition} AND NOT {HasVersion} AND NOT {HasPrograms}"
         );
     }
 }

@@ -12,7 +12,7 @@ internal sealed record OutputRow(
     byte[] Text
 )
 {
-    public const string Columns = "start_offset, end_offset, written_at, is_error, checksum, data";
+    public static readonly SqlText Columns = $"start_offset, end_offset, written_at, is_error, checksum, data";
 
     public static OutputRow Of(long instance, OutputChunk chunk)
     {
@@ -22,7 +22,14 @@ internal sealed record OutputRow(
     }
 
     public static OutputRow Read(SqlRow row) =>
-        new(row.Long(), row.Long(), row.Time(), row.Bool(), row.Long(), row.Bytes());
+        new(
+            row.Long("start_offset"),
+            row.Long("end_offset"),
+            row.Time("written_at"),
+            row.Bool("is_error"),
+            row.Long("checksum"),
+            row.Bytes("data")
+        );
 
     public bool IsIntact(long instance) =>
         Checksum == PackedEntry.ComputeChecksum(instance, Start, Timestamp, End, Text);

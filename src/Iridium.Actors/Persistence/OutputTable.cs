@@ -3,9 +3,10 @@ using Iridium.Actors.Persistence.Sql;
 namespace Iridium.Actors.Persistence;
 
 /// <summary>What programs printed. The catalog keeps the end offset, so that it outlives the chunks.</summary>
-internal static class OutputTable
+internal sealed class OutputTable(SqlDatabase database)
 {
-    private const string Before = "FROM iridium_output WHERE instance = $1 AND end_offset <= $2";
+    private static SqlText Before(long instance, long offset) =>
+        $"FROM iridium_output WHERE instance = {instance} AND end_offset <= {offset}";
 
     public static void Append(
         SqlTransaction transaction,
@@ -23,12 +24,11 @@ internal static class OutputTable
         }
         long end = chunks[^1].End;
         transaction.Add(
-            "UPDATE iridium_program SET output_end = $2, unbilled_bytes = unbilled_bytes + $3, oldest_at = "
-                + $"COALESCE(oldest_at, $4), proven_sequence = {HistoryTables.LatestSequence} WHERE instance = $1",
-            instance,
-            end,
-            bytes,
-            chunks[0].Timestamp
+            $"""
+            UPDATE iridium_program SET output_end = {end}, unbilled_bytes = unbilled_bytes + {bytes},
+                oldest_at = COALESCE(oldest_at, {chunks[0].Timestamp}),
+                proven_sequence = {HistoryTables.LatestSequence(instance)} WHERE instance = {instance}
+            """
         );
         if (end > maxCharacters)
             DeleteUpTo(transaction, instance, end - maxCharacters);
@@ -37,16 +37,10 @@ internal static class OutputTable
     public static void Insert(SqlTransaction transaction, long instance, OutputRow row) =>
         transaction.Add(
             $"""
-            INSERT INTO iridium_output (instance, {OutputRow.Columns}) VALUES ($1, $2, $3, $4, $5, $6, $7)
+            INSERT INTO iridium_output (instance, {OutputRow.Columns})
+            VALUES ({instance}, {row.Start}, {row.End}, {row.Timestamp}, {row.IsError}, {row.Checksum}, {row.Text})
             ON CONFLICT DO NOTHING
-            """,
-            instance,
-            row.Start,
-            row.End,
-            row.Timestamp,
-            row.IsError,
-            row.Checksum,
-            row.Text
+            """
         );
 
     /// <summary>
@@ -58,47 +52,47 @@ internal static class OutputTable
         DateTimeOffset time
     ) =>
         transaction.Add(
-            "SELECT start_offset, written_at FROM iridium_output WHERE instance = $1 AND written_at >= $2 "
-                + "ORDER BY end_offset LIMIT 1",
-            row => (row.Long(), row.Time()),
-            instance,
-            time
+            $"""
+            SELECT start_offset, written_at FROM iridium_output WHERE instance = {instance} AND written_at >= {time}
+            ORDER BY end_offset LIMIT 1
+            """,
+            row => (row.Long("start_offset"), row.Time("written_at"))
         );
 
     public static void DeleteUpTo(SqlTransaction transaction, long instance, long offset)
     {
         transaction.Add(
-            $"UPDATE iridium_program SET unbilled_bytes = unbilled_bytes - "
-                + $"(SELECT COALESCE(SUM({StoredBytes.OfRow}), 0) {Before}) WHERE instance = $1",
-            instance,
-            offset
+            $"""
+            UPDATE iridium_program SET unbilled_bytes = unbilled_bytes - (SELECT COALESCE(SUM({StoredBytes.OfRow}),
+                0) {Before(instance, offset)}) WHERE instance = {instance}
+            """
         );
-        transaction.Add($"DELETE {Before}", instance, offset);
+        transaction.Add($"DELETE {Before(instance, offset)}");
     }
 
-    public static Task<IReadOnlyList<OutputChunk>> ReadAsync(
-        SqlDatabase database,
-        long instance,
-        long offset,
-        int maxCharacters
-    )
+    /// <summary>
+    /// Reads the chunks that end after an offset, in order, until about <paramref name="maxCharacters"/> are reached.
+    /// </summary>
+    public Task<IReadOnlyList<OutputChunk>> ReadAsync(long instance, long offset, int maxCharacters)
     {
         // The page is measured from the first chunk that is left, and ends with the chunk that crosses the limit.
-        const string Following = "FROM iridium_output WHERE instance = $1 AND end_offset";
+        SqlText following = $"FROM iridium_output WHERE instance = {instance} AND end_offset";
         return database.QueryAsync(
             $"""
-            SELECT start_offset, written_at, data, is_error {Following} > $2 AND end_offset <= COALESCE(
-                (SELECT MIN(end_offset) {Following} >= $3
-                    + (SELECT CASE WHEN start_offset > $2 THEN start_offset ELSE $2 END {Following} > $2
+            SELECT start_offset, written_at, data, is_error {following} > {offset} AND end_offset <= COALESCE(
+                (SELECT MIN(end_offset) {following} >= {Math.Max(1, maxCharacters)}
+                    + (SELECT CASE WHEN start_offset > {offset} THEN start_offset
+                        ELSE {offset} END {following} > {offset}
                     ORDER BY end_offset LIMIT 1)),
-                $4)
+                {long.MaxValue})
             ORDER BY end_offset
             """,
-            row => new OutputChunk(row.Long(), row.Time(), ColumnCodec.DecodeText(row.Bytes()), row.Bool()),
-            instance,
-            offset,
-            Math.Max(1, maxCharacters),
-            long.MaxValue
+            row => new OutputChunk(
+                row.Long("start_offset"),
+                row.Time("written_at"),
+                row.Decoded("data"),
+                row.Bool("is_error")
+            )
         );
     }
 }

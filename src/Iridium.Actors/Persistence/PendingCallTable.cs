@@ -28,12 +28,13 @@ internal sealed class PendingCallTable(SqlDatabase database)
     /// <summary>A result up to this size is stored even if the tenant is over its limit.</summary>
     private const int SmallResultBytes = 4 << 10;
 
-    private const string OfRow = "instance = $1 AND number = $2 AND id = $3";
+    private static SqlText OfRow(HostCallRow row) =>
+        $"instance = {row.Instance} AND number = {row.Number} AND id = {row.Id}";
 
-    private const string Select = """
-        SELECT c.instance, c.number, c.id, c.is_settled, p.suspension, p.status, t.name, p.name, c.kind, c.status,
-            c.function, c.arguments, c.description, c.created_at, c.expires_at, c.call_key, c.decided_by, c.decided_at,
-            c.message
+    private static readonly SqlText Select = $"""
+        SELECT c.instance, c.number, c.id, c.is_settled, c.kind, c.status, c.function, c.arguments, c.description,
+            c.created_at, c.expires_at, c.call_key, c.decided_by, c.decided_at, c.message,
+            t.name AS tenant, p.name AS program, p.status AS program_status, p.suspension
         FROM iridium_pending c CROSS JOIN iridium_program p CROSS JOIN iridium_origin o CROSS JOIN iridium_tenant t
         WHERE p.instance = c.instance AND o.id = p.origin AND o.deleted_by IS NULL AND t.id = c.tenant
         """;
@@ -45,58 +46,42 @@ internal sealed class PendingCallTable(SqlDatabase database)
     /// </remarks>
     public static void Settle(SqlTransaction transaction, ProgramCommit commit, StoreOptions options)
     {
-        const string OfCalls = "instance = $1 AND number {in $2}";
         long instance = commit.Program.Instance;
         long[] numbers = [.. commit.SettledHostCalls];
         long[] answered = [.. commit.AnsweredHostCalls];
-        transaction.Add($"DELETE FROM iridium_pending WHERE {OfCalls} AND kind = {Started}", instance, answered);
         transaction.Add(
             $"""
-            UPDATE iridium_pending SET is_settled = 1, purge_at = $4, result = NULL,
-                status = CASE WHEN status <> 0 THEN status WHEN expires_at <= $3 THEN {(int)PendingCallStatus.Expired}
-                    ELSE {(int)PendingCallStatus.Cancelled} END
-            WHERE {OfCalls} AND is_settled = 0 AND kind <> {Started}
-            """,
-            instance,
-            numbers,
-            commit.SettledAt,
-            PurgeTime(commit.SettledAt, options)
+            DELETE FROM iridium_pending WHERE instance = {instance} AND number IN {answered}
+                AND kind = {Started:literal}
+            """
+        );
+        transaction.Add(
+            $"""
+            UPDATE iridium_pending SET is_settled = 1, purge_at = {PurgeTime(commit.SettledAt, options)}, result = NULL,
+                status = CASE WHEN status <> 0 THEN status WHEN expires_at <= {commit.SettledAt}
+                THEN {(int)PendingCallStatus.Expired:literal}
+                    ELSE {(int)PendingCallStatus.Cancelled:literal} END
+            WHERE instance = {instance} AND number IN {numbers} AND is_settled = 0 AND kind <> {Started:literal}
+            """
         );
     }
 
     public static void DeleteAll(SqlTransaction transaction, long instance) =>
-        transaction.Add("DELETE FROM iridium_pending WHERE instance = $1", instance);
+        transaction.Add($"DELETE FROM iridium_pending WHERE instance = {instance}");
 
     /// <summary>Adds the mark that a host call has started, unless it exists under any number.</summary>
     public static SqlStatement InsertStart(SqlTransaction transaction, HostCallRow row) =>
         transaction.Add(
-            $$"""
+            $"""
             INSERT INTO iridium_pending (instance, number, id, tenant, kind, status)
-            SELECT p.instance, $2, $3, p.tenant, {{Started}}, {{Started}} FROM iridium_program p
-            WHERE p.instance = $1 AND NOT EXISTS (
-                SELECT 1 FROM iridium_pending c {index iridium_pending_id}
-                WHERE c.tenant = p.tenant AND c.id = $3 AND c.instance = $1)
+            SELECT p.instance, {row.Number}, {row.Id}, p.tenant, {Started:literal}, {Started:literal}
+            FROM iridium_program p
+            WHERE p.instance = {row.Instance} AND NOT EXISTS (
+                SELECT 1 FROM iridium_pending c {Db.Index("iridium_pending_id")}
+                WHERE c.tenant = p.tenant AND c.id = {row.Id} AND c.instance = {row.Instance})
             ON CONFLICT DO NOTHING
-            """,
-            row.Instance,
-            row.Number,
-            row.Id
+            """
         );
-
-    /// <summary>Deletes one page of the rows whose retention has ended.</summary>
-    /// <returns>Whether the page was full.</returns>
-    public static async Task<bool> SweepAsync(SqlDatabase database, DateTimeOffset now, int limit)
-    {
-        const string Due = "FROM iridium_pending WHERE purge_at <= $1";
-        if ((await database.QueryAsync($"SELECT 1 {Due} LIMIT 1", _ => true, now).ConfigureAwait(false)).Count == 0)
-            return false;
-        SqlStatement deletion = await database
-            .DeleteAsync(transaction =>
-                ValueTask.FromResult(transaction.Add($$"""DELETE {{Due}} AND {rows {{Due}} LIMIT $2}""", now, limit))
-            )
-            .ConfigureAwait(false);
-        return deletion.Changes == limit;
-    }
 
     /// <summary>Returns when a row that is no longer needed at a time can be deleted.</summary>
     public static DateTimeOffset PurgeTime(DateTimeOffset time, StoreOptions options) =>
@@ -117,40 +102,28 @@ internal sealed class PendingCallTable(SqlDatabase database)
         });
 
     /// <summary>Returns whether <see cref="MarkStartedAsync"/> has marked a call that is not settled yet.</summary>
-    public async Task<bool> HasStartedAsync(HostCallRow row)
-    {
-        IReadOnlyList<bool> marks = await database
-            .QueryAsync($"SELECT 1 FROM iridium_pending WHERE {OfRow}", _ => true, row.Instance, row.Number, row.Id)
-            .ConfigureAwait(false);
-        return marks.Count > 0;
-    }
+    public Task<bool> HasStartedAsync(HostCallRow row) =>
+        database.FindAsync<bool>($"SELECT 1 FROM iridium_pending WHERE {OfRow(row)}");
 
     /// <summary>Returns the numbers of all such calls of a program.</summary>
     public Task<IReadOnlyList<long>> ListStartedAsync(long instance) =>
-        database.QueryAsync(
-            $"SELECT number FROM iridium_pending WHERE instance = $1 AND kind = {Started}",
-            row => row.Long(),
-            instance
+        database.QueryAsync<long>(
+            $"SELECT number FROM iridium_pending WHERE instance = {instance} AND kind = {Started:literal}"
         );
 
     /// <summary>Returns whether a program has an approved call that has neither ended nor a callback.</summary>
-    public async Task<bool> HasApprovedCallAsync(long instance)
-    {
-        IReadOnlyList<bool> calls = await database
-            .QueryAsync(
-                $"""
-                SELECT 1 FROM iridium_pending a WHERE a.instance = $1 AND a.is_settled = 0
-                    AND a.kind = {(int)PendingCallKind.Approval} AND a.status = {(int)PendingCallStatus.Completed}
-                    AND NOT EXISTS (SELECT 1 FROM iridium_pending c
-                        WHERE c.instance = $1 AND c.number = a.number AND c.kind = {(int)PendingCallKind.Callback})
-                LIMIT 1
-                """,
-                _ => true,
-                instance
-            )
-            .ConfigureAwait(false);
-        return calls.Count > 0;
-    }
+    public Task<bool> HasApprovedCallAsync(long instance) =>
+        database.FindAsync<bool>(
+            $"""
+            SELECT 1 FROM iridium_pending a WHERE a.instance = {instance} AND a.is_settled = 0
+                AND a.kind = {(int)PendingCallKind.Approval:literal}
+                AND a.status = {(int)PendingCallStatus.Completed:literal}
+                AND NOT EXISTS (SELECT 1 FROM iridium_pending c
+                    WHERE c.instance = {instance} AND c.number = a.number
+                    AND c.kind = {(int)PendingCallKind.Callback:literal})
+            LIMIT 1
+            """
+        );
 
     /// <summary>Adds a pending call unless its row exists.</summary>
     /// <returns>The row, which may have been decided already.</returns>
@@ -159,25 +132,17 @@ internal sealed class PendingCallTable(SqlDatabase database)
     public Task<StoredPendingCall> OpenAsync(NewPendingCall call, long owner, long? maxStoredBytes) =>
         database.WriteAsync("pending", async transaction =>
         {
+            byte[] arguments = Encoding.UTF8.GetBytes(call.Draft.Arguments.GetRawText());
             SqlStatement owned = LockIfOwned(transaction, call.Row, owner);
             SqlStatement insert = transaction.Add(
-                """
+                $"""
                 INSERT INTO iridium_pending (instance, number, id, tenant, kind, status, created_at, expires_at,
                     purge_at, call_key, function, description, arguments)
-                SELECT instance, $2, $3, tenant, $4, 0, $5, $6, $7, $8, $9, $10, $11
-                FROM iridium_program WHERE instance = $1 ON CONFLICT DO NOTHING
-                """,
-                call.Row.Instance,
-                call.Row.Number,
-                call.Row.Id,
-                (long)call.Kind,
-                call.CreatedAt,
-                call.ExpiresAt,
-                call.PurgeAt,
-                EncodeOrNull(call.CallKey),
-                ColumnCodec.Encode(call.Draft.Function),
-                ColumnCodec.Encode(call.Draft.Description),
-                Encoding.UTF8.GetBytes(call.Draft.Arguments.GetRawText())
+                SELECT instance, {call.Row.Number}, {call.Row.Id}, tenant, {(long)call.Kind}, 0, {call.CreatedAt},
+                    {call.ExpiresAt}, {call.PurgeAt}, {call.CallKey:encoded}, {call.Draft.Function:encoded},
+                    {call.Draft.Description:encoded}, {arguments}
+                FROM iridium_program WHERE instance = {call.Row.Instance} ON CONFLICT DO NOTHING
+                """
             );
             SqlQuery<StoredPendingCall> stored = Find(transaction, call.Row, call.CreatedAt);
             await transaction.FlushAsync().ConfigureAwait(false);
@@ -193,29 +158,19 @@ internal sealed class PendingCallTable(SqlDatabase database)
     /// <summary>Returns the pending calls of one host call.</summary>
     public Task<IReadOnlyList<StoredPendingCall>> FindAsync(long instance, long number, DateTimeOffset now) =>
         database.QueryAsync(
-            $"{Select} AND c.instance = $1 AND c.number = $2 AND c.kind <> {Started}",
-            row => Read(row, now),
-            instance,
-            number
+            $"{Select} AND c.instance = {instance} AND c.number = {number} AND c.kind <> {Started:literal}",
+            row => Read(row, now)
         );
 
     public Task<StoredPendingCall?> FindAsync(string tenant, string id, DateTimeOffset now) =>
         database.FindAsync(
-            $"{Select} AND c.tenant = {TenantTable.IdByName} AND c.id = $2 AND c.kind <> {Started}",
-            row => Read(row, now),
-            tenant,
-            id
+            $"{Select} AND c.tenant = {TenantTable.IdOf(tenant)} AND c.id = {id} AND c.kind <> {Started:literal}",
+            row => Read(row, now)
         );
 
     /// <returns>The result of a callback in JSON; null if the row has none.</returns>
     public Task<byte[]?> ReadResultAsync(HostCallRow row) =>
-        database.FindAsync(
-            $"SELECT result FROM iridium_pending WHERE {OfRow} AND result IS NOT NULL",
-            found => found.Bytes(),
-            row.Instance,
-            row.Number,
-            row.Id
-        );
+        database.FindAsync<byte[]>($"SELECT result FROM iridium_pending WHERE {OfRow(row)} AND result IS NOT NULL");
 
     /// <summary>Reads one page of the calls that can be decided, the oldest first.</summary>
     public Task<IReadOnlyList<StoredPendingCall>> ListAsync(
@@ -226,26 +181,24 @@ internal sealed class PendingCallTable(SqlDatabase database)
     )
     {
         // The unary plus keeps SQLite from reading all of the tenant's calls in order to find those of one program.
-        string scope = query.Program is null
-            ? $"c.status = 0 AND c.tenant = {TenantTable.IdByName} AND $2 = ''"
-            : "+c.status = 0 AND c.instance = "
-                + $"(SELECT instance FROM iridium_program WHERE tenant = {TenantTable.IdByName} AND name = $2)";
-        string start = query.After is null
-            ? "$3 = ''"
-            : "(c.created_at, c.id) > ((SELECT MIN(created_at) FROM iridium_pending "
-                + $"WHERE tenant = {TenantTable.IdByName} AND id = $3 AND kind <> {Started}), $3)";
+        SqlText ofTenant = $"tenant = {TenantTable.IdOf(tenant)}";
+        SqlText program = $"(SELECT instance FROM iridium_program WHERE {ofTenant} AND name = {query.Program})";
+        SqlText scope = SqlText.If(
+            query.Program is null,
+            $"c.status = 0 AND c.{ofTenant}",
+            $"+c.status = 0 AND c.instance = {program}"
+        );
+        SqlText follows = $"""
+            AND (c.created_at, c.id) > ((SELECT MIN(created_at) FROM iridium_pending
+                WHERE {ofTenant} AND id = {query.After} AND kind <> {Started:literal}), {query.After})
+            """;
         return database.QueryAsync(
             $"""
-            {Select} AND {scope} AND {start} AND c.expires_at > $4
-                AND p.suspension IS NULL AND p.status < {StoredStatus.FirstFinal}
-            ORDER BY c.created_at, c.id LIMIT $5
+            {Select} AND {scope} {SqlText.If(query.After is not null, follows)} AND c.expires_at > {now}
+                AND p.suspension IS NULL AND p.status < {StoredStatus.FirstFinal:literal}
+            ORDER BY c.created_at, c.id LIMIT {limit}
             """,
-            row => Read(row, now),
-            tenant,
-            query.Program ?? "",
-            query.After ?? "",
-            now,
-            limit
+            row => Read(row, now)
         );
     }
 
@@ -255,10 +208,10 @@ internal sealed class PendingCallTable(SqlDatabase database)
         database.WriteAsync("pending", async transaction =>
         {
             transaction.Add(
-                $"UPDATE iridium_pending SET status = {(int)PendingCallStatus.Expired} WHERE {OfRow} AND status = 0",
-                row.Instance,
-                row.Number,
-                row.Id
+                $"""
+                UPDATE iridium_pending SET status = {(int)PendingCallStatus.Expired:literal}
+                WHERE {OfRow(row)} AND status = 0
+                """
             );
             SqlQuery<StoredPendingCall> stored = Find(transaction, row, now);
             await transaction.FlushAsync().ConfigureAwait(false);
@@ -276,23 +229,13 @@ internal sealed class PendingCallTable(SqlDatabase database)
     ) => database.WriteAsync("pending", async transaction =>
         {
             // A decision is kept until the program has received it, however long that takes.
-            SqlStatement update = transaction.Add(
-                $"""
-                UPDATE iridium_pending SET status = $4, decided_at = $5, decided_by = $6, message = $7, result = $8,
-                    purge_at = NULL
-                WHERE {OfRow} AND status = 0 AND expires_at > $5
-                """,
-                pending.Row.Instance,
-                pending.Row.Number,
-                pending.Row.Id,
-                (long)decision.Status,
-                now,
-                ColumnCodec.Encode(decision.DecidedBy),
-                EncodeOrNull(decision.Message),
-                decision.Result
-            );
-            await transaction.FlushAsync().ConfigureAwait(false);
-            if (update.Changes == 0)
+            SqlText update = $"""
+                UPDATE iridium_pending SET status = {(long)decision.Status}, decided_at = {now}, purge_at = NULL,
+                    decided_by = {decision.DecidedBy:encoded}, message = {decision.Message:encoded},
+                    result = {decision.Result}
+                WHERE {OfRow(pending.Row)} AND status = 0 AND expires_at > {now}
+                """;
+            if (await transaction.ExecuteAsync(update).ConfigureAwait(false) == 0)
                 return false;
             var program = new ProgramId(pending.Call.Tenant, pending.Call.Program);
             WatchTable.Put(transaction, WatchRecord.OfDecision(program, pending.Row), isDue: true);
@@ -304,12 +247,9 @@ internal sealed class PendingCallTable(SqlDatabase database)
         });
 
     /// <summary>Only the program's owner adds rows. A node that has lost the program may not know it yet.</summary>
-    private static SqlQuery<bool> LockIfOwned(SqlTransaction transaction, HostCallRow row, long owner) =>
-        transaction.Add(
-            "SELECT instance FROM iridium_program WHERE instance = $1 AND owner = $2 {lock}",
-            _ => true,
-            row.Instance,
-            owner
+    private static SqlQuery<long> LockIfOwned(SqlTransaction transaction, HostCallRow row, long owner) =>
+        transaction.Add<long>(
+            $"SELECT instance FROM iridium_program WHERE instance = {row.Instance} AND owner = {owner} {Db.Lock}"
         );
 
     private static StoreUnavailableException NotOwned() =>
@@ -317,42 +257,35 @@ internal sealed class PendingCallTable(SqlDatabase database)
 
     private static SqlQuery<StoredPendingCall> Find(SqlTransaction transaction, HostCallRow row, DateTimeOffset now) =>
         transaction.Add(
-            $"{Select} AND c.instance = $1 AND c.number = $2 AND c.id = $3",
-            found => Read(found, now),
-            row.Instance,
-            row.Number,
-            row.Id
+            $"{Select} AND c.instance = {row.Instance} AND c.number = {row.Number} AND c.id = {row.Id}",
+            found => Read(found, now)
         );
-
-    private static byte[]? EncodeOrNull(string? text) => text is null ? null : ColumnCodec.Encode(text);
-
-    private static string? DecodeOrNull(byte[]? bytes) => bytes is null ? null : ColumnCodec.DecodeText(bytes);
 
     private static StoredPendingCall Read(SqlRow row, DateTimeOffset now)
     {
-        var key = new HostCallRow(row.Long(), row.Long(), row.Text());
-        bool isSettled = row.Bool();
-        bool isSuspended = row.LongOrNull() is not null;
-        bool hasProgramEnded = ((ProgramStatus)row.Int()).IsFinal;
-        string tenant = row.Text();
-        string program = row.Text();
-        var kind = (PendingCallKind)row.Int();
-        var status = (PendingCallStatus)row.Int();
+        var key = new HostCallRow(row.Long("instance"), row.Long("number"), row.Text("id"));
+        bool isSettled = row.Bool("is_settled");
+        bool isSuspended = row.LongOrNull("suspension") is not null;
+        bool hasProgramEnded = ((ProgramStatus)row.Int("program_status")).IsFinal;
+        string tenant = row.Text("tenant");
+        string program = row.Text("program");
+        var kind = (PendingCallKind)row.Int("kind");
+        var status = (PendingCallStatus)row.Int("status");
         var call = new PendingCall
         {
             Id = key.Id,
             Tenant = tenant,
             Program = program,
             Kind = kind,
-            Function = ColumnCodec.DecodeText(row.Bytes()),
-            Arguments = JsonElement.Parse(row.Bytes()),
-            Description = ColumnCodec.DecodeText(row.Bytes()),
-            CreatedAt = row.Time(),
-            ExpiresAt = row.Time(),
-            CallId = DecodeOrNull(row.BytesOrNull()) is { } callKey ? new CallId(program, callKey).ToString() : null,
-            DecidedBy = DecodeOrNull(row.BytesOrNull()),
-            DecidedAt = row.TimeOrNull(),
-            Message = DecodeOrNull(row.BytesOrNull()),
+            Function = row.Decoded("function"),
+            Arguments = JsonElement.Parse(row.Bytes("arguments")),
+            Description = row.Decoded("description"),
+            CreatedAt = row.Time("created_at"),
+            ExpiresAt = row.Time("expires_at"),
+            CallId = row.DecodedOrNull("call_key") is { } callKey ? new CallId(program, callKey).ToString() : null,
+            DecidedBy = row.DecodedOrNull("decided_by"),
+            DecidedAt = row.TimeOrNull("decided_at"),
+            Message = row.DecodedOrNull("message"),
         };
         // A program that is lost or cannot run does not update its rows.
         if (status == PendingCallStatus.Pending && hasProgramEnded)

@@ -71,21 +71,18 @@ internal sealed class ProgramDamage(ProgramRows rows, List<ResultRow> corruptRes
         {
             var failure = ResultRow.Of(_instance, result.Key, result.ExpiresAt, CallResult.Corrupt().ToByteArray());
             transaction.Add(
-                "UPDATE iridium_call SET checksum = $4, data = $5 WHERE instance = $1 AND key = $2 AND checksum = $3",
-                _instance,
-                result.Key,
-                result.Checksum,
-                failure.Checksum,
-                failure.Data
+                $"""
+                UPDATE iridium_call SET checksum = {failure.Checksum}, data = {failure.Data}
+                WHERE instance = {_instance} AND key = {result.Key} AND checksum = {result.Checksum}
+                """
             );
         }
         transaction.Add(
             $"""
             UPDATE iridium_program
             SET unbilled_bytes = unbilled_bytes + {ProgramScanner.ActualBytes} - billed_bytes - {StoredBytes.Unbilled}
-            WHERE instance = $1
-            """,
-            _instance
+            WHERE instance = {_instance}
+            """
         );
         StoredBytes.Bill(transaction, locked);
         return true;
@@ -95,15 +92,20 @@ internal sealed class ProgramDamage(ProgramRows rows, List<ResultRow> corruptRes
     {
         foreach ((long after, long upTo) in _history.BrokenSegments)
         {
-            const string Segment =
-                "DELETE FROM iridium_journal WHERE instance = $1 AND sequence > $2 AND sequence <= $3";
-            transaction.Add(Segment, _instance, after, upTo);
+            transaction.Add(
+                $"""
+                DELETE FROM iridium_journal WHERE instance = {_instance} AND sequence > {after} AND sequence <= {upTo}
+                """
+            );
         }
         foreach (PackedEntry snapshot in rows.Snapshots.Except(_history.Snapshots))
         {
-            const string Snapshot =
-                "DELETE FROM iridium_snapshot WHERE instance = $1 AND sequence = $2 AND checksum = $3";
-            transaction.Add(Snapshot, _instance, snapshot.SequenceNr, snapshot.Checksum);
+            transaction.Add(
+                $"""
+                DELETE FROM iridium_snapshot WHERE instance = {_instance} AND sequence = {snapshot.SequenceNr}
+                    AND checksum = {snapshot.Checksum}
+                """
+            );
         }
     }
 

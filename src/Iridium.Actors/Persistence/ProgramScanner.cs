@@ -43,7 +43,7 @@ internal sealed record ProgramRows(
 internal sealed class ProgramScanner(SqlDatabase database)
 {
     /// <summary>An expression over a row of <c>iridium_program</c>: the actual size of its data.</summary>
-    public const string ActualBytes = $"""
+    public static readonly SqlText ActualBytes = $"""
         CAST((SELECT COALESCE(SUM({StoredBytes.OfRow}), 0) FROM iridium_journal d
                 WHERE d.instance = iridium_program.instance)
             + (SELECT COALESCE(SUM({StoredBytes.OfRow}), 0) FROM iridium_snapshot d
@@ -58,8 +58,6 @@ internal sealed class ProgramScanner(SqlDatabase database)
 
     private const int ResultPage = 2000;
 
-    private const string OfInstances = "WHERE instance {in $1} ORDER BY instance";
-
     /// <summary>Reads the programs that still exist, in the order given.</summary>
     public async IAsyncEnumerable<ProgramRows> ReadAsync(
         long[] instances,
@@ -68,9 +66,8 @@ internal sealed class ProgramScanner(SqlDatabase database)
     {
         IReadOnlyList<(long Instance, long Bytes)> found = await database
             .QueryAsync(
-                $$"""SELECT instance, {{ActualBytes}} FROM iridium_program WHERE instance {in $1}""",
-                row => (row.Long(), row.Long()),
-                instances
+                $"SELECT instance, {ActualBytes} AS bytes FROM iridium_program WHERE instance IN {instances}",
+                row => (row.Long("instance"), row.Long("bytes"))
             )
             .ConfigureAwait(false);
         Dictionary<long, long> sizes = found.ToDictionary();
@@ -138,17 +135,13 @@ internal sealed class ProgramScanner(SqlDatabase database)
         byte[] after
     )
     {
-        const string Following = "FROM iridium_call WHERE instance = $1 AND key > $2 ORDER BY key LIMIT $3";
+        SqlText following = $"FROM iridium_call WHERE instance = {instance} AND key > {after} ORDER BY key";
         List<long> sizes = await transaction
-            .QueryAsync($"SELECT length(data) {Following}", row => row.Long(), instance, after, ResultPage)
+            .QueryAsync<long>($"SELECT length(data) {following} LIMIT {ResultPage}")
             .ConfigureAwait(false);
         return await transaction
-            .QueryAsync(
-                $"SELECT sequence, {ResultRow.Columns} {Following}",
-                row => (row.Long(), ResultRow.Read(row)),
-                instance,
-                after,
-                CountFitting(sizes)
+            .QueryAsync($"SELECT sequence, {ResultRow.Columns} {following} LIMIT {CountFitting(sizes)}", row =>
+                (row.Long("sequence"), ResultRow.Read(row))
             )
             .ConfigureAwait(false);
     }
@@ -161,57 +154,46 @@ internal sealed class ProgramScanner(SqlDatabase database)
     {
         Dictionary<long, ProgramRows> programs = await ReadCatalogAsync(transaction, instances).ConfigureAwait(false);
         long[] found = [.. programs.Keys];
-        Collect(
-            $"SELECT instance, sequence, written_at, checksum, length(data), data FROM iridium_journal "
-                + $"{OfInstances}, sequence",
-            (rows, row) => rows.Entries.Add(HistoryTables.Read(row))
+        SqlText ordered = $"WHERE instance IN {found} ORDER BY instance";
+        Collect($"{HistoryTables.SelectEntries} {ordered}, sequence", (rows, row) =>
+            rows.Entries.Add(HistoryTables.Read(row))
         );
-        Collect(
-            $"SELECT instance, sequence, written_at, checksum, size, data, pinned_after FROM iridium_snapshot "
-                + $"{OfInstances}, sequence",
-            (rows, row) => rows.Snapshots.Add(HistoryTables.Read(row) with { PinnedAfter = row.LongOrNull() })
+        Collect($"{HistoryTables.SelectSnapshots} {ordered}, sequence", (rows, row) =>
+            rows.Snapshots.Add(HistoryTables.Read(row) with { PinnedAfter = row.LongOrNull("pinned_after") })
         );
-        Collect($"SELECT instance, {OutputRow.Columns} FROM iridium_output {OfInstances}, end_offset", (rows, row) =>
+        Collect($"SELECT instance, {OutputRow.Columns} FROM iridium_output {ordered}, end_offset", (rows, row) =>
             rows.Output.Add(OutputRow.Read(row))
         );
         Collect(
-            $$"""
-            SELECT p.instance, w.key, t.name, w.watched, w.target, w.function, w.arguments, w.is_due
+            $"""
+            SELECT p.instance, t.name AS tenant, w.key, w.watched, w.target, w.function, w.arguments, w.is_due
             FROM iridium_program p JOIN iridium_tenant t ON t.id = p.tenant
-                CROSS JOIN iridium_watch w {index iridium_watch_target}
-            WHERE p.instance {in $1} AND w.tenant = p.tenant AND w.target = {utf8 p.name}
-                AND (length(w.function) > 0 OR length(w.arguments) = {{WatchRecord.CallBytes}})
+            CROSS JOIN iridium_watch w {Db.Index("iridium_watch_target")}
+            WHERE p.instance IN {found} AND w.tenant = p.tenant AND w.target = {Db.Utf8("p.name")}
+                AND (length(w.function) > 0 OR length(w.arguments) = {WatchRecord.CallBytes:literal})
             """,
-            (rows, row) => rows.Watches.Add((WatchTable.Read(row), row.Bool()))
+            (rows, row) => rows.Watches.Add((WatchTable.Read(row), row.Bool("is_due")))
         );
-        Collect(
-            "SELECT instance, number, id FROM iridium_pending "
-                + $"WHERE kind = {PendingCallTable.Started} AND instance {{in $1}}",
-            (rows, row) => rows.StartedHostCalls.Add(new HostCallRow(rows.Program.Instance, row.Long(), row.Text()))
+        SqlText pending = $"FROM iridium_pending WHERE instance IN {found}";
+        Collect($"SELECT instance, number, id {pending} AND kind = {PendingCallTable.Started:literal}", (rows, row) =>
+            rows.StartedHostCalls.Add(new HostCallRow(rows.Program.Instance, row.Long("number"), row.Text("id")))
         );
-        Collect("SELECT DISTINCT instance FROM iridium_pending WHERE instance {in $1} AND is_settled = 0", (rows, _) =>
-            rows.HasPendingCalls = true
-        );
+        Collect($"SELECT DISTINCT instance {pending} AND is_settled = 0", (rows, _) => rows.HasPendingCalls = true);
         if (readsResults)
         {
             foreach (ProgramRows rows in programs.Values)
                 rows.Results = [];
-            Collect($"SELECT instance, {ResultRow.Columns} FROM iridium_call {OfInstances}, key", (rows, row) =>
+            Collect($"SELECT instance, {ResultRow.Columns} FROM iridium_call {ordered}, key", (rows, row) =>
                 rows.Results!.Add(ResultRow.Read(row))
             );
         }
         return programs;
 
-        void Collect(string sql, Action<ProgramRows, SqlRow> add) =>
-            transaction.Add(
-                sql,
-                row =>
-                {
-                    add(programs[row.Long()], row);
-                    return true;
-                },
-                found
-            );
+        void Collect(SqlText sql, Action<ProgramRows, SqlRow> add) => transaction.Add(sql, row =>
+            {
+                add(programs[row.Long("instance")], row);
+                return true;
+            });
     }
 
     private static async ValueTask<Dictionary<long, ProgramRows>> ReadCatalogAsync(
@@ -221,22 +203,21 @@ internal sealed class ProgramScanner(SqlDatabase database)
     {
         List<ProgramRows> programs = await transaction
             .QueryAsync(
-                $$"""
-                SELECT t.name, {{CatalogTable.Columns}}, p.proven, p.output_end, p.counted_bytes, p.actual_bytes
-                FROM (SELECT *, {{HistoryTables.ProvenSequence}} AS proven, {{ActualBytes}} AS actual_bytes,
-                        CAST(billed_bytes + {{StoredBytes.Unbilled}} AS BIGINT) AS counted_bytes
-                    FROM iridium_program WHERE instance {in $1}) p
+                $"""
+                SELECT t.name AS tenant, {CatalogTable.Columns}, p.proven, p.output_end, p.counted_bytes, p.actual_bytes
+                FROM (SELECT *, {HistoryTables.ProvenSequence} AS proven, {ActualBytes} AS actual_bytes,
+                        CAST(billed_bytes + {StoredBytes.Unbilled} AS BIGINT) AS counted_bytes
+                    FROM iridium_program WHERE instance IN {instances}) p
                 JOIN iridium_origin o ON o.id = p.origin JOIN iridium_tenant t ON t.id = p.tenant
                 WHERE o.deleted_by IS NULL
                 """,
                 row => new ProgramRows(
-                    CatalogTable.Read(row, row.Text()),
-                    row.Long(),
-                    row.Long(),
-                    row.Long(),
-                    row.Long()
-                ),
-                instances
+                    CatalogTable.Read(row, row.Text("tenant")),
+                    row.Long("proven"),
+                    row.Long("output_end"),
+                    row.Long("counted_bytes"),
+                    row.Long("actual_bytes")
+                )
             )
             .ConfigureAwait(false);
         return programs.ToDictionary(rows => rows.Program.Instance);

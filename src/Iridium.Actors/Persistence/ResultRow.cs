@@ -7,12 +7,13 @@ namespace Iridium.Actors.Persistence;
 /// <summary>A retained result as it is stored. Its checksum covers its program and its key.</summary>
 internal sealed record ResultRow(byte[] Key, DateTimeOffset ExpiresAt, long Checksum, ReadOnlyMemory<byte> Data)
 {
-    public const string Columns = "key, expires_at, checksum, data";
+    public static readonly SqlText Columns = $"key, expires_at, checksum, data";
 
     public static ResultRow Of(long instance, byte[] key, DateTimeOffset expiresAt, ReadOnlyMemory<byte> data) =>
         new(key, expiresAt, ChecksumOf(instance, key, expiresAt, data.Span), data);
 
-    public static ResultRow Read(SqlRow row) => new(row.Bytes(), row.Time(), row.Long(), row.Bytes());
+    public static ResultRow Read(SqlRow row) =>
+        new(row.Bytes("key"), row.Time("expires_at"), row.Long("checksum"), row.Bytes("data"));
 
     public bool IsIntact(long instance) => Checksum == ChecksumOf(instance, Key, ExpiresAt, Data.Span);
 

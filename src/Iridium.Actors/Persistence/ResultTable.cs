@@ -5,7 +5,7 @@ using Iridium.Actors.Persistence.Sql;
 namespace Iridium.Actors.Persistence;
 
 /// <summary>The retained results of calls.</summary>
-internal static class ResultTable
+internal sealed class ResultTable(SqlDatabase database)
 {
     public const int MaxKeyBytes = 256;
 
@@ -20,67 +20,66 @@ internal static class ResultTable
     // No encoded string starts with this byte.
     private const byte HashMarker = 0xFE;
 
-    private const string SubtractStored = $"""
-        - COALESCE((SELECT {StoredBytes.OfResult} FROM iridium_call
-            WHERE instance = $1 AND key = $2 AND expires_at <= $3), 0)
-        WHERE instance = $1
-        """;
-
     public static void Put(SqlTransaction transaction, long instance, StoredResult result)
     {
-        byte[] key = EncodeKey(result.Key);
+        var row = ResultRow.Of(instance, EncodeKey(result.Key), result.ExpiresAt, result.Data);
+        SqlText sequence = HistoryTables.LatestSequence(instance);
         transaction.Add(
             $"""
-            UPDATE iridium_program SET proven_sequence = {HistoryTables.LatestSequence},
-                unbilled_bytes = unbilled_bytes + $4 {SubtractStored}
-            """,
-            instance,
-            key,
-            long.MaxValue,
-            StoredBytes.Of(result.Data.Length, key)
+            UPDATE iridium_program SET proven_sequence = {sequence},
+                unbilled_bytes = unbilled_bytes + {StoredBytes.Of(row.Data.Length, row.Key)} -
+                {SizeOf(instance, row.Key)}
+            WHERE instance = {instance}
+            """
         );
         transaction.Add(
             $"""
-            INSERT INTO iridium_call (instance, {ResultRow.Columns}, sequence)
-            VALUES ($1, $2, $3, $4, $5, {HistoryTables.LatestSequence})
+            {Insert(instance, row, sequence)}
             ON CONFLICT (instance, key) DO UPDATE SET expires_at = excluded.expires_at, checksum = excluded.checksum,
                 data = excluded.data, sequence = excluded.sequence
-            """,
-            instance,
-            key,
-            result.ExpiresAt,
-            ResultRow.Of(instance, key, result.ExpiresAt, result.Data).Checksum,
-            result.Data
+            """
         );
     }
+
+    /// <param name="sequence">That of the program's latest entry.</param>
+    public static SqlText Insert(long instance, ResultRow row, SqlText sequence) =>
+        $"""
+            INSERT INTO iridium_call (instance, key, expires_at, checksum, data, sequence)
+            VALUES ({instance}, {row.Key}, {row.ExpiresAt}, {row.Checksum}, {row.Data}, {sequence})
+            """;
 
     public static void Delete(SqlTransaction transaction, long instance, string key)
     {
         byte[] encoded = EncodeKey(key);
         transaction.Add(
-            $"UPDATE iridium_program SET unbilled_bytes = unbilled_bytes {SubtractStored}",
-            instance,
-            encoded,
-            long.MaxValue
+            $"""
+            UPDATE iridium_program SET unbilled_bytes = unbilled_bytes - {SizeOf(instance, encoded)}
+            WHERE instance = {instance}
+            """
         );
-        transaction.Add("DELETE FROM iridium_call WHERE instance = $1 AND key = $2", instance, encoded);
+        transaction.Add($"DELETE FROM iridium_call WHERE instance = {instance} AND key = {encoded}");
     }
 
-    public static async Task<StoredResult?[]> FindAsync(
-        SqlDatabase database,
-        long instance,
-        IReadOnlyList<string> keys,
-        DateTimeOffset now
-    )
+    /// <summary>
+    /// Reads the retained result of each key. It is null if there is none, or if it had expired at
+    /// <paramref name="now"/>.
+    /// </summary>
+    /// <returns>
+    /// The results of the first keys, as far as they fit into <see cref="ResultTable.MaxReadBytes"/>.
+    /// </returns>
+    public async Task<StoredResult?[]> FindAllAsync(long instance, IReadOnlyList<string> keys, DateTimeOffset now)
     {
-        SqlQuery<StoredResult>?[] queries = await database.ReadAsync(QueryAsync).ConfigureAwait(false);
+        SqlQuery<StoredResult>?[] queries = await database.ReadAsync(QueryAsync, subject: keys).ConfigureAwait(false);
         return [.. queries.Select(query => query?.Rows.SingleOrDefault())];
 
         async ValueTask<SqlQuery<StoredResult>?[]> QueryAsync(SqlTransaction transaction)
         {
             if (keys is [var only])
                 return [Find(transaction, only)];
-            SqlQuery<long>[] sizes = [.. keys.Select(key => Measure(transaction, key))];
+            SqlQuery<long>[] sizes =
+            [
+                .. keys.Select(key => transaction.Add<long>($"SELECT length(data) {Retained(key)}")),
+            ];
             await transaction.FlushAsync().ConfigureAwait(false);
             List<SqlQuery<StoredResult>?> fitting = [];
             long bytes = 0;
@@ -94,33 +93,25 @@ internal static class ResultTable
             return [.. fitting];
         }
 
-        SqlQuery<long> Measure(SqlTransaction transaction, string key) =>
-            transaction.Add(
-                "SELECT length(data) FROM iridium_call WHERE instance = $1 AND key = $2 AND expires_at > $3",
-                row => row.Long(),
-                instance,
-                EncodeKey(key),
-                now
-            );
+        SqlText Retained(string key) =>
+            $"FROM iridium_call WHERE instance = {instance} AND key = {EncodeKey(key)} AND expires_at > {now}";
 
         SqlQuery<StoredResult> Find(SqlTransaction transaction, string key) =>
-            transaction.Add(
-                $"SELECT {ResultRow.Columns} FROM iridium_call WHERE instance = $1 AND key = $2 AND expires_at > $3",
-                row => ResultRow.Read(row).ToResult(instance, key),
-                instance,
-                EncodeKey(key),
-                now
+            transaction.Add($"SELECT {ResultRow.Columns} {Retained(key)}", row =>
+                ResultRow.Read(row).ToResult(instance, key)
             );
     }
 
+    /// <summary>Returns a retained result unless it had expired at <paramref name="now"/>.</summary>
+    public async Task<StoredResult?> FindAsync(long instance, string key, DateTimeOffset now) =>
+        (await FindAllAsync(instance, [key], now).ConfigureAwait(false))[0];
+
     public static ulong HashOf(string key) => XxHash3.HashToUInt64(EncodeKey(key));
 
-    public static Task<IReadOnlyList<ulong>> HashKeysAsync(SqlDatabase database, long instance, int limit) =>
-        database.QueryAsync(
-            "SELECT key FROM iridium_call WHERE instance = $1 LIMIT $2",
-            row => XxHash3.HashToUInt64(row.Bytes()),
-            instance,
-            limit
+    /// <summary>Returns the <see cref="ResultTable.HashOf"/> of the keys of a program's retained results.</summary>
+    public Task<IReadOnlyList<ulong>> HashKeysAsync(long instance, int limit) =>
+        database.QueryAsync($"SELECT key FROM iridium_call WHERE instance = {instance} LIMIT {limit}", row =>
+            XxHash3.HashToUInt64(row.Bytes("key"))
         );
 
     /// <summary>Deletes one page of expired results in each of the database's lanes.</summary>
@@ -130,10 +121,11 @@ internal static class ResultTable
         int limit = SweepPage * database.Lanes;
         IReadOnlyList<(long Instance, DateTimeOffset ExpiresAt)> expired = await database
             .QueryAsync(
-                "SELECT instance, expires_at FROM iridium_call WHERE expires_at <= $1 ORDER BY expires_at LIMIT $2",
-                row => (row.Long(), row.Time()),
-                now,
-                limit
+                $"""
+                SELECT instance, expires_at FROM iridium_call WHERE expires_at <= {now}
+                ORDER BY expires_at LIMIT {limit}
+                """,
+                row => (row.Long("instance"), row.Time("expires_at"))
             )
             .ConfigureAwait(false);
         if (expired.Count == 0)
@@ -163,30 +155,30 @@ internal static class ResultTable
     {
         List<LockedProgram> programs = await CatalogTable.LockAsync(transaction, instances).ConfigureAwait(false);
         // The unary plus keeps the search off the primary key, where it would read all results of each program.
+        SqlText page = Db.DeletePage(
+            "iridium_call",
+            $"expires_at <= {until} AND +instance IN {instances} ORDER BY expires_at",
+            SweepPage
+        );
         List<(long Instance, long Bytes)> deleted = await transaction
-            .QueryAsync(
-                $$"""
-                DELETE FROM iridium_call WHERE {rows FROM iridium_call
-                    WHERE expires_at <= $2 AND +instance {in $1} ORDER BY expires_at LIMIT $3}
-                RETURNING instance, CAST({{StoredBytes.OfResult}} AS BIGINT)
-                """,
-                row => (row.Long(), row.Long()),
-                instances,
-                until,
-                SweepPage
+            .QueryAsync($"{page} RETURNING instance, CAST({StoredBytes.OfResult} AS BIGINT) AS bytes", row =>
+                (row.Long("instance"), row.Long("bytes"))
             )
             .ConfigureAwait(false);
         foreach (var ofProgram in deleted.GroupBy(result => result.Instance))
         {
+            long bytes = ofProgram.Sum(result => result.Bytes);
             transaction.Add(
-                "UPDATE iridium_program SET unbilled_bytes = unbilled_bytes - $2 WHERE instance = $1",
-                ofProgram.Key,
-                ofProgram.Sum(result => result.Bytes)
+                $"UPDATE iridium_program SET unbilled_bytes = unbilled_bytes - {bytes} WHERE instance = {ofProgram.Key}"
             );
         }
         StoredBytes.Bill(transaction, programs);
         return deleted.Count == SweepPage;
     }
+
+    /// <summary>Returns an expression for the size of a stored result; 0 if there is none.</summary>
+    private static SqlText SizeOf(long instance, byte[] key) =>
+        $"COALESCE((SELECT {StoredBytes.OfResult} FROM iridium_call WHERE instance = {instance} AND key = {key}), 0)";
 
     // PostgreSQL limits the size of an index entry.
     private static byte[] EncodeKey(string key) =>

@@ -27,22 +27,20 @@ internal sealed record Revisions(long Latest, long Since, ImmutableDictionary<st
     public static Revisions None { get; } = new(0, 0, ImmutableDictionary<string, long>.Empty);
 
     /// <summary>Records a change. The store's row stays locked, so revisions are committed in their order.</summary>
-    /// <param name="tenant">Null if the change can concern any tenant.</param>
-    public static SqlStatement Advance(SqlTransaction transaction, string? tenant)
+    public static SqlStatement Advance(SqlTransaction transaction, string tenant)
     {
-        SqlStatement update = transaction.Add("UPDATE iridium_store SET revision = revision + 1");
+        SqlStatement update = transaction.Add($"UPDATE iridium_store SET revision = revision + 1");
         // Later rows are left from before a rewind, which gives the store a random revision.
         transaction.Add(
             $"""
-            DELETE FROM iridium_revision WHERE revision <= (SELECT revision - {MaxLogged} FROM iridium_store)
+            DELETE FROM iridium_revision WHERE revision <= (SELECT revision - {MaxLogged:literal} FROM iridium_store)
                 OR revision >= (SELECT revision FROM iridium_store)
             """
         );
-        if (tenant is not null)
-            transaction.Add(
-                "INSERT INTO iridium_revision (revision, tenant) SELECT revision, $1 FROM iridium_store",
-                tenant
-            );
+
+        transaction.Add(
+            $"INSERT INTO iridium_revision (revision, tenant) SELECT revision, {tenant} FROM iridium_store"
+        );
         return update;
     }
 
@@ -52,9 +50,8 @@ internal sealed record Revisions(long Latest, long Since, ImmutableDictionary<st
     /// <summary>Reads the changes that follow these, in their order.</summary>
     public SqlQuery<(long Revision, string Tenant)> ReadLog(SqlTransaction transaction) =>
         transaction.Add(
-            "SELECT revision, tenant FROM iridium_revision WHERE revision > $1 ORDER BY revision",
-            row => (row.Long(), row.Text()),
-            Latest
+            $"SELECT revision, tenant FROM iridium_revision WHERE revision > {Latest} ORDER BY revision",
+            row => (row.Long("revision"), row.Text("tenant"))
         );
 
     /// <param name="latest">The store's revision, which was read before the log.</param>

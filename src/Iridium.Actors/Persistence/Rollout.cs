@@ -10,13 +10,13 @@ namespace Iridium.Actors.Persistence;
 internal sealed record Rollout(DeploymentRecord Latest, DeploymentRecord Stable)
 {
     /// <returns>Null if there is no such deployment.</returns>
-    public static async Task<Rollout?> ReadAsync(IProgramStore store, string tenant, string name)
+    public static async Task<Rollout?> ReadAsync(ProgramStore store, string tenant, string name)
     {
-        if (await store.FindDeploymentAsync(tenant, name).ConfigureAwait(false) is not { } latest)
+        if (await store.Deployments.FindAsync(tenant, name).ConfigureAwait(false) is not { } latest)
             return null;
         if (latest.Canary is not { } canary)
             return new Rollout(latest, latest);
-        return await store.FindDeploymentAsync(tenant, name, canary.StableVersion).ConfigureAwait(false) is { } stable
+        return await store.Deployments.FindAsync(tenant, name, canary.StableVersion).ConfigureAwait(false) is { } stable
             ? new Rollout(latest, stable)
             : null;
     }

@@ -16,11 +16,12 @@ internal sealed class SecretTable(SqlDatabase database)
 
     private const int PageSize = 200;
 
-    /// <summary>Matches a host on any port. <c>$2</c> is its name in lower case, with a colon.</summary>
-    private const string IsOfHost = "substr(lower(s.host) || ':', 1, length($2)) = $2";
+    /// <summary>Matches a host, whose name is in lower case, on any port.</summary>
+    private static SqlText IsOfHost(string host) =>
+        $"substr(lower(s.host) || ':', 1, length({host}) + 1) = {host + ":"}";
 
-    private const string Select = """
-        SELECT t.name, s.name, s.host, s.header, s.updated_at, s.key_id, s.ciphertext
+    private static readonly SqlText Select = $"""
+        SELECT t.name AS tenant, s.name, s.host, s.header, s.updated_at, s.key_id, s.ciphertext
         FROM iridium_secret s JOIN iridium_tenant t ON t.id = s.tenant
         """;
 
@@ -43,41 +44,31 @@ internal sealed class SecretTable(SqlDatabase database)
     }
 
     public static void DeleteAll(SqlTransaction transaction, long tenant) =>
-        transaction.Add("DELETE FROM iridium_secret WHERE tenant = $1", tenant);
+        transaction.Add($"DELETE FROM iridium_secret WHERE tenant = {tenant}");
 
     public Task SetAsync(StoredSecret secret, long? maxStoredBytes) =>
         database.WriteAsync("secret", async transaction =>
         {
-            long tenant = (await TenantTable.CreateAndLockAsync(transaction, secret.Tenant).ConfigureAwait(false)).Id;
-            SqlStatement shared = transaction.Add(
-                "SELECT id FROM iridium_tenant WHERE id = $1 AND isolation LIKE 'shared:%'",
-                _ => true,
-                tenant
+            long tenant = await TenantTable.CreateAndLockAsync(transaction, secret.Tenant).ConfigureAwait(false);
+            SqlStatement shared = transaction.Add<long>(
+                $"SELECT id FROM iridium_tenant WHERE id = {tenant} AND isolation LIKE 'shared:%'"
             );
             SqlStatement replaced = transaction.Add(
-                "DELETE FROM iridium_secret WHERE tenant = $1 AND name = $2",
-                tenant,
-                secret.Name
+                $"DELETE FROM iridium_secret WHERE tenant = {tenant} AND name = {secret.Name}"
             );
             transaction.Add(
-                """
+                $"""
                 INSERT INTO iridium_secret (tenant, name, host, header, updated_at, key_id, ciphertext)
-                VALUES ($1, $2, $3, $4, $5, $6, $7)
-                """,
-                tenant,
-                secret.Name,
-                secret.Host,
-                secret.Use,
-                secret.UpdatedAt,
-                secret.KeyId,
-                secret.Ciphertext
+                VALUES ({tenant}, {secret.Name}, {secret.Host}, {secret.Use}, {secret.UpdatedAt}, {secret.KeyId},
+                    {secret.Ciphertext})
+                """
             );
-            SqlStatement ofHost = transaction.Add(
-                $"SELECT s.name FROM iridium_secret s WHERE s.tenant = $1 AND {IsOfHost} AND s.name <> $3",
-                _ => true,
-                tenant,
-                $"{secret.Host.Split(':')[0].ToLowerInvariant()}:",
-                secret.Name
+            string host = secret.Host.Split(':')[0].ToLowerInvariant();
+            SqlStatement ofHost = transaction.Add<long>(
+                $"""
+                SELECT 1 FROM iridium_secret s WHERE s.tenant = {tenant} AND {IsOfHost(host)}
+                    AND s.name <> {secret.Name}
+                """
             );
             long count = await CountAsync(transaction, tenant).ConfigureAwait(false);
             if (shared.Count > 0)
@@ -106,25 +97,33 @@ internal sealed class SecretTable(SqlDatabase database)
         });
 
     public Task<StoredSecret?> FindAsync(string tenant, string name) =>
-        database.FindAsync($"{Select} WHERE t.name = $1 AND s.name = $2", Read, tenant, name);
+        database.FindAsync($"{Select} WHERE t.name = {tenant} AND s.name = {name}", Read);
 
     /// <param name="host">A name in lower case, without a port.</param>
     public Task<IReadOnlyList<StoredSecret>> ListOfHostAsync(string tenant, string host) =>
-        database.QueryAsync($"{Select} WHERE t.name = $1 AND {IsOfHost}", Read, tenant, $"{host}:");
+        database.QueryAsync($"{Select} WHERE t.name = {tenant} AND {IsOfHost(host)}", Read);
 
     public Task<IReadOnlyList<SecretDescription>> ListAsync(string tenant) =>
         database.QueryAsync(
-            $"SELECT name, host, header, updated_at FROM iridium_secret WHERE tenant = {TenantTable.IdByName} "
-                + $"ORDER BY name",
-            row => new StoredSecret(tenant, row.Text(), row.Text(), row.Text(), row.Time()).Describe(),
-            tenant
+            $"""
+            SELECT name, host, header, updated_at FROM iridium_secret WHERE tenant = {TenantTable.IdOf(tenant)}
+            ORDER BY name
+            """,
+            row =>
+                new StoredSecret(
+                    tenant,
+                    row.Text("name"),
+                    row.Text("host"),
+                    row.Text("header"),
+                    row.Time("updated_at")
+                ).Describe()
         );
 
     public async Task<bool> DeleteAsync(string tenant, string name)
     {
-        const string Delete = $"DELETE FROM iridium_secret WHERE tenant = {TenantTable.IdByName} AND name = $2";
+        SqlText delete = $"DELETE FROM iridium_secret WHERE tenant = {TenantTable.IdOf(tenant)} AND name = {name}";
         SqlStatement deletion = await database
-            .DeleteAsync(transaction => ValueTask.FromResult(transaction.Add(Delete, tenant, name)))
+            .DeleteAsync(transaction => ValueTask.FromResult(transaction.Add(delete)))
             .ConfigureAwait(false);
         return deletion.Changes > 0;
     }
@@ -140,12 +139,11 @@ internal sealed class SecretTable(SqlDatabase database)
             cancellationToken.ThrowIfCancellationRequested();
             IReadOnlyList<StoredSecret> page = await database
                 .QueryAsync(
-                    $"{Select} WHERE s.key_id <> $1 AND (t.name, s.name) > ($2, $3) ORDER BY t.name, s.name LIMIT $4",
-                    Read,
-                    keys.CurrentId,
-                    after.Tenant,
-                    after.Name,
-                    PageSize
+                    $"""
+                    {Select} WHERE s.key_id <> {keys.CurrentId} AND (t.name, s.name) > ({after.Tenant}, {after.Name})
+                    ORDER BY t.name, s.name LIMIT {PageSize}
+                    """,
+                    Read
                 )
                 .ConfigureAwait(false);
             if (page.Count == 0)
@@ -171,26 +169,18 @@ internal sealed class SecretTable(SqlDatabase database)
     private static SqlStatement Replace(SqlTransaction transaction, StoredSecret old, StoredSecret rotated) =>
         transaction.Add(
             $"""
-            UPDATE iridium_secret SET key_id = $4, ciphertext = $5
-            WHERE tenant = {TenantTable.IdByName} AND name = $2 AND ciphertext = $3
-            """,
-            old.Tenant,
-            old.Name,
-            old.Ciphertext,
-            rotated.KeyId,
-            rotated.Ciphertext
+            UPDATE iridium_secret SET key_id = {rotated.KeyId}, ciphertext = {rotated.Ciphertext}
+            WHERE tenant = {TenantTable.IdOf(old.Tenant)} AND name = {old.Name} AND ciphertext = {old.Ciphertext}
+            """
         );
 
-    private static async ValueTask<long> CountAsync(SqlTransaction transaction, long tenant)
-    {
-        const string Count = "SELECT COUNT(*) FROM iridium_secret WHERE tenant = $1";
-        return (await transaction.QueryAsync(Count, row => row.Long(), tenant).ConfigureAwait(false))[0];
-    }
+    private static ValueTask<long> CountAsync(SqlTransaction transaction, long tenant) =>
+        transaction.FindAsync<long>($"SELECT COUNT(*) FROM iridium_secret WHERE tenant = {tenant}");
 
     private static StoredSecret Read(SqlRow row) =>
-        new(row.Text(), row.Text(), row.Text(), row.Text(), row.Time())
+        new(row.Text("tenant"), row.Text("name"), row.Text("host"), row.Text("header"), row.Time("updated_at"))
         {
-            KeyId = row.Long(),
-            Ciphertext = row.Bytes(),
+            KeyId = row.Long("key_id"),
+            Ciphertext = row.Bytes("ciphertext"),
         };
 }

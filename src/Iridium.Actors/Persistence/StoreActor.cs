@@ -50,7 +50,7 @@ internal sealed class StoreActor : ReceiveActor, IWithTimers, ILeaseHost
     /// <param name="NodeActor">Receives <see cref="DropActivations"/>.</param>
     public sealed record Parts(
         StoreSession Session,
-        IProgramStore Store,
+        ProgramStore Store,
         LeaseOptions Options,
         Membership Membership,
         IClusterNetwork Network,
@@ -94,7 +94,7 @@ internal sealed class StoreActor : ReceiveActor, IWithTimers, ILeaseHost
 
     string? ILeaseHost.JoinProblem => _parts.Membership.JoinProblem;
 
-    bool ILeaseHost.HasGoneBack => _parts.Store.HasGoneBack;
+    bool ILeaseHost.HasGoneBack => _parts.Store.Database.HasGoneBack;
 
     private LeaseTable Leases => _parts.Store.Leases;
 
@@ -145,7 +145,8 @@ internal sealed class StoreActor : ReceiveActor, IWithTimers, ILeaseHost
 
     void ILeaseHost.Open() => _parts.Store.OpenAsync().PipeTo(Self, success: id => new Opened(id));
 
-    void ILeaseHost.AcceptRewind() => _parts.Store.AcceptRewindAsync().PipeTo(Self, success: () => new Rewound());
+    void ILeaseHost.AcceptRewind() =>
+        _parts.Store.Database.AcceptRewindAsync().PipeTo(Self, success: () => new Rewound());
 
     void ILeaseHost.ReadTable() => Leases.ReadAsync().PipeTo(Self);
 
@@ -168,7 +169,7 @@ internal sealed class StoreActor : ReceiveActor, IWithTimers, ILeaseHost
 
     void ILeaseHost.Probe() =>
         _parts
-            .Store.ProbeAsync(NodeId)
+            .Store.Leases.ProbeAsync(NodeId)
             .PipeTo(Self, success: () => new Probed(null), failure: cause => new Probed(Unwrap(cause).Message));
 
     void ILeaseHost.Drop() => _parts.NodeActor.Tell(new DropActivations());

@@ -9,7 +9,7 @@ namespace Iridium.Actors.Persistence;
 /// </summary>
 /// <param name="store">Null if none is configured.</param>
 internal sealed class StoreSession(
-    IProgramStore? store,
+    ProgramStore? store,
     LeaseOptions options,
     Membership membership,
     NodeEnvironment environment
@@ -39,12 +39,12 @@ internal sealed class StoreSession(
     public bool IsClosed { get; private set; }
 
     /// <summary>The store, if it is open and is the cluster's.</summary>
-    public IProgramStore? Store => _status.IsUsable ? store : null;
+    public ProgramStore? Store => _status.IsUsable ? store : null;
 
     /// <summary>
     /// The <see cref="Store"/>, unless the node is cut off from it, so that a read could hang.
     /// </summary>
-    public IProgramStore? ReachableStore => IsCutOff ? null : Store;
+    public ProgramStore? ReachableStore => IsCutOff ? null : Store;
 
     /// <summary>
     /// Whether the node holds its lease at this moment. It reads the clock, because a process that wakes from a pause
@@ -67,8 +67,8 @@ internal sealed class StoreSession(
     /// <inheritdoc cref="StoreStatus.Revisions"/>
     public Revisions Revisions => _status.Revisions;
 
-    /// <inheritdoc cref="IProgramStore.Generation"/>
-    public long Generation => store?.Generation ?? 0;
+    /// <inheritdoc cref="Sql.SqlDatabase.Generation"/>
+    public long Generation => store?.Database.Generation ?? 0;
 
     /// <summary>Starts the actor as a child of the guardian. Nothing may use the session before.</summary>
     /// <param name="nodeActor">Receives <see cref="DropActivations"/>.</param>
@@ -83,7 +83,7 @@ internal sealed class StoreSession(
     /// <exception cref="StoreUnavailableException">
     /// There is no store, it cannot be opened, or it is not the cluster's.
     /// </exception>
-    public async ValueTask<IProgramStore> GetAsync()
+    public async ValueTask<ProgramStore> GetAsync()
     {
         if (Store is null && !IsProblemLasting)
             await RefreshAsync().ConfigureAwait(false);
@@ -95,7 +95,7 @@ internal sealed class StoreSession(
     /// instead of waiting for the store's timeout.
     /// </summary>
     /// <exception cref="StoreUnavailableException">The node cannot read the store.</exception>
-    public async Task<T> ReadAsync<T>(Func<IProgramStore, Task<T>> read, CancellationToken cancellationToken)
+    public async Task<T> ReadAsync<T>(Func<ProgramStore, Task<T>> read, CancellationToken cancellationToken)
     {
         Task<T> reading = read(await GetAsync().ConfigureAwait(false));
         while (true)

@@ -14,15 +14,9 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
 
     private const int MaxListedFindings = 10_000;
 
-    private static readonly string[] DataTables =
-    [
-        "iridium_journal",
-        "iridium_snapshot",
-        "iridium_output",
-        "iridium_call",
-    ];
-
     private readonly ProgramScanner _scanner = new(database);
+    private readonly TenantTable _tenants = new(database);
+    private readonly BlobTable _blobs = new(database);
     private readonly List<StoreFinding> _findings = [];
     private long _programs;
     private long _total;
@@ -37,7 +31,7 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
         if (options.Tenant is { } only)
         {
             Names.ValidateTenant(only, nameof(options));
-            TenantDescription tenant = await TenantTable.FindAsync(database, only).ConfigureAwait(false)
+            TenantDescription tenant = await _tenants.FindAsync(only).ConfigureAwait(false)
                 ?? throw new ProgramNotFoundException($"There is no tenant '{only}'.");
             _total = tenant.Usage.Programs;
             await VerifyTenantAsync(only).ConfigureAwait(false);
@@ -47,8 +41,8 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
             await ForEachTenantAsync(tenant => Task.FromResult(_total += tenant.Usage.Programs)).ConfigureAwait(false);
             await ForEachTenantAsync(tenant => VerifyTenantAsync(tenant.Name)).ConfigureAwait(false);
             await VerifyTenantReferencesAsync().ConfigureAwait(false);
-            foreach (string table in DataTables)
-                await VerifyOwnersAsync(table).ConfigureAwait(false);
+            foreach (StoreTable table in StoreTable.All.Except(StoreTable.Billed))
+                await VerifyOwnersAsync(table.Name).ConfigureAwait(false);
         }
         return new StoreVerification(_programs, _unrepaired, _repaired, [.. _findings]);
     }
@@ -56,7 +50,7 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
     private async Task ForEachTenantAsync(Func<TenantDescription, Task> action)
     {
         string? after = null;
-        while (await TenantTable.ListAsync(database, after, Page).ConfigureAwait(false) is [.., var last] page)
+        while (await _tenants.ListAsync(after, Page).ConfigureAwait(false) is [.., var last] page)
         {
             foreach (TenantDescription tenant in page)
                 await action(tenant).ConfigureAwait(false);
@@ -83,22 +77,24 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
 
     private Task<IReadOnlyList<CatalogEntry>> ListProgramsAsync(string tenant, string after) =>
         database.QueryAsync(
-            $$"""
+            $"""
             SELECT p.instance, p.name,
-                CASE WHEN o.deleted_by IS NULL AND {{ImportTable.IsPublished("p")}} THEN 1 ELSE 0 END,
-                CASE WHEN o.id IS NULL THEN 'The row that names its code is missing.'
+                CASE WHEN o.deleted_by IS NULL AND {ImportTable.IsPublished("p")} THEN 1 ELSE 0 END AS is_visible,
+                    CASE WHEN o.id IS NULL THEN 'The row that names its code is missing.'
                     WHEN SUBSTR(p.name || '/', 1, LENGTH(o.deployment) + 1) = o.deployment || '/'
                         AND NOT EXISTS (SELECT 1 FROM iridium_deployment d
                             WHERE d.tenant = o.tenant AND d.name = o.deployment AND d.version = o.version)
                     THEN 'The row of its version ' || CAST(o.version AS TEXT) || ' is missing from iridium_deployment.'
-                END
-            FROM iridium_program p {index iridium_program_name} LEFT JOIN iridium_origin o ON o.id = p.origin
-            WHERE p.tenant = {{TenantTable.IdByName}} AND p.name > $2 ORDER BY p.name LIMIT $3
+                    END AS problem
+            FROM iridium_program p {Db.Index("iridium_program_name")} LEFT JOIN iridium_origin o ON o.id = p.origin
+            WHERE p.tenant = {TenantTable.IdOf(tenant)} AND p.name > {after} ORDER BY p.name LIMIT {Page}
             """,
-            row => new CatalogEntry(row.Long(), row.Text(), row.Bool(), row.TextOrNull()),
-            tenant,
-            after,
-            Page
+            row => new CatalogEntry(
+                row.Long("instance"),
+                row.Text("name"),
+                row.Bool("is_visible"),
+                row.TextOrNull("problem")
+            )
         );
 
     private async Task VerifyProgramsAsync(string tenant, CatalogEntry[] entries)
@@ -144,10 +140,10 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
     /// <summary>Checks the blobs of the tenant's versions, and of the programs that have no deployment.</summary>
     private async Task VerifyCodeAsync(string tenant)
     {
-        const string Columns = "version, template, image";
-        const string Code = $"""
-            (SELECT name, {Columns} FROM iridium_deployment WHERE tenant = {TenantTable.IdByName}
-            UNION SELECT deployment, {Columns} FROM iridium_origin WHERE tenant = {TenantTable.IdByName}) code
+        SqlText versions = $"""
+            (SELECT name, version, template, image FROM iridium_deployment WHERE tenant = {TenantTable.IdOf(tenant)}
+            UNION SELECT deployment, version, template, image FROM iridium_origin
+            WHERE tenant = {TenantTable.IdOf(tenant)}) code
             """;
         HashSet<string> intact = [];
         (string Name, long Version, string Template, string Image) after = ("", -1, "", "");
@@ -156,15 +152,17 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
             var page = await database
                 .QueryAsync(
                     $"""
-                    SELECT name, {Columns} FROM {Code} WHERE (name, version, template) > ($2, $3, $4)
-                    ORDER BY name, version, template LIMIT $5
+                    SELECT name, version, template, image FROM {versions}
+                    WHERE (name, version, template) > ({after.Name}, {after.Version}, {after.Template})
+                    ORDER BY name, version, template LIMIT {Page}
                     """,
-                    row => (Name: row.Text(), Version: row.Long(), Template: row.Text(), Image: row.Text()),
-                    tenant,
-                    after.Name,
-                    after.Version,
-                    after.Template,
-                    Page
+                    row =>
+                        (
+                            Name: row.Text("name"),
+                            Version: row.Long("version"),
+                            Template: row.Text("template"),
+                            Image: row.Text("image")
+                        )
                 )
                 .ConfigureAwait(false);
             foreach (var code in page)
@@ -174,9 +172,7 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
                     ReportProgress();
                     if (intact.Contains(hash))
                         continue;
-                    if (
-                        await BlobTable.FindDamageAsync(database, new BlobHash(hash)).ConfigureAwait(false) is { } state
-                    )
+                    if (await _blobs.FindDamageAsync(new BlobHash(hash)).ConfigureAwait(false) is { } state)
                         Add(DamagedCode(tenant, code.Name, code.Version, $"{part} {hash} is {state}"));
                     else
                         intact.Add(hash);
@@ -208,13 +204,11 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
     private async Task VerifyTenantReferencesAsync()
     {
         IReadOnlyList<long> missing = await database
-            .QueryAsync(
-                """
+            .QueryAsync<long>(
+                $"""
                 SELECT tenant FROM (SELECT tenant FROM iridium_origin UNION SELECT tenant FROM iridium_deployment) used
-                WHERE NOT EXISTS (SELECT 1 FROM iridium_tenant t WHERE t.id = used.tenant) LIMIT $1
-                """,
-                row => row.Long(),
-                MaxListedFindings
+                WHERE NOT EXISTS (SELECT 1 FROM iridium_tenant t WHERE t.id = used.tenant) LIMIT {MaxListedFindings}
+                """
             )
             .ConfigureAwait(false);
         foreach (long tenant in missing)
@@ -234,18 +228,21 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
     /// <summary>Finds rows that belong neither to a program nor to a deleted one that is still being purged.</summary>
     private async Task VerifyOwnersAsync(string table)
     {
-        string sql = $"""
-            SELECT instance, CASE WHEN EXISTS (SELECT 1 FROM iridium_program p WHERE p.instance = page.instance)
-                OR EXISTS (SELECT 1 FROM iridium_tombstone t WHERE t.instance = page.instance) THEN 1 ELSE 0 END
-            FROM (SELECT DISTINCT instance FROM (
-                SELECT instance FROM {table} WHERE instance > $1 ORDER BY instance LIMIT $2) following) page
-            ORDER BY instance
-            """;
         long after = long.MinValue;
         while (true)
         {
             IReadOnlyList<(long Instance, bool HasOwner)> page = await database
-                .QueryAsync(sql, row => (row.Long(), row.Bool()), after, 10 * Page)
+                .QueryAsync(
+                    $"""
+                    SELECT instance, CASE WHEN EXISTS (SELECT 1 FROM iridium_program p WHERE p.instance = page.instance)
+                        OR EXISTS (SELECT 1 FROM iridium_tombstone t WHERE t.instance = page.instance)
+                        THEN 1 ELSE 0 END AS has_owner
+                    FROM (SELECT DISTINCT instance FROM (SELECT instance FROM {SqlText.Raw(table)}
+                        WHERE instance > {after} ORDER BY instance LIMIT {10 * Page}) following) page
+                    ORDER BY instance
+                    """,
+                    row => (row.Long("instance"), row.Bool("has_owner"))
+                )
                 .ConfigureAwait(false);
             if (page is not [.., var last])
                 return;
@@ -253,8 +250,9 @@ internal sealed class StoreVerifier(SqlDatabase database, VerifyOptions options,
             {
                 if (options.Repair)
                 {
-                    const string Bury = "INSERT INTO iridium_tombstone (instance) VALUES ($1) ON CONFLICT DO NOTHING";
-                    await database.ExecuteAsync("repair", Bury, instance).ConfigureAwait(false);
+                    SqlText bury =
+                        $"INSERT INTO iridium_tombstone (instance) VALUES ({instance}) ON CONFLICT DO NOTHING";
+                    await database.ExecuteAsync("repair", bury).ConfigureAwait(false);
                 }
                 string problem = $"{table} has rows of the program instance {instance}, which is not in the catalog.";
                 string advice =

@@ -1,3 +1,5 @@
+using Iridium.Actors.Persistence.Sql;
+
 namespace Iridium.Actors.Persistence;
 
 /// <summary>Relates what the catalog records about a program to the status that users see.</summary>
@@ -12,7 +14,7 @@ internal static class StoredStatus
     public const ProgramStatus Passivated = ProgramStatus.Idle;
 
     /// <summary>The codes of passivated programs, as a list in SQL.</summary>
-    public const string PassivatedCodes = "(2, 3, 6)";
+    public static readonly SqlText PassivatedCodes = $"(2, 3, 6)";
 
     /// <summary>The code of a passivated program that is <see cref="ProgramStatus.Failing"/>.</summary>
     public const long FailedService = 3;

@@ -11,13 +11,6 @@ internal static class Suspensions
 {
     private const int DeploymentPage = 500;
 
-    private const string ResumeWatches = """
-        UPDATE iridium_watch SET suspension = NULL, is_due = CASE WHEN (SELECT p.status FROM iridium_program p
-            WHERE p.tenant = iridium_watch.tenant AND p.name = iridium_watch.watched) < $2 THEN is_due ELSE 1 END
-        WHERE {rows FROM iridium_watch WHERE suspension IS NOT NULL AND (tenant, target) IN
-            (SELECT tenant, {utf8 name} FROM iridium_program WHERE instance {in $1})}
-        """;
-
     public static long NewId() => Random.Shared.NextInt64(1L << 60, 1L << 62);
 
     public static string Format(long id) => id.ToString("x", CultureInfo.InvariantCulture);
@@ -41,19 +34,14 @@ internal static class Suspensions
             long[] instances = [.. programs.Select(program => program.Instance)];
             List<LockedProgram> locked = await CatalogTable.LockAsync(transaction, instances).ConfigureAwait(false);
             transaction.Add(
+                $"""
+                UPDATE iridium_program SET suspension = {suspension}, epoch = {suspension}, owner = NULL,
+                    wake_at = CASE WHEN owner IS NULL THEN wake_at ELSE {now} END,
+                    status = CASE WHEN status <> {(long)ProgramStatus.Running}
+                    THEN status WHEN unobserved_failures > dismissed_failures THEN {StoredStatus.FailedService}
+                        ELSE {(long)StoredStatus.Passivated} END
+                WHERE instance IN {instances} AND suspension IS NULL
                 """
-                UPDATE iridium_program SET suspension = $2, epoch = $2, owner = NULL,
-                    wake_at = CASE WHEN owner IS NULL THEN wake_at ELSE $3 END,
-                    status = CASE WHEN status <> $4 THEN status WHEN unobserved_failures > dismissed_failures THEN $6
-                        ELSE $5 END
-                WHERE instance {in $1} AND suspension IS NULL
-                """,
-                instances,
-                suspension,
-                now,
-                (long)ProgramStatus.Running,
-                (long)StoredStatus.Passivated,
-                StoredStatus.FailedService
             );
             return locked.Select(program => program.Record).Where(program => program.State.Owner is not null).ToList();
         });
@@ -78,10 +66,20 @@ internal static class Suspensions
     /// <summary>Resumes programs that the transaction has locked.</summary>
     public static SqlStatement Resume(SqlTransaction transaction, long[] instances)
     {
-        transaction.Add(ResumeWatches, instances, StoredStatus.FirstFinal);
+        SqlText suspended = $"""
+            FROM iridium_watch WHERE suspension IS NOT NULL AND (tenant, target) IN
+                (SELECT tenant, {Db.Utf8("name")} FROM iridium_program WHERE instance IN {instances})
+            """;
+        transaction.Add(
+            $"""
+            UPDATE iridium_watch SET suspension = NULL, is_due = CASE WHEN {StoredStatus.FirstFinal:literal} > (
+                SELECT p.status FROM iridium_program p
+                WHERE p.tenant = iridium_watch.tenant AND p.name = iridium_watch.watched) THEN is_due ELSE 1 END
+            WHERE {Db.Rows(suspended)}
+            """
+        );
         return transaction.Add(
-            "UPDATE iridium_program SET suspension = NULL WHERE instance {in $1} AND suspension IS NOT NULL",
-            instances
+            $"UPDATE iridium_program SET suspension = NULL WHERE instance IN {instances} AND suspension IS NOT NULL"
         );
     }
 
@@ -91,7 +89,7 @@ internal static class Suspensions
         string tenant,
         string? deployment,
         long suspension
-    ) => MarkDeploymentsAsync(database, tenant, deployment, suspension, "suspension IS NULL", []);
+    ) => MarkDeploymentsAsync(database, tenant, deployment, suspension, $"suspension IS NULL");
 
     /// <param name="deployment">Null for all of the tenant's.</param>
     /// <param name="import">Null for any suspension.</param>
@@ -107,8 +105,7 @@ internal static class Suspensions
             tenant,
             deployment,
             suspension: null,
-            $"suspension = COALESCE($5, suspension) AND {ImportTable.IsPublished("iridium_deployment")}",
-            [import]
+            $"suspension = COALESCE({import}, suspension) AND {ImportTable.IsPublished("iridium_deployment")}"
         );
 
     private static async Task<long> MarkDeploymentsAsync(
@@ -116,15 +113,13 @@ internal static class Suspensions
         string tenant,
         string? deployment,
         long? suspension,
-        string condition,
-        SqlValue[] arguments
+        SqlText condition
     )
     {
         // The exclusive lock waits for the creations in flight, so a later read of the catalog sees their programs.
-        string sql = $$"""
-            UPDATE iridium_deployment SET suspension = $3 WHERE {rows FROM iridium_deployment
-                WHERE tenant = {{TenantTable.IdByName}} AND name = COALESCE($2, name) AND {{condition}}
-                LIMIT $4 {exclusive} }
+        SqlText page = $"""
+            FROM iridium_deployment WHERE tenant = {TenantTable.IdOf(tenant)} AND name = COALESCE({deployment}, name)
+                AND {condition} LIMIT {DeploymentPage} {Db.Exclusive}
             """;
         long total = 0;
         while (true)
@@ -135,15 +130,13 @@ internal static class Suspensions
                     await TenantTable.LockAsync(transaction, tenant).ConfigureAwait(false);
                     // Until anything is resumed, the new deployments of a tenant that has moved are suspended too.
                     if (deployment is null || suspension is null)
-                        transaction.Add("UPDATE iridium_tenant SET moved_by = $2 WHERE name = $1", tenant, suspension);
-                    SqlStatement update = transaction.Add(
-                        sql,
-                        [tenant, deployment, suspension, DeploymentPage, .. arguments]
-                    );
-                    await transaction.FlushAsync().ConfigureAwait(false);
-                    if (update.Changes > 0)
+                        transaction.Add($"UPDATE iridium_tenant SET moved_by = {suspension} WHERE name = {tenant}");
+                    int marked = await transaction
+                        .ExecuteAsync($"UPDATE iridium_deployment SET suspension = {suspension} WHERE {Db.Rows(page)}")
+                        .ConfigureAwait(false);
+                    if (marked > 0)
                         Revisions.Advance(transaction, tenant);
-                    return update.Changes;
+                    return marked;
                 })
                 .ConfigureAwait(false);
             total += changes;

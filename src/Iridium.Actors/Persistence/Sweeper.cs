@@ -21,7 +21,17 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
 
     private readonly UsageSamples _usage = new(database);
 
-    /// <inheritdoc cref="IProgramStore.SweepAsync"/>
+    /// <summary>
+    /// Does a bounded amount of housekeeping: purges deleted programs' data and expired results; deletes programs that
+    /// ended <see cref="StoreOptions.EndedRetention"/> ago and have neither owner nor timers; applies the age limit to
+    /// history and output; removes unused versions, old jobs and unreferenced blobs; and returns free space to the file
+    /// system.
+    /// </summary>
+    /// <returns>Whether more work is waiting.</returns>
+    /// <param name="storeNow">
+    /// The database's time, if the programs have another. It dates the holds on blobs, so after a jump of a test's
+    /// clock a deploy would otherwise lose the image that it has just stored.
+    /// </param>
     public async Task<bool> SweepAsync(DateTimeOffset now, DateTimeOffset? storeNow = null)
     {
         // A program's idempotency keys are deleted with it, and a client's retry would then run in a new instance.
@@ -36,7 +46,9 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
             () => Tombstones.PurgeAnyAsync(database),
             () => DeletionLog.SweepAsync(database, HistoryRetention.Cutoff(now, nameRetention)),
             () => ResultTable.SweepAsync(database, now),
-            () => PendingCallTable.SweepAsync(database, now, PageSize),
+            .. StoreTable
+                .All.Where(table => table.ExpiresAt is not null)
+                .Select(Func<Task<bool>> (table) => () => DeleteExpiredAsync(table, now)),
             () => PruneByAgeAsync(now),
             () => VersionPruning.SweepAsync(database, now, options.HistoryRetention),
             () => JobTable.SweepAsync(database, HistoryRetention.Cutoff(now, options.EndedRetention), PageSize),
@@ -74,18 +86,30 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
         return true;
     }
 
+    private async Task<bool> DeleteExpiredAsync(StoreTable table, DateTimeOffset now)
+    {
+        SqlText isDue = $"{SqlText.Raw(table.ExpiresAt!)} <= {now}";
+        if (
+            !await database
+                .FindAsync<bool>($"SELECT 1 FROM {SqlText.Raw(table.Name)} WHERE {isDue} LIMIT 1")
+                .ConfigureAwait(false)
+        )
+            return false;
+        // The condition is repeated, because a row can get a later time while the deletion waits for its lock.
+        SqlText page = $"{Db.DeletePage(table.Name, isDue, PageSize)} AND {isDue}";
+        return await database.DeleteAsync(transaction => transaction.ExecuteAsync(page)).ConfigureAwait(false)
+            == PageSize;
+    }
+
     private async Task<bool> DeleteEndedAsync(DateTimeOffset cutoff)
     {
         IReadOnlyList<long> page = await database
-            .QueryAsync(
+            .QueryAsync<long>(
+                $"""
+                SELECT instance FROM iridium_program {Db.Index("iridium_program_ended")}
+                WHERE ended_at <= {cutoff} AND owner IS NULL AND wake_at IS NULL AND suspension IS NULL
+                ORDER BY ended_at LIMIT {PageSize}
                 """
-                SELECT instance FROM iridium_program {index iridium_program_ended}
-                WHERE ended_at <= $1 AND owner IS NULL AND wake_at IS NULL AND suspension IS NULL
-                ORDER BY ended_at LIMIT $2
-                """,
-                row => row.Long(),
-                cutoff,
-                PageSize
             )
             .ConfigureAwait(false);
         return page.Count > 0
@@ -126,11 +150,8 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
         DateTimeOffset cutoff = HistoryRetention.Cutoff(now, options.HistoryRetention);
         DateTimeOffset postponed = options.HistoryRetention < MinPostponement ? cutoff + MinPostponement : now;
         IReadOnlyList<long> page = await database
-            .QueryAsync(
-                "SELECT instance FROM iridium_program WHERE oldest_at < $1 ORDER BY oldest_at LIMIT $2",
-                row => row.Long(),
-                cutoff,
-                Programs
+            .QueryAsync<long>(
+                $"SELECT instance FROM iridium_program WHERE oldest_at < {cutoff} ORDER BY oldest_at LIMIT {Programs}"
             )
             .ConfigureAwait(false);
         return page.Count > 0
@@ -166,10 +187,9 @@ internal sealed class Sweeper(SqlDatabase database, StoreOptions options)
                         // Only a program's own snapshots know how much history its waiting calls need. The sweep looks
                         // again after another period, because a call can end without a snapshot.
                         bool mayWait = waiting.Contains(instance);
+                        DateTimeOffset? oldestAt = kept?.Timestamp ?? (mayWait ? postponed : null);
                         transaction.Add(
-                            "UPDATE iridium_program SET oldest_at = $2 WHERE instance = $1",
-                            instance,
-                            kept?.Timestamp ?? (mayWait ? postponed : null)
+                            $"UPDATE iridium_program SET oldest_at = {oldestAt} WHERE instance = {instance}"
                         );
                         if (!mayWait)
                             HistoryRetention.Prune(transaction, instance, history.Rows);

@@ -2,11 +2,6 @@ using Iridium.Actors.Persistence.Sql;
 
 namespace Iridium.Actors.Persistence;
 
-/// <summary>
-/// A tenant's row. Its lock serializes the changes to the tenant's limits and deployments. Commits do not take it.
-/// </summary>
-internal sealed record LockedTenant(long Id);
-
 /// <summary>A change to a tenant's settings. What is not set stays as it is.</summary>
 internal sealed record TenantChange
 {
@@ -23,112 +18,96 @@ internal sealed record TenantChange
 }
 
 /// <summary>Tenants, with their settings and usage.</summary>
-internal static class TenantTable
+internal sealed class TenantTable(SqlDatabase database)
 {
-    /// <summary>The id of the tenant whose name is the first argument.</summary>
-    public const string IdByName = "(SELECT id FROM iridium_tenant WHERE name = $1)";
+    /// <summary>Returns an expression for the id of a tenant.</summary>
+    public static SqlText IdOf(string? name) => $"(SELECT id FROM iridium_tenant WHERE name = {name})";
 
-    private const string OfTenant = "FROM iridium_usage u WHERE u.tenant = iridium_tenant.id";
+    private static readonly SqlText OfTenant = $"FROM iridium_usage u WHERE u.tenant = iridium_tenant.id";
 
-    private const string Programs = $"(SELECT CAST(COALESCE(SUM(u.programs), 0) AS BIGINT) {OfTenant})";
+    private static readonly SqlText Programs = $"(SELECT CAST(COALESCE(SUM(u.programs), 0) AS BIGINT) {OfTenant})";
 
     /// <summary>The programs of deleted deployments that their jobs have not removed yet.</summary>
-    private static readonly string Deleted = $"""
+    private static readonly SqlText Deleted = $"""
         (SELECT CAST(COALESCE(SUM(j.total - j.succeeded), 0) AS BIGINT) FROM iridium_job j
-            WHERE j.owner = iridium_tenant.name AND j.status = {(int)JobStatus.Running}
-                AND j.kind = {(int)JobAction.DeleteDeployment} AND j.total > j.succeeded)
+            WHERE j.owner = iridium_tenant.name AND j.status = {(int)JobStatus.Running:literal}
+                AND j.kind = {(int)JobAction.DeleteDeployment:literal} AND j.total > j.succeeded)
         """;
 
     /// <summary>
-    /// The programs that count toward the limit <c>$2</c>. Deleted ones are exempt only up to that limit, or else slow
+    /// The programs that count toward a limit. Deleted ones are exempt only up to that limit, or else slow
     /// deletions would let a tenant keep any number of rows.
     /// </summary>
-    private static readonly string Limited = $"({Programs} - CASE WHEN {Deleted} < $2 THEN {Deleted} ELSE $2 END)";
+    private static SqlText Limited(long limit) =>
+        $"({Programs} - CASE WHEN {Deleted} < {limit} THEN {Deleted} ELSE {limit} END)";
 
-    private const string StoredBytesOfTenant = $"(SELECT CAST(COALESCE(SUM(u.stored_bytes), 0) AS BIGINT) {OfTenant})";
+    private static readonly SqlText StoredBytesOfTenant =
+        $"(SELECT CAST(COALESCE(SUM(u.stored_bytes), 0) AS BIGINT) {OfTenant})";
 
-    private const string Select = $"""
+    private static readonly SqlText Select = $"""
         SELECT name, max_programs, max_stored_bytes, max_program_memory_bytes, max_memory_bytes, max_fuel_per_call,
-            max_fuel_per_second, max_calls_per_second, max_concurrent_host_calls, max_concurrent_jobs, {Programs},
-            (SELECT CAST(COALESCE(SUM(u.calls), 0) AS BIGINT) {OfTenant}),
-            (SELECT CAST(COALESCE(SUM(u.fuel), 0) AS BIGINT) {OfTenant}),
-            {StoredBytesOfTenant}, is_suspended, grants, isolation
+            max_fuel_per_second, max_calls_per_second, max_concurrent_host_calls, max_concurrent_jobs,
+            {Programs} AS programs,
+            (SELECT CAST(COALESCE(SUM(u.calls), 0) AS BIGINT) {OfTenant}) AS calls,
+            (SELECT CAST(COALESCE(SUM(u.fuel), 0) AS BIGINT) {OfTenant}) AS fuel,
+            {StoredBytesOfTenant} AS stored_bytes, is_suspended, grants, isolation
         FROM iridium_tenant
         """;
 
-    // It takes a row that no other transaction holds, or else the new slot $7, so it never waits.
-    private static readonly string InsertUsage = $$"""
-        INSERT INTO iridium_usage (tenant, slot, programs, calls, fuel, stored_bytes)
-        SELECT id, COALESCE((SELECT u.slot {{OfTenant}} LIMIT 1 {skip_locked}), $7), $2, $3, $4,
-            $5 + (SELECT COALESCE(SUM({{StoredBytes.Unbilled}}), 0) FROM iridium_program WHERE instance {in $6})
-            + (SELECT COALESCE(SUM({{BilledTable.Programs.SizeOf("p")}}), 0) FROM iridium_program p
-                WHERE p.instance {in $8})
-        FROM iridium_tenant
-        """;
+    private static readonly SqlText ProgramSize = SqlText.Raw(StoreTable.Programs.SizeOf("p"));
 
-    private const string OrAddUsage = """
-        ON CONFLICT (tenant, slot) DO UPDATE SET programs = iridium_usage.programs + excluded.programs,
-            calls = iridium_usage.calls + excluded.calls, fuel = iridium_usage.fuel + excluded.fuel,
-            stored_bytes = iridium_usage.stored_bytes + excluded.stored_bytes
-        """;
+    public Task<TenantDescription?> FindAsync(string tenant) =>
+        database.FindAsync($"{Select} WHERE name = {tenant}", Read);
 
-    public static Task<TenantDescription?> FindAsync(SqlDatabase database, string tenant) =>
-        database.FindAsync($"{Select} WHERE name = $1", Read, tenant);
-
-    public static Task<IReadOnlyList<TenantDescription>> ListAsync(SqlDatabase database, string? after, int limit) =>
+    public Task<IReadOnlyList<TenantDescription>> ListAsync(string? after, int limit) =>
         database.QueryAsync(
-            $"{Select} WHERE name > $1 AND name NOT LIKE '#%' ORDER BY name LIMIT $2",
-            Read,
-            after ?? "",
-            limit
+            $"{Select} WHERE name > {after ?? ""} AND name NOT LIKE '#%' ORDER BY name LIMIT {limit}",
+            Read
         );
 
     public static async ValueTask<TenantUsage> ReadUsageAsync(SqlTransaction transaction, long tenant) =>
-        (await transaction.QueryAsync($"{Select} WHERE id = $1", Read, tenant).ConfigureAwait(false))[0].Usage;
+        (await transaction.QueryAsync($"{Select} WHERE id = {tenant}", Read).ConfigureAwait(false))[0].Usage;
 
-    public static SqlQuery<LockedTenant> Lock(SqlTransaction transaction, string tenant) =>
-        transaction.Add("SELECT id FROM iridium_tenant WHERE name = $1 {lock}", ReadLocked, tenant);
+    /// <summary>
+    /// Locks a tenant's row, which serializes the changes to its limits and deployments. Commits do not take the lock.
+    /// </summary>
+    /// <returns>The tenant's id; null if there is no such tenant.</returns>
+    public static ValueTask<long?> LockAsync(SqlTransaction transaction, string tenant) =>
+        transaction.FindAsync<long?>($"SELECT id FROM iridium_tenant WHERE name = {tenant} {Db.Lock}");
 
-    public static async ValueTask<LockedTenant?> LockAsync(SqlTransaction transaction, string tenant)
-    {
-        SqlQuery<LockedTenant> query = Lock(transaction, tenant);
-        await transaction.FlushAsync().ConfigureAwait(false);
-        return query.Rows.SingleOrDefault();
-    }
+    /// <summary>Like <see cref="LockAsync"/>, without a round trip.</summary>
+    public static void Lock(SqlTransaction transaction, long tenant) =>
+        transaction.Add<long>($"SELECT id FROM iridium_tenant WHERE id = {tenant} {Db.Lock}");
+
+    /// <summary>Waits for the tenant's creations in flight, and keeps out later ones.</summary>
+    public static void ExcludeCreations(SqlTransaction transaction, long tenant) =>
+        transaction.Add<long>($"SELECT id FROM iridium_tenant WHERE id = {tenant} {Db.Exclusive}");
 
     /// <summary>Adds a tenant if it does not exist. It takes no lock on one that does.</summary>
     public static void Create(SqlTransaction transaction, string tenant) =>
         transaction.Add(
-            """
-            INSERT INTO iridium_tenant (name) SELECT $1 WHERE NOT EXISTS (SELECT 1 FROM iridium_tenant WHERE name = $1)
+            $"""
+            INSERT INTO iridium_tenant (name) SELECT {tenant} WHERE NOT EXISTS (SELECT 1 FROM iridium_tenant
+                WHERE name = {tenant})
             ON CONFLICT DO NOTHING
-            """,
-            tenant
+            """
         );
 
-    public static async ValueTask<LockedTenant> CreateAndLockAsync(SqlTransaction transaction, string tenant) =>
-        (
-            await transaction
-                .QueryAsync(
-                    """
-                    INSERT INTO iridium_tenant (name) VALUES ($1)
-                    ON CONFLICT (name) DO UPDATE SET is_provisional = 0 RETURNING id
-                    """,
-                    ReadLocked,
-                    tenant
-                )
-                .ConfigureAwait(false)
-        )[0];
+    /// <returns>The tenant's id.</returns>
+    public static ValueTask<long> CreateAndLockAsync(SqlTransaction transaction, string tenant) =>
+        transaction.FindAsync<long>(
+            $"""
+            INSERT INTO iridium_tenant (name) VALUES ({tenant})
+            ON CONFLICT (name) DO UPDATE SET is_provisional = 0 RETURNING id
+            """
+        );
 
     /// <summary>Keeps other transactions from creating programs of a tenant that has a limit of programs.</summary>
     /// <returns>The number of its programs that count toward the limit.</returns>
-    public static async ValueTask<long> LockQuotaAsync(SqlTransaction transaction, string tenant, long maxPrograms)
+    public static ValueTask<long> LockQuotaAsync(SqlTransaction transaction, string tenant, long maxPrograms)
     {
         transaction.Lock(AdvisoryLock.Quota, tenant);
-        List<long> programs = await transaction
-            .QueryAsync($"SELECT {Limited} FROM iridium_tenant WHERE name = $1", row => row.Long(), tenant, maxPrograms)
-            .ConfigureAwait(false);
-        return programs.SingleOrDefault();
+        return transaction.FindAsync<long>($"SELECT {Limited(maxPrograms)} FROM iridium_tenant WHERE name = {tenant}");
     }
 
     /// <summary>
@@ -139,11 +118,8 @@ internal static class TenantTable
     {
         transaction.Lock(AdvisoryLock.Quota, tenant);
         transaction.Require(
-            transaction.Add(
-                $"SELECT id FROM iridium_tenant WHERE name = $1 AND {Limited} <= $2",
-                _ => true,
-                tenant,
-                maxPrograms
+            transaction.Add<long>(
+                $"SELECT id FROM iridium_tenant WHERE name = {tenant} AND {Limited(maxPrograms)} <= {maxPrograms}"
             )
         );
     }
@@ -160,12 +136,12 @@ internal static class TenantTable
     {
         if (maxBytes is null)
             return;
-        List<long> stored = await transaction
-            .QueryAsync($"SELECT {StoredBytesOfTenant} FROM iridium_tenant WHERE name = $1", row => row.Long(), tenant)
+        long stored = await transaction
+            .FindAsync<long>($"SELECT {StoredBytesOfTenant} FROM iridium_tenant WHERE name = {tenant}")
             .ConfigureAwait(false);
-        if (stored.SingleOrDefault() > maxBytes)
+        if (stored > maxBytes)
             throw new QuotaExceededException(
-                $"{subject} was not stored: tenant {tenant} would store {stored[0]:N0} bytes, and its limit is "
+                $"{subject} was not stored: tenant {tenant} would store {stored:N0} bytes, and its limit is "
                     + $"{maxBytes:N0} (MaxStoredBytes). Delete programs or deployments, or raise the limit."
             )
             {
@@ -184,7 +160,7 @@ internal static class TenantTable
         TenantUsage usage,
         long[] billed,
         long[]? created = null
-    ) => transaction.Add($"{InsertUsage} WHERE id = $1 {OrAddUsage}", UsageArguments(tenant, usage, billed, created));
+    ) => transaction.Add(InsertUsage($"id = {tenant}", usage, billed, created ?? []));
 
     /// <inheritdoc cref="AddUsage(SqlTransaction, long, TenantUsage, long[], long[])"/>
     public static void AddUsage(
@@ -193,96 +169,88 @@ internal static class TenantTable
         TenantUsage usage,
         long[] billed,
         long[]? created = null
-    ) => transaction.Add($"{InsertUsage} WHERE name = $1 {OrAddUsage}", UsageArguments(tenant, usage, billed, created));
+    ) => transaction.Add(InsertUsage($"name = {tenant}", usage, billed, created ?? []));
 
-    public static Task AddUsageAsync(SqlDatabase database, string tenant, long calls, long fuel) =>
-        database.WriteAsync("usage", transaction =>
+    /// <summary>Adds the usage of an unnamed script.</summary>
+    public Task AddUsageAsync(string tenant, long calls, long fuel) => database.WriteAsync("usage", transaction =>
         {
             Create(transaction, tenant);
             AddUsage(transaction, tenant, new TenantUsage { Calls = calls, Fuel = fuel }, []);
             return ValueTask.FromResult(true);
         });
 
-    public static Task UpdateAsync(SqlDatabase database, string tenant, TenantChange change) =>
-        database.WriteAsync("tenant", async transaction =>
+    /// <summary>Creates the tenant if necessary, and changes its settings.</summary>
+    public Task UpdateAsync(string tenant, TenantChange change) => database.WriteAsync("tenant", async transaction =>
         {
-            long id = (await CreateAndLockAsync(transaction, tenant).ConfigureAwait(false)).Id;
+            long id = await CreateAndLockAsync(transaction, tenant).ConfigureAwait(false);
             if (change.IsSuspended is { } value)
-                transaction.Add("UPDATE iridium_tenant SET is_suspended = $2 WHERE id = $1", id, value);
+                transaction.Add($"UPDATE iridium_tenant SET is_suspended = {value} WHERE id = {id}");
             if (change.Grants is { } grants)
-                transaction.Add("UPDATE iridium_tenant SET grants = $2 WHERE id = $1", id, grants.ToStored());
+                transaction.Add($"UPDATE iridium_tenant SET grants = {grants.ToStored()} WHERE id = {id}");
             if (change.Isolation is { Kind: IsolationKind.Shared })
                 await SecretTable.RequireNoneAsync(transaction, id).ConfigureAwait(false);
             if (change.SetsIsolation)
                 transaction.Add(
-                    "UPDATE iridium_tenant SET isolation = $2 WHERE id = $1",
-                    id,
-                    change.Isolation?.ToString()
+                    $"UPDATE iridium_tenant SET isolation = {change.Isolation?.ToString()} WHERE id = {id}"
                 );
             if (change.Limits is { } limits)
             {
                 transaction.Add(
+                    $"""
+                    UPDATE iridium_tenant SET max_programs = {limits.MaxPrograms},
+                        max_stored_bytes = {limits.MaxStoredBytes},
+                        max_program_memory_bytes = {(long?)limits.MaxProgramMemoryBytes},
+                        max_memory_bytes = {limits.MaxMemoryBytes}, max_fuel_per_call = {limits.MaxFuelPerCall},
+                        max_fuel_per_second = {limits.MaxFuelPerSecond},
+                        max_calls_per_second = {(long?)limits.MaxCallsPerSecond},
+                        max_concurrent_host_calls = {(long?)limits.MaxConcurrentHostCalls},
+                        max_concurrent_jobs = {(long?)limits.MaxConcurrentJobs}
+                    WHERE id = {id}
                     """
-                    UPDATE iridium_tenant SET max_programs = $2, max_stored_bytes = $3, max_program_memory_bytes = $4,
-                        max_memory_bytes = $5,
-                        max_fuel_per_call = $6, max_fuel_per_second = $7, max_calls_per_second = $8,
-                        max_concurrent_host_calls = $9, max_concurrent_jobs = $10
-                    WHERE id = $1
-                    """,
-                    id,
-                    limits.MaxPrograms,
-                    limits.MaxStoredBytes,
-                    (long?)limits.MaxProgramMemoryBytes,
-                    limits.MaxMemoryBytes,
-                    limits.MaxFuelPerCall,
-                    limits.MaxFuelPerSecond,
-                    (long?)limits.MaxCallsPerSecond,
-                    (long?)limits.MaxConcurrentHostCalls,
-                    (long?)limits.MaxConcurrentJobs
                 );
             }
             return Revisions.Advance(transaction, tenant);
         });
 
-    private static SqlValue[] UsageArguments(SqlValue tenant, TenantUsage usage, long[] billed, long[]? created) =>
-        [
-            tenant,
-            usage.Programs,
-            usage.Calls,
-            usage.Fuel,
-            usage.StoredBytes,
-            billed,
-            Random.Shared.NextInt64(),
-            created ?? [],
-        ];
-
-    private static LockedTenant ReadLocked(SqlRow row) => new(row.Long());
+    /// <remarks>It takes a row that no other transaction holds, or else a new slot, so it never waits.</remarks>
+    private static SqlText InsertUsage(SqlText isTenant, TenantUsage usage, long[] billed, long[] created) =>
+        $"""
+            INSERT INTO iridium_usage (tenant, slot, programs, calls, fuel, stored_bytes)
+            SELECT id, COALESCE((SELECT u.slot {OfTenant} LIMIT 1 {Db.SkipLocked}), {Random.Shared.NextInt64()}),
+                {usage.Programs}, {usage.Calls}, {usage.Fuel}, {usage.StoredBytes}
+                + (SELECT COALESCE(SUM({StoredBytes.Unbilled}), 0) FROM iridium_program WHERE instance IN {billed})
+                + (SELECT COALESCE(SUM({ProgramSize}), 0) FROM iridium_program p WHERE p.instance IN {created})
+            FROM iridium_tenant WHERE {isTenant}
+            ON CONFLICT (tenant, slot) DO UPDATE SET programs = iridium_usage.programs + excluded.programs,
+                calls = iridium_usage.calls + excluded.calls, fuel = iridium_usage.fuel + excluded.fuel,
+                stored_bytes = iridium_usage.stored_bytes + excluded.stored_bytes
+            """;
 
     private static TenantDescription Read(SqlRow row) =>
         new()
         {
-            Name = row.Text(),
+            Name = row.Text("name"),
             Limits = new TenantLimits
             {
-                MaxPrograms = row.LongOrNull(),
-                MaxStoredBytes = row.LongOrNull(),
-                MaxProgramMemoryBytes = (int?)row.LongOrNull(),
-                MaxMemoryBytes = row.LongOrNull(),
-                MaxFuelPerCall = row.LongOrNull(),
-                MaxFuelPerSecond = row.LongOrNull(),
-                MaxCallsPerSecond = (int?)row.LongOrNull(),
-                MaxConcurrentHostCalls = (int?)row.LongOrNull(),
-                MaxConcurrentJobs = (int?)row.LongOrNull(),
+                MaxPrograms = row.LongOrNull("max_programs"),
+                MaxStoredBytes = row.LongOrNull("max_stored_bytes"),
+                MaxProgramMemoryBytes = (int?)row.LongOrNull("max_program_memory_bytes"),
+                MaxMemoryBytes = row.LongOrNull("max_memory_bytes"),
+                MaxFuelPerCall = row.LongOrNull("max_fuel_per_call"),
+                MaxFuelPerSecond = row.LongOrNull("max_fuel_per_second"),
+                MaxCallsPerSecond = (int?)row.LongOrNull("max_calls_per_second"),
+                MaxConcurrentHostCalls = (int?)row.LongOrNull("max_concurrent_host_calls"),
+                MaxConcurrentJobs = (int?)row.LongOrNull("max_concurrent_jobs"),
             },
             Usage = new TenantUsage
             {
-                Programs = row.Long(),
-                Calls = row.Long(),
-                Fuel = row.Long(),
-                StoredBytes = row.Long(),
+                Programs = row.Long("programs"),
+                Calls = row.Long("calls"),
+                Fuel = row.Long("fuel"),
+                StoredBytes = row.Long("stored_bytes"),
             },
-            IsSuspended = row.Bool(),
-            Grants = Grants.FromStored(row.Text()),
-            Isolation = row.TextOrNull() is { } isolation ? TenantIsolation.Parse(isolation) : null,
+            IsSuspended = row.Bool("is_suspended"),
+            Grants = Grants.FromStored(row.Text("grants")),
+            Isolation = row.TextOrNull("isolation") is { } isolation ? TenantIsolation.Parse(isolation) : null,
         };
 }

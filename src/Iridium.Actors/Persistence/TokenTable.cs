@@ -8,61 +8,53 @@ internal sealed record TokenRecord(AccessToken Token, byte[] SecretHash);
 /// <summary>
 /// Access tokens. A revoked token keeps its row, for the audit trail and so that the API stays closed.
 /// </summary>
-internal static class TokenTable
+internal sealed class TokenTable(SqlDatabase database)
 {
-    private const string Columns = "id, name, roles, tenant, created_at, expires_at, is_revoked, secret_hash";
+    private static readonly SqlText Columns =
+        $"id, name, roles, tenant, created_at, expires_at, is_revoked, secret_hash";
 
-    public static Task AddAsync(SqlDatabase database, TokenRecord record) =>
-        database.WriteAsync("token", async transaction =>
+    public Task AddAsync(TokenRecord record) => database.WriteAsync("token", async transaction =>
         {
-            if (record.Token.Tenant is { } tenant)
+            AccessToken token = record.Token;
+            if (token.Tenant is { } tenant)
                 await TenantTable.CreateAndLockAsync(transaction, tenant).ConfigureAwait(false);
-            return Insert(transaction, record);
+            return transaction.Add(
+                $"""
+                INSERT INTO iridium_token (id, name, roles, tenant, created_at, expires_at, is_revoked, secret_hash)
+                VALUES ({token.Id}, {token.Name}, {(long)token.Roles}, {token.Tenant}, {token.CreatedAt},
+                    {token.ExpiresAt}, {token.IsRevoked}, {record.SecretHash})
+                ON CONFLICT (id) DO NOTHING
+                """
+            );
         });
 
-    private static SqlStatement Insert(SqlTransaction transaction, TokenRecord record) =>
-        transaction.Add(
-            $"INSERT INTO iridium_token ({Columns}) VALUES ($1, $2, $3, $4, $5, $6, $7, $8) ON CONFLICT (id) "
-                + $"DO NOTHING",
-            record.Token.Id,
-            record.Token.Name,
-            (long)record.Token.Roles,
-            record.Token.Tenant,
-            record.Token.CreatedAt,
-            record.Token.ExpiresAt,
-            record.Token.IsRevoked,
-            record.SecretHash
-        );
+    public Task<TokenRecord?> FindAsync(string id) =>
+        database.FindAsync($"SELECT {Columns} FROM iridium_token WHERE id = {id}", Read);
 
-    public static Task<TokenRecord?> FindAsync(SqlDatabase database, string id) =>
-        database.FindAsync($"SELECT {Columns} FROM iridium_token WHERE id = $1", Read, id);
-
-    public static Task<IReadOnlyList<TokenRecord>> ListAsync(SqlDatabase database, string? after, int limit) =>
+    public Task<IReadOnlyList<TokenRecord>> ListAsync(string? after, int limit) =>
         database.QueryAsync(
-            $"SELECT {Columns} FROM iridium_token WHERE id > $1 ORDER BY id LIMIT $2",
-            Read,
-            after ?? "",
-            limit
+            $"SELECT {Columns} FROM iridium_token WHERE id > {after ?? ""} ORDER BY id LIMIT {limit}",
+            Read
         );
 
-    public static Task RevokeAsync(SqlDatabase database, string id) =>
-        database.ExecuteAsync("token", "UPDATE iridium_token SET is_revoked = 1 WHERE id = $1", id);
+    public Task RevokeAsync(string id) =>
+        database.ExecuteAsync("token", $"UPDATE iridium_token SET is_revoked = 1 WHERE id = {id}");
 
     public static void RevokeTenant(SqlTransaction transaction, string tenant) =>
-        transaction.Add("UPDATE iridium_token SET is_revoked = 1 WHERE tenant = $1", tenant);
+        transaction.Add($"UPDATE iridium_token SET is_revoked = 1 WHERE tenant = {tenant}");
 
     private static TokenRecord Read(SqlRow row) =>
         new(
             new AccessToken
             {
-                Id = row.Text(),
-                Name = row.Text(),
-                Roles = (IridiumRoles)row.Int(),
-                Tenant = row.TextOrNull(),
-                CreatedAt = row.Time(),
-                ExpiresAt = row.TimeOrNull(),
-                IsRevoked = row.Bool(),
+                Id = row.Text("id"),
+                Name = row.Text("name"),
+                Roles = (IridiumRoles)row.Int("roles"),
+                Tenant = row.TextOrNull("tenant"),
+                CreatedAt = row.Time("created_at"),
+                ExpiresAt = row.TimeOrNull("expires_at"),
+                IsRevoked = row.Bool("is_revoked"),
             },
-            row.Bytes()
+            row.Bytes("secret_hash")
         );
 }

@@ -16,14 +16,14 @@ internal static class Tombstones
     /// A condition on a tombstone and a program <c>c</c>. An import can bring a deleted parent back with its children,
     /// and those are not the tombstone's.
     /// </summary>
-    private static readonly string IsOrphan = $"""
+    private static readonly SqlText IsOrphan = $"""
         c.tenant = iridium_tombstone.tenant AND c.parent_sender = iridium_tombstone.sender
         AND {ImportTable.IsPublished("c")}
         AND NOT EXISTS (SELECT 1 FROM iridium_program p WHERE p.tenant = c.tenant AND p.sender = c.parent_sender)
         """;
 
     /// <summary>A condition on a tombstone.</summary>
-    public static readonly string HasOrphans =
+    public static readonly SqlText HasOrphans =
         $"(iridium_tombstone.sender IS NOT NULL AND EXISTS (SELECT 1 FROM iridium_program c WHERE {IsOrphan}))";
 
     private const int PageSize = 256;
@@ -31,30 +31,25 @@ internal static class Tombstones
 
     private static readonly string[] DataTables =
     [
-        "iridium_journal",
-        "iridium_snapshot",
-        "iridium_output",
-        "iridium_call",
-        "iridium_label",
-        "iridium_pending",
-        "iridium_outcome",
+        .. StoreTable.All.Where(table => table.IsDeletedWithProgram).Select(table => table.Name),
     ];
 
-    private static readonly string HasNoData = string.Join(
+    private static readonly SqlText HasNoData = SqlText.Join(
         " AND ",
-        DataTables.Select(table =>
-            $"NOT EXISTS (SELECT 1 FROM {table} d WHERE d.instance = iridium_tombstone.instance)"
+        DataTables.Select(
+            SqlText (table) =>
+                $"NOT EXISTS (SELECT 1 FROM {SqlText.Raw(table)} d WHERE d.instance = iridium_tombstone.instance)"
         )
     );
 
     public static Task<bool> PurgeAnyAsync(SqlDatabase database) =>
-        PurgeAsync(database, "instance >= $1", long.MinValue);
+        PurgeAsync(database, $"instance >= {long.MinValue}");
 
     public static Task<bool> PurgeTenantAsync(SqlDatabase database, long tenant) =>
-        PurgeAsync(database, "tenant = $1", tenant);
+        PurgeAsync(database, $"tenant = {tenant}");
 
     public static Task<bool> PurgeProgramAsync(SqlDatabase database, long instance) =>
-        PurgeAsync(database, "instance = $1", instance);
+        PurgeAsync(database, $"instance = {instance}");
 
     /// <summary>Has a new child without a name deleted, if its parent was deleted during its start.</summary>
     /// <remarks>
@@ -66,25 +61,21 @@ internal static class Tombstones
         if (parent.Sender is null)
             return;
         transaction.Add(
-            """
+            $"""
             INSERT INTO iridium_tombstone (instance, tenant, sender)
-            SELECT $2, tenant, parent_sender FROM iridium_program
-            WHERE instance = $1 AND NOT EXISTS (SELECT 1 FROM iridium_program WHERE instance = $2 {share})
+            SELECT {parent.Instance}, tenant, parent_sender FROM iridium_program
+            WHERE instance = {child} AND NOT EXISTS (SELECT 1 FROM iridium_program
+                WHERE instance = {parent.Instance} {Db.Share})
             ON CONFLICT (instance) DO UPDATE SET sender = excluded.sender
-            """,
-            child,
-            parent.Instance
+            """
         );
     }
 
-    private static async Task<bool> PurgeAsync(SqlDatabase database, string condition, long argument)
+    private static async Task<bool> PurgeAsync(SqlDatabase database, SqlText condition)
     {
         IReadOnlyList<long> page = await database
-            .QueryAsync(
-                $"SELECT instance FROM iridium_tombstone WHERE {condition} ORDER BY instance LIMIT $2",
-                row => row.Long(),
-                argument,
-                PageSize
+            .QueryAsync<long>(
+                $"SELECT instance FROM iridium_tombstone WHERE {condition} ORDER BY instance LIMIT {PageSize}"
             )
             .ConfigureAwait(false);
         return page.Count > 0
@@ -95,26 +86,15 @@ internal static class Tombstones
     {
         DeletionLog.Hold(transaction);
         // A job and the sweep can purge the same program. The lock makes them take turns instead of deadlocking.
-        transaction.Add(
-            "SELECT instance FROM iridium_tombstone WHERE instance {in $1} ORDER BY instance {lock}",
-            _ => true,
-            page
+        transaction.Add<long>(
+            $"SELECT instance FROM iridium_tombstone WHERE instance IN {page} ORDER BY instance {Db.Lock}"
         );
         bool hadOrphans = await DeleteOrphansAsync(transaction, page).ConfigureAwait(false);
         List<SqlStatement> deletions =
         [
-            .. DataTables.Select(table =>
-                transaction.Add(
-                    $$"""DELETE FROM {{table}} WHERE {rows FROM {{table}} WHERE instance {in $1} LIMIT $2}""",
-                    page,
-                    MaxPurgedRows
-                )
-            ),
+            .. DataTables.Select(table => transaction.Add(Db.DeletePage(table, $"instance IN {page}", MaxPurgedRows))),
         ];
-        transaction.Add(
-            $$"""DELETE FROM iridium_tombstone WHERE instance {in $1} AND {{HasNoData}} AND NOT {{HasOrphans}}""",
-            page
-        );
+        transaction.Add($"DELETE FROM iridium_tombstone WHERE instance IN {page} AND {HasNoData} AND NOT {HasOrphans}");
         await transaction.FlushAsync().ConfigureAwait(false);
         return hadOrphans || page.Length == PageSize || deletions.Exists(deletion => deletion.Changes == MaxPurgedRows);
     }
@@ -123,14 +103,11 @@ internal static class Tombstones
     private static async ValueTask<bool> DeleteOrphansAsync(SqlTransaction transaction, long[] page)
     {
         List<long> orphans = await transaction
-            .QueryAsync(
-                $$"""
+            .QueryAsync<long>(
+                $"""
                 SELECT c.instance FROM iridium_tombstone CROSS JOIN iridium_program c
-                WHERE iridium_tombstone.instance {in $1} AND {{IsOrphan}} LIMIT $2
-                """,
-                row => row.Long(),
-                page,
-                PageSize
+                WHERE iridium_tombstone.instance IN {page} AND {IsOrphan} LIMIT {PageSize}
+                """
             )
             .ConfigureAwait(false);
         if (orphans.Count == 0)

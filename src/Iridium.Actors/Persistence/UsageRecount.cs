@@ -10,12 +10,13 @@ namespace Iridium.Actors.Persistence;
 /// <param name="Repairs">How often the tenant's usage had been repaired.</param>
 internal sealed record UsageRecount(long Tenant, long Repairs, TenantUsage Counted, TenantUsage Actual)
 {
-    private static readonly string SumPage = $$"""
-        SELECT COUNT(*), CAST(COALESCE(SUM(bytes), 0) AS BIGINT), MAX(name) FROM (
-            SELECT name, billed_bytes + {{BilledTable.Programs.SizeOf("p")}} AS bytes
-            FROM iridium_program p {index iridium_program_name}
-            WHERE tenant = $1 AND name > $2 ORDER BY name LIMIT $3) page
-        """;
+    private static SqlText SumPage(long tenant, string after, int limit) =>
+        $"""
+            SELECT COUNT(*) AS programs, CAST(COALESCE(SUM(bytes), 0) AS BIGINT) AS bytes, MAX(name) AS last_name FROM (
+                SELECT name, billed_bytes + {SqlText.Raw(StoreTable.Programs.SizeOf("p"))} AS bytes
+                FROM iridium_program p {Db.Index("iridium_program_name")}
+                WHERE tenant = {tenant} AND name > {after} ORDER BY name LIMIT {limit}) page
+            """;
 
     public bool IsCorrect => Counted.Programs == Actual.Programs && Counted.StoredBytes == Actual.StoredBytes;
 
@@ -30,10 +31,8 @@ internal sealed record UsageRecount(long Tenant, long Repairs, TenantUsage Count
         database.ReadAsync(async transaction =>
         {
             List<(long Id, long Repairs)> found = await transaction
-                .QueryAsync(
-                    "SELECT id, recounts FROM iridium_tenant WHERE name = $1",
-                    row => (row.Long(), row.Long()),
-                    tenant
+                .QueryAsync($"SELECT id, recounts FROM iridium_tenant WHERE name = {tenant}", row =>
+                    (row.Long("id"), row.Long("recounts"))
                 )
                 .ConfigureAwait(false);
             if (found is not [var (id, repairs)])
@@ -45,23 +44,26 @@ internal sealed record UsageRecount(long Tenant, long Repairs, TenantUsage Count
             {
                 transaction.RenewDeadline();
                 List<(long Programs, long Bytes, string? Last)> page = await transaction
-                    .QueryAsync(SumPage, row => (row.Long(), row.Long(), row.TextOrNull()), id, after, pageSize)
+                    .QueryAsync(SumPage(id, after, pageSize), row =>
+                        (row.Long("programs"), row.Long("bytes"), row.TextOrNull("last_name"))
+                    )
                     .ConfigureAwait(false);
                 programs += page[0].Programs;
                 bytes += page[0].Bytes;
                 after = page[0].Programs == pageSize ? page[0].Last : null;
             }
-            foreach (BilledTable table in BilledTable.All.Where(table => table != BilledTable.Programs))
+            foreach (StoreTable table in StoreTable.Billed.Where(table => table != StoreTable.Programs))
             {
                 transaction.RenewDeadline();
-                string sum = $"SELECT CAST({table.Sum()} AS BIGINT) FROM iridium_tenant t WHERE t.id = $1";
-                bytes += (await transaction.QueryAsync(sum, row => row.Long(), id).ConfigureAwait(false))[0];
+                SqlText sum =
+                    $"SELECT CAST({SqlText.Raw(table.Sum())} AS BIGINT) FROM iridium_tenant t WHERE t.id = {id}";
+                bytes += await transaction.FindAsync<long>(sum).ConfigureAwait(false);
             }
             // A newer release may bill tables that this one cannot count, and a repair would take those bytes away.
-            List<int> schema = await transaction
-                .QueryAsync("SELECT MAX(version) FROM iridium_schema", row => row.Int())
+            int schema = await transaction
+                .FindAsync<int>($"SELECT MAX(version) FROM iridium_schema")
                 .ConfigureAwait(false);
-            if (schema[0] > StoreSchema.Version)
+            if (schema > StoreSchema.Version)
                 bytes = counted.StoredBytes;
             TenantUsage actual = counted with { Programs = programs, StoredBytes = bytes };
             return cancellationToken.IsCancellationRequested ? null : new UsageRecount(id, repairs, counted, actual);
@@ -71,9 +73,7 @@ internal sealed record UsageRecount(long Tenant, long Repairs, TenantUsage Count
     public Task RepairAsync(SqlDatabase database) => database.WriteAsync("repair", async transaction =>
         {
             SqlStatement fence = transaction.Add(
-                "UPDATE iridium_tenant SET recounts = recounts + 1 WHERE id = $1 AND recounts = $2",
-                Tenant,
-                Repairs
+                $"UPDATE iridium_tenant SET recounts = recounts + 1 WHERE id = {Tenant} AND recounts = {Repairs}"
             );
             await transaction.FlushAsync().ConfigureAwait(false);
             var difference = new TenantUsage

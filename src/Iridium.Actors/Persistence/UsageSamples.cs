@@ -16,15 +16,17 @@ internal sealed class UsageSamples(SqlDatabase database)
 
     private const int Hour = 60;
 
-    private static readonly string Gains = $"{Gain("calls")}, {Gain("fuel")}, {Gain("stored_bytes")}";
+    private static readonly SqlText Gains =
+        $"{Gain("calls")} AS calls, {Gain("fuel")} AS fuel, {Gain("stored_bytes")} AS stored_bytes";
 
     /// <summary>A name with this prefix is that of a tenant that is being deleted.</summary>
-    private const string IsVisible = "t.name NOT LIKE '#%' AND t.is_provisional = 0";
+    private static readonly SqlText IsVisible = $"t.name NOT LIKE '#%' AND t.is_provisional = 0";
 
-    private static readonly string Changed = $"""
-        FROM iridium_tenant t WHERE t.id > $1 AND {IsVisible}
-            AND ({Gain("calls")} <> 0 OR {Gain("fuel")} <> 0 OR {Gain("stored_bytes")} <> 0) ORDER BY t.id
-        """;
+    private static SqlText Changed(long after) =>
+        $"""
+            FROM iridium_tenant t WHERE t.id > {after} AND {IsVisible}
+                AND ({Gain("calls")} <> 0 OR {Gain("fuel")} <> 0 OR {Gain("stored_bytes")} <> 0) ORDER BY t.id
+            """;
 
     /// <summary>The end of the minute that is sampled next; null before the first sweep.</summary>
     private DateTimeOffset? _due;
@@ -46,34 +48,48 @@ internal sealed class UsageSamples(SqlDatabase database)
     ) =>
         database.ReadAsync(async transaction =>
         {
-            string owned = $"{IsVisible} AND {(tenant is null ? "$1 = ''" : "t.name = $1")}";
+            SqlText owned = $"{IsVisible} {SqlText.If(tenant is not null, $"AND t.name = {tenant}")}";
             int minutes = interval.Ticks % TimeSpan.TicksPerHour == 0 ? Hour : 1;
-            SqlValue[] arguments = [tenant ?? "", since, interval.Ticks];
             SqlQuery<Gained> sampled = transaction.Add(
                 $"""
-                SELECT t.name, (s.ends_at - 1) / $3, CAST(SUM(s.calls) AS BIGINT), CAST(SUM(s.fuel) AS BIGINT),
-                    CAST(SUM(s.stored_bytes) AS BIGINT)
+                SELECT t.name, (s.ends_at - 1) / {interval.Ticks} AS number, CAST(SUM(s.calls) AS BIGINT) AS calls,
+                    CAST(SUM(s.fuel) AS BIGINT) AS fuel, CAST(SUM(s.stored_bytes) AS BIGINT) AS stored_bytes
                 FROM iridium_tenant t JOIN iridium_usage_sample s ON s.tenant = t.id
-                WHERE {owned} AND s.minutes = {minutes} AND s.ends_at > $2 GROUP BY 1, 2
+                WHERE {owned} AND s.minutes = {minutes:literal} AND s.ends_at > {since} GROUP BY 1, 2
                 """,
-                row => new Gained(row.Text(), row.Long(), row.Long(), row.Long(), row.Long(), Failures: 0),
-                arguments
+                row => new Gained(
+                    row.Text("name"),
+                    row.Long("number"),
+                    row.Long("calls"),
+                    row.Long("fuel"),
+                    row.Long("stored_bytes"),
+                    Failures: 0
+                )
             );
             SqlQuery<Gained> failed = transaction.Add(
                 $"""
-                SELECT t.name, (c.ends_at - 1) / $3, CAST(SUM(c.times) AS BIGINT)
+                SELECT t.name, (c.ends_at - 1) / {interval.Ticks} AS number, CAST(SUM(c.times) AS BIGINT) AS times
                 FROM iridium_tenant t CROSS JOIN iridium_failure f CROSS JOIN iridium_failure_count c
-                WHERE {owned} AND f.tenant = t.id AND f.last_at > 0 AND c.failure = f.number AND c.ends_at > $2
+                WHERE {owned} AND f.tenant = t.id AND f.last_at > 0 AND c.failure = f.number AND c.ends_at > {since}
                 GROUP BY 1, 2
                 """,
-                row => new Gained(row.Text(), row.Long(), 0, 0, 0, Failures: row.Long()),
-                arguments
+                row => new Gained(row.Text("name"), row.Long("number"), 0, 0, 0, Failures: row.Long("times"))
             );
             long current = IndexOf(now, interval);
             SqlQuery<(Gained Gain, long SampledBytes)> unsampled = transaction.Add(
                 $"SELECT t.name, {Gains}, t.sampled_stored_bytes FROM iridium_tenant t WHERE {owned}",
-                row => (new Gained(row.Text(), current, row.Long(), row.Long(), row.Long(), Failures: 0), row.Long()),
-                tenant ?? ""
+                row =>
+                    (
+                        new Gained(
+                            row.Text("name"),
+                            current,
+                            row.Long("calls"),
+                            row.Long("fuel"),
+                            row.Long("stored_bytes"),
+                            Failures: 0
+                        ),
+                        row.Long("sampled_stored_bytes")
+                    )
             );
             await transaction.FlushAsync().ConfigureAwait(false);
             Gained[] gains = [.. sampled.Rows, .. failed.Rows, .. unsampled.Rows.Select(one => one.Gain)];
@@ -95,7 +111,7 @@ internal sealed class UsageSamples(SqlDatabase database)
             return false;
         long after = _after;
         IReadOnlyList<long> changed = await database
-            .QueryAsync($"SELECT t.id {Changed} LIMIT 1", row => row.Long(), after)
+            .QueryAsync<long>($"SELECT t.id {Changed(after)} LIMIT 1")
             .ConfigureAwait(false);
         long[] sampled =
             changed.Count == 0
@@ -119,9 +135,12 @@ internal sealed class UsageSamples(SqlDatabase database)
             .ThenByDescending(tenant => tenant.Calls)
             .ThenBy(tenant => tenant.Tenant, StringComparer.Ordinal);
 
-    private static string Gain(string column) =>
-        $"(SELECT CAST(COALESCE(SUM(u.{column}), 0) AS BIGINT) FROM iridium_usage u WHERE u.tenant = t.id) "
-        + $"- t.sampled_{column}";
+    private static SqlText Gain(string column) =>
+        $"""
+            (SELECT CAST(COALESCE(SUM(u.{SqlText.Raw(column)}), 0) AS BIGINT) FROM iridium_usage u
+                WHERE u.tenant = t.id)
+            - t.sampled_{SqlText.Raw(column)}
+            """;
 
     private static long IndexOf(DateTimeOffset time, TimeSpan interval) =>
         (time - DateTimeOffset.UnixEpoch).Ticks / interval.Ticks;
@@ -167,40 +186,29 @@ internal sealed class UsageSamples(SqlDatabase database)
     private static async ValueTask<long[]> SampleAsync(SqlTransaction transaction, long after, DateTimeOffset end)
     {
         List<(long Id, long Calls, long Fuel, long Bytes)> tenants = await transaction
-            .QueryAsync(
-                $$"""SELECT t.id, {{Gains}} {{Changed}} LIMIT $2 {skip_locked}""",
-                row => (row.Long(), row.Long(), row.Long(), row.Long()),
-                after,
-                PageSize
+            .QueryAsync($"SELECT t.id, {Gains} {Changed(after)} LIMIT {PageSize} {Db.SkipLocked}", row =>
+                (row.Long("id"), row.Long("calls"), row.Long("fuel"), row.Long("stored_bytes"))
             )
             .ConfigureAwait(false);
+        DateTimeOffset endOfHour = FailureTable.EndOfInterval(end.AddMinutes(-1), Hour);
         foreach ((long id, long calls, long fuel, long bytes) in tenants)
         {
             transaction.Add(
+                $"""
+                UPDATE iridium_tenant SET sampled_calls = sampled_calls + {calls}, sampled_fuel = sampled_fuel + {fuel},
+                    sampled_stored_bytes = sampled_stored_bytes + {bytes} WHERE id = {id}
                 """
-                UPDATE iridium_tenant SET sampled_calls = sampled_calls + $2, sampled_fuel = sampled_fuel + $3,
-                    sampled_stored_bytes = sampled_stored_bytes + $4 WHERE id = $1
-                """,
-                id,
-                calls,
-                fuel,
-                bytes
             );
             transaction.Add(
                 $"""
                 INSERT INTO iridium_usage_sample (tenant, minutes, ends_at, calls, fuel, stored_bytes)
-                VALUES ($1, 1, $5, $2, $3, $4), ($1, {Hour}, $6, $2, $3, $4)
+                VALUES ({id}, 1, {end}, {calls}, {fuel}, {bytes}), ({id}, {Hour:literal}, {endOfHour}, {calls}, {fuel},
+                    {bytes})
                 ON CONFLICT (tenant, minutes, ends_at) DO UPDATE SET
                     calls = iridium_usage_sample.calls + excluded.calls,
                     fuel = iridium_usage_sample.fuel + excluded.fuel,
                     stored_bytes = iridium_usage_sample.stored_bytes + excluded.stored_bytes
-                """,
-                id,
-                calls,
-                fuel,
-                bytes,
-                end,
-                FailureTable.EndOfInterval(end.AddMinutes(-1), Hour)
+                """
             );
         }
         Expire(transaction, 1, end - MinuteRetention);
@@ -211,13 +219,7 @@ internal sealed class UsageSamples(SqlDatabase database)
     /// <summary>It can delete more rows than one sample adds, so expired rows cannot accumulate.</summary>
     private static void Expire(SqlTransaction transaction, int minutes, DateTimeOffset before) =>
         transaction.Add(
-            """
-            DELETE FROM iridium_usage_sample WHERE {rows FROM iridium_usage_sample
-                WHERE minutes = $1 AND ends_at < $2 LIMIT $3}
-            """,
-            minutes,
-            before,
-            4 * PageSize
+            Db.DeletePage("iridium_usage_sample", $"minutes = {minutes} AND ends_at < {before}", 4 * PageSize)
         );
 
     /// <summary>What a tenant's totals have gained in the interval with this index.</summary>

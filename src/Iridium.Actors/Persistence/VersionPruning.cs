@@ -14,10 +14,8 @@ internal static class VersionPruning
 {
     private const int PageSize = 32;
 
-    private const string IsVersion = "tenant = $1 AND name = $2 AND version = $3";
-
-    private const string Origins =
-        "FROM iridium_origin o WHERE o.tenant = d.tenant AND o.deployment = d.name AND o.version = d.version";
+    private static readonly SqlText Origins =
+        $"FROM iridium_origin o WHERE o.tenant = d.tenant AND o.deployment = d.name AND o.version = d.version";
 
     private static readonly TimeSpan MinCheckInterval = TimeSpan.FromMinutes(1);
 
@@ -28,11 +26,10 @@ internal static class VersionPruning
     /// <summary>Has the sweep check the versions that a new one has pushed out of those that are always kept.</summary>
     public static void Schedule(SqlTransaction transaction, long tenant, DeploymentRecord added, int keptVersions) =>
         transaction.Add(
-            "UPDATE iridium_deployment SET check_at = 0 WHERE tenant = $1 AND name = $2 AND version <= $3 AND "
-                + "check_at IS NULL",
-            tenant,
-            added.Name,
-            added.Version - keptVersions
+            $"""
+            UPDATE iridium_deployment SET check_at = 0 WHERE tenant = {tenant} AND name = {added.Name}
+                AND version <= {added.Version - keptVersions} AND check_at IS NULL
+            """
         );
 
     /// <returns>Whether more work is waiting.</returns>
@@ -40,10 +37,11 @@ internal static class VersionPruning
     {
         IReadOnlyList<Candidate> page = await database
             .QueryAsync(
-                "SELECT tenant, name, version FROM iridium_deployment WHERE check_at <= $1 ORDER BY check_at LIMIT $2",
-                row => new Candidate(row.Long(), row.Text(), row.Long()),
-                now,
-                PageSize
+                $"""
+                SELECT tenant, name, version FROM iridium_deployment WHERE check_at <= {now}
+                ORDER BY check_at LIMIT {PageSize}
+                """,
+                row => new Candidate(row.Long("tenant"), row.Text("name"), row.Long("version"))
             )
             .ConfigureAwait(false);
         foreach (Candidate version in page)
@@ -53,28 +51,20 @@ internal static class VersionPruning
         return page.Count == PageSize;
     }
 
-    private static async ValueTask<bool> HasWaitingProgramAsync(
+    private static ValueTask<bool> HasWaitingProgramAsync(
         SqlTransaction transaction,
         Candidate version,
         DateTimeOffset createdBy
-    )
-    {
-        var found = await transaction
-            .QueryAsync(
-                """
-                SELECT 1 FROM iridium_program p {index iridium_program_waiting}
-                WHERE p.tenant = $1 AND p.waits_at IS NOT NULL AND p.created_at <= $3
-                    AND p.origin IN (SELECT o.id FROM iridium_origin o WHERE o.tenant = $1 AND o.deployment = $2)
-                LIMIT 1
-                """,
-                _ => true,
-                version.Tenant,
-                version.Name,
-                createdBy
-            )
-            .ConfigureAwait(false);
-        return found.Count > 0;
-    }
+    ) =>
+        transaction.FindAsync<bool>(
+            $"""
+            SELECT 1 FROM iridium_program p {Db.Index("iridium_program_waiting")}
+            WHERE p.tenant = {version.Tenant} AND p.waits_at IS NOT NULL AND p.created_at <= {createdBy}
+                AND p.origin IN (
+                SELECT o.id FROM iridium_origin o WHERE o.tenant = {version.Tenant} AND o.deployment = {version.Name})
+            LIMIT 1
+            """
+        );
 
     /// <returns>Whether the version was deleted.</returns>
     private static async ValueTask<bool> CheckAsync(
@@ -84,31 +74,31 @@ internal static class VersionPruning
         TimeSpan retention
     )
     {
-        SqlValue[] key = [version.Tenant, version.Name, version.Version];
+        SqlText isVersion = $"tenant = {version.Tenant} AND name = {version.Name} AND version = {version.Version}";
 
         // The lock waits for the creations and restores in flight, so the next statement sees their programs.
-        transaction.Add($$"""SELECT 1 FROM iridium_deployment WHERE {{IsVersion}} {exclusive}""", _ => true, key);
+        transaction.Add<long>($"SELECT 1 FROM iridium_deployment WHERE {isVersion} {Db.Exclusive}");
         var found = await transaction
             .QueryAsync(
                 $"""
                 SELECT unused_since, awaited_at,
-                    CASE WHEN EXISTS (SELECT 1 {Origins}) THEN 1 ELSE 0 END,
+                    CASE WHEN EXISTS (SELECT 1 {Origins}) THEN 1 ELSE 0 END AS was_used,
                     CASE WHEN suspension IS NOT NULL OR EXISTS (SELECT 1 {Origins}
                             AND EXISTS (SELECT 1 FROM iridium_program p WHERE p.origin = o.id))
                         OR version = (SELECT CASE WHEN latest.canary_percent > 0 THEN latest.stable_version END
-                            FROM iridium_deployment latest WHERE latest.tenant = $1 AND latest.name = $2
+                            FROM iridium_deployment latest WHERE latest.tenant = {version.Tenant}
+                            AND latest.name = {version.Name}
                             ORDER BY latest.version DESC LIMIT 1)
-                        THEN 1 ELSE 0 END
-                FROM iridium_deployment d WHERE {IsVersion} AND check_at IS NOT NULL
+                            THEN 1 ELSE 0 END AS is_in_use
+                FROM iridium_deployment d WHERE {isVersion} AND check_at IS NOT NULL
                 """,
                 row =>
                     (
-                        UnusedSince: row.TimeOrNull(),
-                        AwaitedAt: row.TimeOrNull(),
-                        WasUsed: row.Bool(),
-                        IsInUse: row.Bool()
-                    ),
-                key
+                        UnusedSince: row.TimeOrNull("unused_since"),
+                        AwaitedAt: row.TimeOrNull("awaited_at"),
+                        WasUsed: row.Bool("was_used"),
+                        IsInUse: row.Bool("is_in_use")
+                    )
             )
             .ConfigureAwait(false);
         if (found is not [var state])
@@ -127,13 +117,15 @@ internal static class VersionPruning
             DateTimeOffset? unusedSince = state.IsInUse ? null : state.UnusedSince ?? now;
             long interval = Math.Clamp(retention.Ticks, MinCheckInterval.Ticks, MaxCheckInterval.Ticks);
             transaction.Add(
-                $"UPDATE iridium_deployment SET check_at = $4, unused_since = $5, awaited_at = $6 WHERE {IsVersion}",
-                [.. key, now.AddTicks(interval), unusedSince, awaitedAt]
+                $"""
+                UPDATE iridium_deployment SET check_at = {now.AddTicks(interval)}, unused_since = {unusedSince},
+                    awaited_at = {awaitedAt} WHERE {isVersion}
+                """
             );
             return false;
         }
         BlobTable.ShortenHolds(transaction, version.Tenant, version.Name, version.Version, now);
-        BlobTable.DeleteReferences(transaction, "iridium_deployment", IsVersion, key);
+        BlobTable.DeleteReferences(transaction, "iridium_deployment", isVersion);
         OriginTable.DeleteUnused(transaction, version.Tenant, version.Name);
         return true;
     }

@@ -88,7 +88,9 @@ public sealed class StallTests : IDisposable
         await node.Services.Outbox.WakeAsync(app.Id);
 
         Assert.Null((await UntilStalled(app)).NextWakeUp);
-        Assert.Empty(await node.Services.Session.Store!.ListDueProgramsAsync(DateTimeOffset.MaxValue, null, 10));
+        Assert.Empty(
+            await node.Services.Session.Store!.Catalog.ListDueProgramsAsync(DateTimeOffset.MaxValue, null, 10)
+        );
         // Nothing asks for the program, so only the scheduler can find that it can run again.
         await node.DeployAsync("app", Corrected);
         await TestNode.Until(app, described => described.Version == 2);

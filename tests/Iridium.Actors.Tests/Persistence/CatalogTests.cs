@@ -50,7 +50,7 @@ public sealed class CatalogTests : StoreTest
         {
             List<ProgramRecord> listed = [];
             while (
-                await Store.ListProgramsAsync(Tenant, query with { After = listed.LastOrDefault()?.Id.Name }, 4)
+                await Store.Catalog.ListAsync(Tenant, query with { After = listed.LastOrDefault()?.Id.Name }, 4)
                     is [_, ..] page
             )
                 listed.AddRange(page);
@@ -78,12 +78,12 @@ public sealed class CatalogTests : StoreTest
             programs.Add(await CreateAsync($"p{programs.Count}", Passivated with { WakeAt = Now.AddSeconds(seconds) }));
         await CreateAsync("idle");
         await CreateAsync("suspended", Passivated with { WakeAt = Now }, tenant: "other");
-        await Store.UpdateTenantAsync("other", new() { IsSuspended = true });
-        DueProgram first = Assert.Single(await Store.ListDueProgramsAsync(Now.AddSeconds(2), null, 1));
+        await Store.Tenants.UpdateAsync("other", new() { IsSuspended = true });
+        DueProgram first = Assert.Single(await Store.Catalog.ListDueProgramsAsync(Now.AddSeconds(2), null, 1));
         Assert.Equal(new DueProgram(programs[1].Id, programs[1].Instance, Now.AddSeconds(1)), first);
         Assert.Equal(
             ["p2", "p0"],
-            (await Store.ListDueProgramsAsync(Now.AddSeconds(2), first, 10)).Select(due => due.Id.Name)
+            (await Store.Catalog.ListDueProgramsAsync(Now.AddSeconds(2), first, 10)).Select(due => due.Id.Name)
         );
     }
 
@@ -91,11 +91,11 @@ public sealed class CatalogTests : StoreTest
     public async Task A_late_delete_spares_the_successor()
     {
         ProgramRecord first = await CreateAsync("p");
-        Assert.Equal(first, await Store.DeleteProgramAsync(first.Instance));
-        Assert.Empty((await Store.LoadAsync(first.Instance)).Entries);
+        Assert.Equal(first, await Store.Deletions.DeleteProgramAsync(first.Instance));
+        Assert.Empty((await Store.History.LoadAsync(first.Instance)).Entries);
         Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Creation(first)));
         ProgramRecord second = await CreateAsync("p");
-        Assert.Null(await Store.DeleteProgramAsync(first.Instance));
+        Assert.Null(await Store.Deletions.DeleteProgramAsync(first.Instance));
         await SweepAsync(Now);
         Assert.Equal(second, await Store.FindProgramAsync(second.Id));
         Assert.Equal((1, 0), (Database.Count("iridium_journal"), Database.Count("iridium_tombstone")));
@@ -112,9 +112,9 @@ public sealed class CatalogTests : StoreTest
         await SweepAsync(Now.AddDays(8));
         Assert.Equal(
             ["owned", "recent", "timer"],
-            (await Store.ListProgramsAsync(Tenant, new ProgramQuery(), 10)).Select(program => program.Id.Name)
+            (await Store.Catalog.ListAsync(Tenant, new ProgramQuery(), 10)).Select(program => program.Id.Name)
         );
-        Assert.Null(await Store.FindDeploymentAsync(Tenant, "job"));
+        Assert.Null(await Store.Deployments.FindAsync(Tenant, "job"));
     }
 
     [Fact]
@@ -122,21 +122,21 @@ public sealed class CatalogTests : StoreTest
     {
         DateTimeOffset today = DateTimeOffset.UtcNow;
         DeploymentRecord cart = await DeployAsync("cart");
-        BlobHash loose = await Store.PutBlobAsync(Bytes(5, 9), new BlobOwner(Tenant, ""));
+        BlobHash loose = await Store.Blobs.PutAsync(Bytes(5, 9), new BlobOwner(Tenant, ""));
         await SweepAsync(today.AddHours(23));
-        Assert.Equal(Bytes(5, 9), await Store.GetBlobAsync(loose));
+        Assert.Equal(Bytes(5, 9), await Store.Blobs.GetAsync(loose));
         await SweepAsync(today.AddHours(25));
-        await Assert.ThrowsAsync<StoreDamagedException>(() => Store.GetBlobAsync(loose));
+        await Assert.ThrowsAsync<StoreDamagedException>(() => Store.Blobs.GetAsync(loose));
 
         // A start that races the deletion of the image's last user still finds the image.
-        await Store.PutBlobAsync(Bytes(20, 2), new BlobOwner(Tenant, ""));
+        await Store.Blobs.PutAsync(Bytes(20, 2), new BlobOwner(Tenant, ""));
         await DeleteDeploymentAsync("cart");
         await SweepAsync(today.AddHours(23));
         ProgramRecord late = await CreateAsync("late", of: cart with { Name = "", Version = 0 });
         await SweepAsync(today.AddHours(25));
-        Assert.Equal(Bytes(20, 2), await Store.GetBlobAsync(cart.Image));
+        Assert.Equal(Bytes(20, 2), await Store.Blobs.GetAsync(cart.Image));
 
-        await Store.DeleteProgramAsync(late.Instance);
+        await Store.Deletions.DeleteProgramAsync(late.Instance);
         await SweepAsync(today.AddHours(25));
         Assert.Equal(
             0,
@@ -155,22 +155,22 @@ public sealed class CatalogTests : StoreTest
             Tenant,
             "cart",
             1,
-            await Store.PutBlobAsync(Bytes(20, 8), owner),
-            await Store.PutBlobAsync(Bytes(20, 9), owner),
+            await Store.Blobs.PutAsync(Bytes(20, 8), owner),
+            await Store.Blobs.PutAsync(Bytes(20, 9), owner),
             today
         );
-        await Store.AddDeploymentAsync(first);
+        await Store.Deployments.AddAsync(first);
         ProgramRecord user = await CreateAsync("cart/1", of: first);
         await DeployAsync("cart", 2);
         await DeployAsync("cart", 3);
         await SweepAsync(today);
-        await Store.DeleteProgramAsync(user.Instance);
+        await Store.Deletions.DeleteProgramAsync(user.Instance);
 
         await SweepAsync(today.AddMinutes(2));
         await SweepAsync(today.AddMinutes(4));
-        Assert.Null(await Store.FindDeploymentAsync(Tenant, "cart", 1));
+        Assert.Null(await Store.Deployments.FindAsync(Tenant, "cart", 1));
         // A deploy of the same source may be in flight.
-        Assert.Equal(Bytes(20, 9), await Store.GetBlobAsync(first.Image));
+        Assert.Equal(Bytes(20, 9), await Store.Blobs.GetAsync(first.Image));
 
         await SweepAsync(today.AddMinutes(15));
         Assert.Equal(2, Database.Count("iridium_blob"));
@@ -184,24 +184,24 @@ public sealed class CatalogTests : StoreTest
         byte[] second = [.. Bytes(777, 3), .. package];
         var firstOwner = new BlobOwner(Tenant, "first");
         var secondOwner = new BlobOwner(Tenant, "second");
-        await Store.PutBlobAsync(package, firstOwner);
-        BlobHash hash = await Store.PutBlobAsync(second, secondOwner);
+        await Store.Blobs.PutAsync(package, firstOwner);
+        BlobHash hash = await Store.Blobs.PutAsync(second, secondOwner);
 
         Assert.InRange(Database.Scalar("SELECT SUM(length(data)) FROM iridium_piece"), 1 << 20, 1_200_000);
         Assert.InRange(Database.Scalar("SELECT CAST(SUM(size) AS BIGINT) FROM iridium_blob_use"), 1 << 20, 1_250_000);
 
-        await Store.ReleaseBlobsAsync(firstOwner);
+        await Store.Blobs.ReleaseAsync(firstOwner);
         await SweepAsync(DateTimeOffset.UtcNow);
-        Assert.Equal(second, await Store.GetBlobAsync(hash));
+        Assert.Equal(second, await Store.Blobs.GetAsync(hash));
         Assert.Equal(second.Length, Database.Scalar("SELECT SUM(length(data)) FROM iridium_piece"));
         Assert.Equal(Database.Count("iridium_piece") + 1, Database.Count("iridium_blob_use"));
 
         Database.Execute("DELETE FROM iridium_piece WHERE hash = (SELECT MIN(hash) FROM iridium_piece)");
-        await Assert.ThrowsAsync<StoreDamagedException>(() => Store.GetBlobAsync(hash));
-        await Store.PutBlobAsync(second, secondOwner);
-        Assert.Equal(second, await Store.GetBlobAsync(hash));
+        await Assert.ThrowsAsync<StoreDamagedException>(() => Store.Blobs.GetAsync(hash));
+        await Store.Blobs.PutAsync(second, secondOwner);
+        Assert.Equal(second, await Store.Blobs.GetAsync(hash));
 
-        await Store.ReleaseBlobsAsync(secondOwner);
+        await Store.Blobs.ReleaseAsync(secondOwner);
         await SweepAsync(DateTimeOffset.UtcNow);
         Assert.Equal(
             0,
@@ -214,16 +214,16 @@ public sealed class CatalogTests : StoreTest
     {
         DeploymentRecord cart = await DeployAsync("cart");
         DeploymentRecord[] latest = [await DeployAsync("cart", 2), await DeployAsync("shop")];
-        Assert.False(await Store.AddDeploymentAsync(cart));
-        Assert.Equal(latest[0], await Store.FindDeploymentAsync(Tenant, "cart"));
-        Assert.Equal(latest, await Store.ListDeploymentsAsync(Tenant, null, 10));
-        Assert.Equal(latest[1..], await Store.ListDeploymentsAsync(Tenant, "cart", 10));
+        Assert.False(await Store.Deployments.AddAsync(cart));
+        Assert.Equal(latest[0], await Store.Deployments.FindAsync(Tenant, "cart"));
+        Assert.Equal(latest, await Store.Deployments.ListAsync(Tenant, null, 10));
+        Assert.Equal(latest[1..], await Store.Deployments.ListAsync(Tenant, "cart", 10));
         await Task.WhenAll(
             Enumerable.Range(0, 600).Select(i => CreateAsync($"cart/{i}", of: i % 2 == 0 ? cart : latest[0]))
         );
         ProgramRecord kept = await CreateAsync("shop/1", of: latest[1]);
 
-        IProgramStore other = Connect();
+        ProgramStore other = Connect();
         Task racing = Task.WhenAll(
             Enumerable.Range(0, 50).Select(i => other.CommitAsync(Creation(NewProgram($"cart/late{i}", of: cart))))
         );
@@ -231,7 +231,7 @@ public sealed class CatalogTests : StoreTest
         await racing;
 
         Assert.False(await DeleteDeploymentAsync("cart"));
-        Assert.Equal([kept], await Store.ListProgramsAsync(Tenant, new ProgramQuery(), 10));
+        Assert.Equal([kept], await Store.Catalog.ListAsync(Tenant, new ProgramQuery(), 10));
         await AssertUsageAsync(1);
     }
 
@@ -248,10 +248,10 @@ public sealed class CatalogTests : StoreTest
             MaxFuelPerSecond = 6,
             MaxCallsPerSecond = 7,
         };
-        await Store.AddUsageAsync(Tenant, 1, 10);
-        await Store.UpdateTenantAsync(Tenant, new() { Limits = limits });
-        await Store.UpdateTenantAsync(Tenant, new() { IsSuspended = true });
-        await Store.AddUsageAsync(Tenant, 2, 20);
+        await Store.Tenants.AddUsageAsync(Tenant, 1, 10);
+        await Store.Tenants.UpdateAsync(Tenant, new() { Limits = limits });
+        await Store.Tenants.UpdateAsync(Tenant, new() { IsSuspended = true });
+        await Store.Tenants.AddUsageAsync(Tenant, 2, 20);
         Assert.Equal(
             new TenantDescription
             {
@@ -260,16 +260,16 @@ public sealed class CatalogTests : StoreTest
                 Usage = new TenantUsage { Calls = 3, Fuel = 30 },
                 IsSuspended = true,
             },
-            await Store.FindTenantAsync(Tenant)
+            await Store.Tenants.FindAsync(Tenant)
         );
 
         DeploymentRecord cart = await DeployAsync("cart");
         ProgramRecord[] programs = await Task.WhenAll(
             Enumerable.Range(0, 600).Select(i => CreateAsync($"cart/{i}", of: cart))
         );
-        await Store.AddWatchAsync(new WatchRecord("w", programs[0].Id, "cart/1", "f", []));
+        await Store.Watches.AddAsync(new WatchRecord("w", programs[0].Id, "cart/1", "f", []));
         await CreateAsync("p", tenant: "other");
-        Assert.Equal(["other"], (await Store.ListTenantsAsync(Tenant, 10)).Select(tenant => tenant.Name));
+        Assert.Equal(["other"], (await Store.Tenants.ListAsync(Tenant, 10)).Select(tenant => tenant.Name));
         Assert.True(await DeleteTenantAsync());
         Assert.False(await DeleteTenantAsync());
         Assert.Equal(
@@ -297,26 +297,26 @@ public sealed class CatalogTests : StoreTest
         ];
         foreach (ProgramRecord program in programs.Append(NewProgram("missing")).Append(programs[2]))
         {
-            await Store.AddWatchAsync(new WatchRecord(program.Id.Name, program.Id, "target", "f\0", [1]));
+            await Store.Watches.AddAsync(new WatchRecord(program.Id.Name, program.Id, "target", "f\0", [1]));
         }
         Assert.Equal(
             ["ended", "missing"],
-            (await Store.ListDueWatchesAsync(Tenant, null, 10)).Select(watch => watch.Key)
+            (await Store.Watches.ListDueAsync(Tenant, null, 10)).Select(watch => watch.Key)
         );
         await CommitAsync(Checkpoint(programs[0], Completed));
-        await Store.DeleteProgramAsync(programs[1].Instance);
-        await Store.RemoveWatchAsync("missing");
+        await Store.Deletions.DeleteProgramAsync(programs[1].Instance);
+        await Store.Watches.RemoveAsync("missing");
         Assert.Equal(
             ["deleted", "ended", "ends"],
-            (await Store.ListDueWatchesAsync(Tenant, null, 10)).Select(watch => watch.Key)
+            (await Store.Watches.ListDueAsync(Tenant, null, 10)).Select(watch => watch.Key)
         );
-        WatchRecord last = Assert.Single(await Store.ListDueWatchesAsync(Tenant, "ended", 10)).Small!;
+        WatchRecord last = Assert.Single(await Store.Watches.ListDueAsync(Tenant, "ended", 10)).Small!;
         Assert.Equal(
             (programs[0].Id, "target", "f\0", (byte)1),
             (last.Watched, last.Target, last.Function, last.Arguments.Single())
         );
-        await Store.UpdateTenantAsync(Tenant, new() { IsSuspended = true });
-        Assert.Empty(await Store.ListDueWatchesAsync(Tenant, null, 10));
+        await Store.Tenants.UpdateAsync(Tenant, new() { IsSuspended = true });
+        Assert.Empty(await Store.Watches.ListDueAsync(Tenant, null, 10));
     }
 
     private static bool Matches(ProgramRecord program, ProgramQuery query) =>

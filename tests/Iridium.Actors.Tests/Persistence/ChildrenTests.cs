@@ -14,7 +14,7 @@ public sealed class ChildrenTests : StoreTest
         await StartAsync(children[^1], "grandchild");
         await StartAsync(await StartAsync(parent, "invoice", isNamed: true), "reminder");
 
-        await Store.DeleteProgramAsync(parent.Instance);
+        await Store.Deletions.DeleteProgramAsync(parent.Instance);
         await StartAsync(await CreateAsync("order"), "of-successor");
         await SweepAsync(Now);
 
@@ -29,8 +29,8 @@ public sealed class ChildrenTests : StoreTest
     {
         ProgramRecord parent = await CreateAsync("order");
         await StartAsync(await StartAsync(parent, "child"), "grandchild");
-        await Store.DeleteProgramAsync(parent.Instance);
-        Assert.True(await Store.PurgeProgramAsync(parent.Instance));
+        await Store.Deletions.DeleteProgramAsync(parent.Instance);
+        Assert.True(await Store.Deletions.PurgeProgramAsync(parent.Instance));
         Assert.Empty(await ListAsync(new()));
 
         await StartAsync(parent, "late");
@@ -63,5 +63,5 @@ public sealed class ChildrenTests : StoreTest
         );
 
     private async Task<IEnumerable<string>> ListAsync(ProgramQuery query) =>
-        (await Store.ListProgramsAsync(Tenant, query, 10)).Select(program => program.Id.Name);
+        (await Store.Catalog.ListAsync(Tenant, query, 10)).Select(program => program.Id.Name);
 }

@@ -45,22 +45,22 @@ public sealed class CommitTests : StoreTest
             new ProgramCommit(program, CommitKind.Append) { Entry = Entry(2, length: 0), Snapshot = Entry(1, 50) }
         );
 
-        IProgramStore other = Connect();
+        ProgramStore other = Connect();
         Assert.Equal(program, await other.FindProgramAsync(program.Id));
-        StoredProgram stored = await other.LoadAsync(program.Instance);
+        StoredProgram stored = await other.History.LoadAsync(program.Instance);
         Assert.Equal(Bytes(50, 1), stored.Snapshot!.Value.Data.ToArray());
         Assert.Equal(
             [(2, Now, 0)],
             stored.Entries.Select(entry => (entry.SequenceNr, entry.Timestamp, entry.Data.Length))
         );
         Assert.Equal(output[1].End, stored.OutputEnd);
-        Assert.Equal(output, await other.ReadOutputAsync(program.Instance, 0, 1000));
+        Assert.Equal(output, await other.Output.ReadAsync(program.Instance, 0, 1000));
         Assert.Equal(
             Bytes(9, 1),
-            (await other.FindResultAsync(program.Instance, Hostile, Now.AddTicks(-1)))!.Data.ToArray()
+            (await other.Results.FindAsync(program.Instance, Hostile, Now.AddTicks(-1)))!.Data.ToArray()
         );
-        Assert.NotNull(await other.FindResultAsync(program.Instance, longKey, Now.AddTicks(-1)));
-        Assert.Null(await other.FindResultAsync(program.Instance, Hostile, Now));
+        Assert.NotNull(await other.Results.FindAsync(program.Instance, longKey, Now.AddTicks(-1)));
+        Assert.Null(await other.Results.FindAsync(program.Instance, Hostile, Now));
         Assert.Equal((1, 3, 4), await UsageAsync() is var usage ? (usage.Programs, usage.Calls, usage.Fuel) : default);
         await other.SetPreferredNodeAsync(program.Instance, null);
         Assert.Null((await Store.FindProgramAsync(program.Id))!.PreferredNode);
@@ -70,7 +70,7 @@ public sealed class CommitTests : StoreTest
     public async Task A_fenced_commit_writes_nothing_and_spares_its_batch()
     {
         ProgramRecord[] programs = await Task.WhenAll(Enumerable.Range(0, 7).Select(i => CreateAsync($"p{i}")));
-        await Store.DeleteProgramAsync(programs[5].Instance);
+        await Store.Deletions.DeleteProgramAsync(programs[5].Instance);
         TenantUsage before = await UsageAsync();
         ProgramCommit[] fenced =
         [
@@ -101,7 +101,7 @@ public sealed class CommitTests : StoreTest
         Assert.Equal([.. fenced.Select(_ => CommitOutcome.Fenced), CommitOutcome.Committed], outcomes);
         Assert.Equal(
             programs.Where(program => program != programs[5]),
-            await Store.ListProgramsAsync(Tenant, new ProgramQuery(), 10)
+            await Store.Catalog.ListAsync(Tenant, new ProgramQuery(), 10)
         );
         Assert.Equal(before, await UsageAsync());
         Assert.Equal(
@@ -114,7 +114,7 @@ public sealed class CommitTests : StoreTest
     [Fact]
     public async Task An_activation_and_the_previous_one_never_both_win_a_race()
     {
-        IProgramStore other = Connect();
+        ProgramStore other = Connect();
         await Task.WhenAll(
             Enumerable
                 .Range(0, 30)
@@ -208,7 +208,7 @@ public sealed class CommitTests : StoreTest
         Assert.Equal(2, outcomes.Count(outcome => outcome == CommitOutcome.Committed));
         Assert.Contains(CommitOutcome.TooManyPrograms, outcomes);
 
-        IProgramStore[] nodes = [Store, Connect(), Connect()];
+        ProgramStore[] nodes = [Store, Connect(), Connect()];
         outcomes = await Task.WhenAll(
             Enumerable
                 .Range(0, 60)
@@ -259,13 +259,13 @@ public sealed class CommitTests : StoreTest
     [Fact]
     public async Task Nodes_that_write_to_the_same_tenants_in_opposite_orders_all_succeed()
     {
-        IProgramStore[] nodes = [Store, Connect(), Connect()];
+        ProgramStore[] nodes = [Store, Connect(), Connect()];
         await Task.WhenAll(
             Enumerable
                 .Range(0, 45)
                 .Select(async i =>
                 {
-                    IProgramStore node = nodes[i % 3];
+                    ProgramStore node = nodes[i % 3];
                     ProgramRecord program = NewProgram($"p{i}", tenant: $"t{(i % 3 == 0 ? 100 - i : i) % 5}");
                     foreach (
                         ProgramCommit commit in (ProgramCommit[])
@@ -274,10 +274,10 @@ public sealed class CommitTests : StoreTest
                     {
                         Assert.Equal(CommitOutcome.Committed, await node.CommitAsync(commit));
                     }
-                    Assert.NotNull(await nodes[(i + 1) % 3].DeleteProgramAsync(program.Instance));
+                    Assert.NotNull(await nodes[(i + 1) % 3].Deletions.DeleteProgramAsync(program.Instance));
                 })
         );
-        foreach (TenantDescription tenant in await Store.ListTenantsAsync(null, 10))
+        foreach (TenantDescription tenant in await Store.Tenants.ListAsync(null, 10))
             await AssertUsageAsync(0, tenant.Name);
     }
 }

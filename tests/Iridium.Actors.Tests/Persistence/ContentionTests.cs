@@ -13,7 +13,7 @@ public sealed class ContentionTests : StoreTest
     public async Task Calls_and_creations_commit_in_one_round_trip()
     {
         using var proxy = new PostgresProxy(Database.Location);
-        IProgramStore store = Connect(proxy.ConnectionString);
+        ProgramStore store = Connect(proxy.ConnectionString);
         ProgramRecord program = NewProgram("cart/ada", of: await DeployAsync("cart"));
         await store.OpenAsync();
         ProgramCommit[] commits =
@@ -84,8 +84,8 @@ public sealed class ContentionTests : StoreTest
     {
         ProgramRecord program = await CreateAsync("p");
         using var proxy = new PostgresProxy(Database.Location);
-        IProgramStore store = Connect(proxy.ConnectionString);
-        await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => store.LoadAsync(program.Instance)));
+        ProgramStore store = Connect(proxy.ConnectionString);
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => store.History.LoadAsync(program.Instance)));
 
         proxy.Silence();
         Assert.Equal(program, await store.FindProgramAsync(program.Id).WaitAsync(Bound));
@@ -119,8 +119,8 @@ public sealed class ContentionTests : StoreTest
         ProgramRecord program = await CreateAsync("p");
         using var first = new PostgresProxy(location);
         using var second = new PostgresProxy(location);
-        IProgramStore[] stalling = [Connect(first.ConnectionString), Connect(second.ConnectionString)];
-        IProgramStore other = Connect(location);
+        ProgramStore[] stalling = [Connect(first.ConnectionString), Connect(second.ConnectionString)];
+        ProgramStore other = Connect(location);
         await Task.WhenAll(stalling.Select(store => store.OpenAsync()));
         Task stalled = Task.WhenAll(
             first.StallBeforeCommit("iridium_journal"),

@@ -9,7 +9,7 @@ public sealed class DeletionLogTests : StoreTest
     public async Task A_creation_that_was_decided_before_a_namesake_came_and_went_is_fenced()
     {
         ProgramRecord late = NewProgram("cart");
-        await Store.DeleteProgramAsync((await CreateAsync("cart")).Instance);
+        await Store.Deletions.DeleteProgramAsync((await CreateAsync("cart")).Instance);
 
         Assert.Equal(CommitOutcome.Fenced, await Store.CommitAsync(Creation(late)));
 
@@ -21,10 +21,10 @@ public sealed class DeletionLogTests : StoreTest
     [Fact]
     public async Task Numbers_ascend_although_the_clock_has_gone_back()
     {
-        await Store.DeleteProgramAsync((await CreateAsync("first")).Instance);
+        await Store.Deletions.DeleteProgramAsync((await CreateAsync("first")).Instance);
         Database.Execute("UPDATE iridium_deletion SET number = 2 * number");
 
-        await Store.DeleteProgramAsync((await CreateAsync("second")).Instance);
+        await Store.Deletions.DeleteProgramAsync((await CreateAsync("second")).Instance);
 
         Assert.Equal(await LatestOfAsync("first") + 1, await LatestOfAsync("second"));
     }
@@ -56,8 +56,8 @@ public sealed class DeletionLogTests : StoreTest
     [Fact]
     public async Task So_does_one_that_has_expired()
     {
-        await Store.DeleteProgramAsync((await CreateAsync("first")).Instance);
-        await Store.DeleteProgramAsync((await CreateAsync("second")).Instance);
+        await Store.Deletions.DeleteProgramAsync((await CreateAsync("first")).Instance);
+        await Store.Deletions.DeleteProgramAsync((await CreateAsync("second")).Instance);
         long first = await LatestOfAsync("first");
         await SweepAsync(DateTimeOffset.UtcNow.AddDays(6));
         Assert.Equal(0, await LatestOfAsync("other"));
@@ -72,11 +72,11 @@ public sealed class DeletionLogTests : StoreTest
     public async Task Lookups_that_share_a_transaction_get_their_own_rows_and_deletions()
     {
         ProgramRecord kept = await CreateAsync("kept");
-        await Store.DeleteProgramAsync((await CreateAsync("gone")).Instance);
+        await Store.Deletions.DeleteProgramAsync((await CreateAsync("gone")).Instance);
         string[] names = [.. Enumerable.Repeat<string[]>(["kept", "gone", "new"], 200).SelectMany(three => three)];
 
         NameLookup[] found = await Task.WhenAll(
-            names.Select(name => Store.FindNameAsync(ProgramId.Parse(Tenant, name)))
+            names.Select(name => Store.Names.FindAsync(ProgramId.Parse(Tenant, name)))
         );
 
         Assert.Equal(
@@ -88,12 +88,12 @@ public sealed class DeletionLogTests : StoreTest
     [Fact]
     public async Task A_node_learns_the_latest_deletion_when_it_opens_the_store_and_with_its_lease()
     {
-        IProgramStore node = Connect();
-        await Store.DeleteProgramAsync((await CreateAsync("first")).Instance);
+        ProgramStore node = Connect();
+        await Store.Deletions.DeleteProgramAsync((await CreateAsync("first")).Instance);
         await node.OpenAsync();
         Assert.Equal(await LatestOfAsync("first"), node.Database.LatestDeletion.Value);
 
-        await Store.DeleteProgramAsync((await CreateAsync("second")).Instance);
+        await Store.Deletions.DeleteProgramAsync((await CreateAsync("second")).Instance);
         await node.Leases.RenewAsync(new(1, "a", new("a", 0)), registers: false);
 
         Assert.Equal(await LatestOfAsync("second"), node.Database.LatestDeletion.Value);
@@ -118,7 +118,7 @@ public sealed class DeletionLogTests : StoreTest
         {
             ofDeployment = Store.DeletionJobs.DeleteDeploymentAsync(Tenant, "cart", null, Now);
             await TestNode.Until(() => CountWaiting() > 0);
-            ofProgram = Connect().DeleteProgramAsync(other.Instance);
+            ofProgram = Connect().Deletions.DeleteProgramAsync(other.Instance);
             await TestNode.Until(() => ofProgram.IsCompleted || CountWaiting() > 1);
 
             // A request could otherwise have this number, and still run in cart/ada.
@@ -167,5 +167,5 @@ public sealed class DeletionLogTests : StoreTest
     }
 
     private async Task<long> LatestOfAsync(string name) =>
-        (await Store.FindNameAsync(ProgramId.Parse(Tenant, name))).Deletions.Latest;
+        (await Store.Names.FindAsync(ProgramId.Parse(Tenant, name))).Deletions.Latest;
 }

@@ -26,14 +26,14 @@ public sealed class DeletionTests : StoreTest
             (job.Description.Status, job.Description.Total, Database.Count("iridium_program"))
         );
         Assert.Null(await Store.FindProgramAsync(program.Id));
-        Assert.Null(await Store.FindDeploymentAsync(Tenant, "cart"));
-        Assert.Empty(await Store.ListProgramsAsync(Tenant, new ProgramQuery(), 10));
-        Assert.Empty(await Store.ListProgramsAsync(Tenant, new ProgramQuery { Deployment = "cart" }, 10));
-        Assert.Equal([kept.Instance], await Store.FindInstancesAsync([program.Instance, kept.Instance]));
-        Assert.Equal([kept.Id], (await Store.ListDueProgramsAsync(Now, null, 10)).Select(due => due.Id));
+        Assert.Null(await Store.Deployments.FindAsync(Tenant, "cart"));
+        Assert.Empty(await Store.Catalog.ListAsync(Tenant, new ProgramQuery(), 10));
+        Assert.Empty(await Store.Catalog.ListAsync(Tenant, new ProgramQuery { Deployment = "cart" }, 10));
+        Assert.Equal([kept.Instance], await Store.Catalog.FindInstancesAsync([program.Instance, kept.Instance]));
+        Assert.Equal([kept.Id], (await Store.Catalog.ListDueProgramsAsync(Now, null, 10)).Select(due => due.Id));
         Assert.Equal(
             isTenant ? ["other"] : [Tenant, "other"],
-            (await Store.ListTenantsAsync(null, 10)).Select(one => one.Name)
+            (await Store.Tenants.ListAsync(null, 10)).Select(one => one.Name)
         );
         ProgramCommit[] commits =
         [
@@ -53,7 +53,7 @@ public sealed class DeletionTests : StoreTest
     {
         DeploymentRecord old = await DeployAsync("cart");
         await Task.WhenAll(Enumerable.Range(0, 300).Select(i => CreateAsync($"cart/{i}", of: old)));
-        await Store.AddWatchAsync(new WatchRecord("old", ProgramId.Parse(Tenant, "cart/2"), "cart/1", "f", []));
+        await Store.Watches.AddAsync(new WatchRecord("old", ProgramId.Parse(Tenant, "cart/2"), "cart/1", "f", []));
         JobRecord job = await StartAsync(isTenant);
 
         DeploymentRecord successor = await DeployAsync("cart");
@@ -62,16 +62,16 @@ public sealed class DeletionTests : StoreTest
             await CreateAsync("cart/1", of: successor),
             await CreateAsync("cart/2", of: successor),
         ];
-        await Store.AddWatchAsync(new WatchRecord("new", programs[0].Id, "cart/2", "f", []));
-        Assert.Empty(await Store.ListWatchesAsync(programs[0].Id, 10));
+        await Store.Watches.AddAsync(new WatchRecord("new", programs[0].Id, "cart/2", "f", []));
+        Assert.Empty(await Store.Watches.ListAsync(programs[0].Id, 10));
         JobDescription ended = (await FinishAsync(job))!;
 
         Assert.Equal((JobStatus.Completed, 300, 300), (ended.Status, ended.Succeeded, ended.Total));
-        Assert.Equal(programs, await Store.ListProgramsAsync(Tenant, new ProgramQuery(), 10));
-        Assert.Equal(Bytes(20, 2), await Store.GetBlobAsync(successor.Image));
+        Assert.Equal(programs, await Store.Catalog.ListAsync(Tenant, new ProgramQuery(), 10));
+        Assert.Equal(Bytes(20, 2), await Store.Blobs.GetAsync(successor.Image));
         await AssertUsageAsync(2);
-        Assert.Single(await Store.ListWatchesAsync(programs[1].Id, 10));
-        Assert.Empty(await Store.ListDueWatchesAsync(Tenant, null, 10));
+        Assert.Single(await Store.Watches.ListAsync(programs[1].Id, 10));
+        Assert.Empty(await Store.Watches.ListDueAsync(Tenant, null, 10));
         Assert.Equal(
             (2, 1, 1),
             (Database.Count("iridium_journal"), Database.Count("iridium_origin"), Database.Count("iridium_tenant"))
@@ -85,12 +85,12 @@ public sealed class DeletionTests : StoreTest
         foreach (string name in (string[])["cart/a", "cart/b", "cart/c", "other"])
         {
             ProgramRecord program = await CreateAsync(name, of: name == "other" ? null : cart);
-            await Store.AddWatchAsync(new WatchRecord(name, program.Id, "parent", "f", []));
+            await Store.Watches.AddAsync(new WatchRecord(name, program.Id, "parent", "f", []));
         }
 
         await Store.DeletionJobs.StepAsync(await StartAsync(isTenant: false), maxPrograms: 1, Now);
 
-        IReadOnlyList<DueWatch> due = await Store.ListDueWatchesAsync(Tenant, null, 10);
+        IReadOnlyList<DueWatch> due = await Store.Watches.ListDueAsync(Tenant, null, 10);
         Assert.Equal(["cart/a", "cart/b", "cart/c"], due.Select(watch => watch.Key));
     }
 
@@ -150,9 +150,9 @@ public sealed class DeletionTests : StoreTest
     {
         await CreateAsync("damaged", new CatalogState { Status = ProgramStatus.Completed, EndedAt = Now });
         Database.Execute("UPDATE iridium_program SET crashes = @bytes", [1, 2, 3]);
-        await Store.DeleteProgramAsync((await CreateAsync("deleted")).Instance);
+        await Store.Deletions.DeleteProgramAsync((await CreateAsync("deleted")).Instance);
 
-        await Assert.ThrowsAnyAsync<Exception>(() => Store.SweepAsync(Now.AddYears(1)));
+        await Assert.ThrowsAnyAsync<Exception>(() => Store.Sweeper.SweepAsync(Now.AddYears(1)));
 
         Assert.Equal(0, Database.Count("iridium_tombstone"));
     }
@@ -163,7 +163,7 @@ public sealed class DeletionTests : StoreTest
         DeploymentRecord cart = await DeployAsync("cart");
         await Task.WhenAll(Enumerable.Range(0, 120).Select(i => CreateAsync($"cart/{i}", of: cart)));
         JobRecord job = await StartAsync(isTenant: false);
-        IProgramStore[] nodes = [Store, Connect()];
+        ProgramStore[] nodes = [Store, Connect()];
 
         for (int step = 0; step < 5; step++)
             await Task.WhenAll(nodes.Select(node => node.DeletionJobs.StepAsync(job, 10, Now)));
@@ -239,21 +239,21 @@ public sealed class DeletionTests : StoreTest
             versions.Add(await DeployAsync("cart", version));
         await CreateAsync("cart/stays", of: versions[0]);
         ProgramRecord leaves = await CreateAsync("cart/leaves", of: versions[1]);
-        await Store.DeleteProgramAsync(leaves.Instance);
+        await Store.Deletions.DeleteProgramAsync(leaves.Instance);
         for (int version = 5; version <= 6; version++)
-            await Store.AddDeploymentAsync(versions[3] with { Version = version, Canary = new Canary(5, 4) });
+            await Store.Deployments.AddAsync(versions[3] with { Version = version, Canary = new Canary(5, 4) });
 
         await SweepAsync(Now);
         Assert.Equal("1 2 4 5 6", await KeptAsync());
         await SweepAsync(Now.AddDays(6));
         Assert.Equal("1 2 4 5 6", await KeptAsync());
-        await Store.SetCanaryAsync(versions[3] with { Version = 6 }, null);
+        await Store.Deployments.SetCanaryAsync(versions[3] with { Version = 6 }, null);
         await SweepAsync(Now.AddDays(8));
         Assert.Equal("1 5 6", await KeptAsync());
         Assert.Equal(1, Database.Count("iridium_origin"));
 
         async Task<string> KeptAsync() =>
-            string.Join(' ', (await Store.ListVersionsAsync(Tenant, "cart")).Select(one => one.Version));
+            string.Join(' ', (await Store.Deployments.ListVersionsAsync(Tenant, "cart")).Select(one => one.Version));
     }
 
     private async Task<JobRecord> StartAsync(bool isTenant) =>

@@ -17,9 +17,9 @@ public sealed class HistoryTests : StoreTest
         Database.Execute(corruption, Bytes(130, 3));
         Assert.Contains(
             message,
-            (await Assert.ThrowsAsync<InvalidDataException>(() => Store.LoadAsync(program.Instance))).Message
+            (await Assert.ThrowsAsync<InvalidDataException>(() => Store.History.LoadAsync(program.Instance))).Message
         );
-        await Assert.ThrowsAsync<InvalidDataException>(() => Store.LoadHistoryAsync(program.Instance));
+        await Assert.ThrowsAsync<InvalidDataException>(() => Store.History.LoadAllAsync(program.Instance));
     }
 
     [Fact]
@@ -30,11 +30,11 @@ public sealed class HistoryTests : StoreTest
         for (int i = 2; i <= 6; i++)
             await CommitAsync(Append(program, i) with { Snapshot = i % 2 == 0 ? Entry(i) : null });
         Database.Execute("UPDATE iridium_snapshot SET size = size + 1 WHERE sequence = 6");
-        StoredProgram stored = await Store.LoadAsync(program.Instance);
+        StoredProgram stored = await Store.History.LoadAsync(program.Instance);
         Assert.Equal([4, 5, 6], stored.Entries.Prepend(stored.Snapshot!.Value).Select(entry => entry.SequenceNr));
 
         Database.Execute("UPDATE iridium_snapshot SET data = @bytes", [1]);
-        await Assert.ThrowsAsync<InvalidDataException>(() => Store.LoadAsync(program.Instance));
+        await Assert.ThrowsAsync<InvalidDataException>(() => Store.History.LoadAsync(program.Instance));
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class HistoryTests : StoreTest
         await CommitAsync(Checkpoint(program, Passivated));
 
         // The first two pins use up the limit.
-        StoredHistory history = await Store.LoadHistoryAsync(program.Instance);
+        StoredHistory history = await Store.History.LoadAllAsync(program.Instance);
         Assert.Equal([1, 2, 7, 8, 19, 20], history.Entries.Select(entry => entry.SequenceNr));
         Assert.Equal([2, 6, 8, 18, 20], history.Snapshots.Select(entry => entry.SequenceNr));
         Assert.Equal(DataBytes(), (await UsageAsync()).StoredBytes);
@@ -95,15 +95,15 @@ public sealed class HistoryTests : StoreTest
         }
         await SweepAsync(Now.AddDays(7 + 3.5));
         Assert.Equal([4, 5], await JournalAsync(program));
-        Assert.Equal([2, 3], (await Store.ReadOutputAsync(program.Instance, 0, 100)).Select(chunk => chunk.Offset));
+        Assert.Equal([2, 3], (await Store.Output.ReadAsync(program.Instance, 0, 100)).Select(chunk => chunk.Offset));
 
         await SweepAsync(Now.AddDays(100));
         Assert.Equal(
             [4, 5],
-            (await Store.LoadHistoryAsync(program.Instance)).Snapshots.Select(snapshot => snapshot.SequenceNr)
+            (await Store.History.LoadAllAsync(program.Instance)).Snapshots.Select(snapshot => snapshot.SequenceNr)
         );
-        Assert.Empty(await Store.ReadOutputAsync(program.Instance, 0, 100));
-        Assert.Equal(4, (await Store.LoadAsync(program.Instance)).OutputEnd);
+        Assert.Empty(await Store.Output.ReadAsync(program.Instance, 0, 100));
+        Assert.Equal(4, (await Store.History.LoadAsync(program.Instance)).OutputEnd);
         Assert.Equal(0, Database.Count("iridium_program WHERE oldest_at IS NOT NULL"));
     }
 
@@ -114,9 +114,9 @@ public sealed class HistoryTests : StoreTest
         await Task.WhenAll(Enumerable.Range(0, 600).Select(key => CreateAsync($"p/{key}")));
         Database.Execute("UPDATE iridium_program SET owner = 1, oldest_at = 0");
 
-        await Store.SweepAsync(Now);
+        await Store.Sweeper.SweepAsync(Now);
 
-        Assert.False(await Store.SweepAsync(Now.AddSeconds(1)));
+        Assert.False(await Store.Sweeper.SweepAsync(Now.AddSeconds(1)));
     }
 
     [Fact]
@@ -126,13 +126,13 @@ public sealed class HistoryTests : StoreTest
         ProgramRecord program = await CreateAsync("p");
         for (int i = 0; i < 10; i++)
             await CommitAsync(new(program, CommitKind.Append) { Output = [new(i * 10, Now, "0123456789", false)] });
-        Assert.Equal([60, 70], (await Store.ReadOutputAsync(program.Instance, 0, 15)).Select(chunk => chunk.Offset));
-        Assert.Equal([70], (await Store.ReadOutputAsync(program.Instance, 75, 1)).Select(chunk => chunk.Offset));
+        Assert.Equal([60, 70], (await Store.Output.ReadAsync(program.Instance, 0, 15)).Select(chunk => chunk.Offset));
+        Assert.Equal([70], (await Store.Output.ReadAsync(program.Instance, 75, 1)).Select(chunk => chunk.Offset));
         Assert.Equal(
             [80, 90],
-            (await Store.ReadOutputAsync(program.Instance, 80, int.MaxValue)).Select(chunk => chunk.Offset)
+            (await Store.Output.ReadAsync(program.Instance, 80, int.MaxValue)).Select(chunk => chunk.Offset)
         );
-        Assert.Empty(await Store.ReadOutputAsync(program.Instance, 100, 10));
+        Assert.Empty(await Store.Output.ReadAsync(program.Instance, 100, 10));
     }
 
     [Trait("Category", "Long")]
@@ -170,7 +170,7 @@ public sealed class HistoryTests : StoreTest
         Assert.Equal(0, Database.Count("iridium_call"));
         Assert.Equal(DataBytes(), (await UsageAsync()).StoredBytes);
 
-        await Store.DeleteProgramAsync(program.Instance);
+        await Store.Deletions.DeleteProgramAsync(program.Instance);
         await SweepAsync(Now);
         Assert.Equal(
             0,
@@ -192,9 +192,9 @@ public sealed class HistoryTests : StoreTest
         for (int i = 2; i <= 4; i++)
             await CommitAsync(Append(program, i) with { Snapshot = new StoredEntry(i, Now, state) });
         Assert.Equal(2, Database.Count("iridium_snapshot"));
-        Assert.True((await Store.LoadAsync(program.Instance)).Snapshot!.Value.Data.Span.SequenceEqual(state));
+        Assert.True((await Store.History.LoadAsync(program.Instance)).Snapshot!.Value.Data.Span.SequenceEqual(state));
 
-        await Store.DeleteProgramAsync(program.Instance);
+        await Store.Deletions.DeleteProgramAsync(program.Instance);
         await SweepAsync(Now);
         Assert.Equal(0, DataBytes());
         if (!TestStore.IsPostgreSql)
@@ -217,10 +217,10 @@ public sealed class HistoryTests : StoreTest
             }
         );
         Assert.InRange(Database.Scalar("SELECT length(data) FROM iridium_snapshot"), 1, 2 << 20);
-        StoredProgram stored = await Store.LoadAsync(program.Instance);
+        StoredProgram stored = await Store.History.LoadAsync(program.Instance);
         Assert.True(stored.Snapshot!.Value.Data.Span.SequenceEqual(state));
         Assert.True(stored.Entries.Single().Data.Span.SequenceEqual(payload));
-        Assert.True((await Store.FindResultAsync(program.Instance, "key", Now))!.Data.Span.SequenceEqual(payload));
+        Assert.True((await Store.Results.FindAsync(program.Instance, "key", Now))!.Data.Span.SequenceEqual(payload));
     }
 
     /// <summary>The size of the rows that are there, as opposed to the count of what has been billed.</summary>
@@ -229,7 +229,7 @@ public sealed class HistoryTests : StoreTest
         + ((string[])["journal", "snapshot", "output"]).Sum(table =>
             Database.Scalar($"SELECT COALESCE(SUM({StoredBytes.OfRow}), 0) FROM iridium_{table}")
         )
-        + Actors.Persistence.Sql.BilledTable.All.Sum(table =>
+        + Actors.Persistence.Sql.StoreTable.Billed.Sum(table =>
             Database.Scalar($"SELECT SUM({table.Sum()}) FROM iridium_tenant t")
         );
 }

@@ -12,7 +12,7 @@ public sealed class LeaseTests : StoreTest
     [Fact]
     public async Task Of_clusters_that_start_together_one_gets_the_lease()
     {
-        IProgramStore[] stores = [.. Enumerable.Range(0, 6).Select(_ => Connect())];
+        ProgramStore[] stores = [.. Enumerable.Range(0, 6).Select(_ => Connect())];
         Assert.Single((await Task.WhenAll(stores.Select(store => store.OpenAsync()))).Distinct());
 
         NodeReading[] readings = await Task.WhenAll(
@@ -59,7 +59,7 @@ public sealed class LeaseTests : StoreTest
         [
             () => Task.CompletedTask,
             () => DeployAsync("cart"),
-            () => Store.UpdateTenantAsync(Tenant, new() { IsSuspended = true }),
+            () => Store.Tenants.UpdateAsync(Tenant, new() { IsSuspended = true }),
             () => DeleteDeploymentAsync("cart"),
             () => DeleteTenantAsync(),
         ];
@@ -82,7 +82,7 @@ public sealed class LeaseTests : StoreTest
         Assert.NotEqual(before.Of(Tenant), deployed.Of(Tenant));
         Assert.Equal(before.Of("other"), deployed.Of("other"));
 
-        await Store.UpdateTenantAsync("other", new() { IsSuspended = true });
+        await Store.Tenants.UpdateAsync("other", new() { IsSuspended = true });
         await Store.Database.WriteAsync("test", transaction =>
         {
             for (int change = 0; change < Revisions.MaxLogged; change++)
@@ -137,7 +137,7 @@ public sealed class LeaseTests : StoreTest
 
         Assert.Equal(hasCrashed ? OwnerStatus.Crashed : OwnerStatus.Revoked, await Leases.FindOwnerAsync(1));
         Assert.Equal(1, await Leases.ReleaseAsync(1, Now, 1));
-        Assert.Single(await Store.ListOwnedAsync(1));
+        Assert.Single(await Store.Leases.ListOwnedAsync(1));
         Assert.Equal(1, await Leases.ReleaseAsync(1, Now, 10));
         Assert.Equal(
             new CatalogState { Status = hasCrashed ? ProgramStatus.Running : StoredStatus.Passivated, WakeAt = Now },

@@ -16,7 +16,7 @@ public sealed class OutageTests : StoreTest
     {
         ProgramRecord program = await CreateAsync("p");
         var database = SqlDatabase.Create(StoreLocation.Parse(Database.Location), NullLogger.Instance);
-        await using var store = new SqlProgramStore(database, Options, NullLogger.Instance);
+        await using var store = new ProgramStore(database, Options, NullLogger.Instance);
         await store.OpenAsync();
         using (Database.Lock())
         {
@@ -36,9 +36,10 @@ public sealed class OutageTests : StoreTest
     public async Task A_full_disk_fails_only_what_does_not_fit()
     {
         var database = SqlDatabase.Create(StoreLocation.Parse(Database.Location), NullLogger.Instance);
-        await using var store = new SqlProgramStore(database, Options, NullLogger.Instance);
+        await using var store = new ProgramStore(database, Options, NullLogger.Instance);
         ProgramRecord program = await CreateAsync("p");
-        await database.ExecuteAsync("test", $"PRAGMA max_page_count = {Database.Scalar("PRAGMA page_count") + 10}");
+        long pages = Database.Scalar("PRAGMA page_count") + 10;
+        await database.ExecuteAsync("test", $"PRAGMA max_page_count = {pages:literal}");
         var error = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
             store.CommitAsync(Append(program, 2) with { Snapshot = Entry(2, 1 << 20) })
         );
@@ -85,7 +86,7 @@ public sealed class OutageTests : StoreTest
     public async Task A_restarted_server_is_used_at_once()
     {
         ProgramRecord program = await CreateAsync("p");
-        await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => Store.LoadAsync(program.Instance)));
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => Store.History.LoadAsync(program.Instance)));
         await ControlAsync("restart");
         await CommitAsync(Append(program, 2));
 
@@ -103,7 +104,7 @@ public sealed class OutageTests : StoreTest
         var server = new NpgsqlConnectionStringBuilder(Database.Location);
         Database.Execute($"CREATE ROLE {role} LOGIN PASSWORD 's3/cret'; GRANT USAGE ON SCHEMA {role} TO {role}");
         string url = $"postgres://{role}:s3%2Fcret@{server.Host}:{server.Port}/{server.Database}";
-        IProgramStore store = Connect(url);
+        ProgramStore store = Connect(url);
         Assert.Contains(
             "iridium store migrate",
             (await Assert.ThrowsAsync<StoreUnavailableException>(store.OpenAsync)).Message
@@ -133,14 +134,14 @@ public sealed class OutageTests : StoreTest
         Assert.Equal(0, process.ExitCode);
     }
 
-    private async Task ExerciseAsync(IProgramStore store)
+    private async Task ExerciseAsync(ProgramStore store)
     {
         await Task.WhenAll(
             Enumerable
                 .Range(0, 30)
                 .Select(async i =>
                 {
-                    await store.PutBlobAsync(Bytes(10, i), new BlobOwner(Tenant, ""));
+                    await store.Blobs.PutAsync(Bytes(10, i), new BlobOwner(Tenant, ""));
                     await store.Leases.AcquireAsync(new(i, "a", new("b", 0)), _ => true);
                     ProgramRecord program = NewProgram($"p{i}");
                     Assert.Equal(CommitOutcome.Committed, await store.CommitAsync(Creation(program)));
@@ -148,11 +149,11 @@ public sealed class OutageTests : StoreTest
                         CommitOutcome.Committed,
                         await store.CommitAsync(Append(program, 2) with { Snapshot = Entry(1) })
                     );
-                    Assert.Single((await store.LoadAsync(program.Instance)).Entries);
-                    Assert.Equal(program, await store.DeleteProgramAsync(program.Instance));
+                    Assert.Single((await store.History.LoadAsync(program.Instance)).Entries);
+                    Assert.Equal(program, await store.Deletions.DeleteProgramAsync(program.Instance));
                 })
         );
-        await store.SweepAsync(DateTimeOffset.UtcNow.AddDays(2));
+        await store.Sweeper.SweepAsync(DateTimeOffset.UtcNow.AddDays(2));
         Assert.Equal(0, Database.Count("iridium_journal") + Database.Count("iridium_blob"));
     }
 }

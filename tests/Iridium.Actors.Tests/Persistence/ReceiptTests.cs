@@ -8,24 +8,24 @@ public sealed class ReceiptTests : StoreTest
     public async Task After_one_lost_write_no_process_writes_until_it_has_accepted_the_loss()
     {
         ProgramRecord program = await CreateAsync("p");
-        IProgramStore bystander = Connect();
-        await bystander.PutBlobAsync(Bytes(1, 1), new BlobOwner("bystander", ""));
+        ProgramStore bystander = Connect();
+        await bystander.Blobs.PutAsync(Bytes(1, 1), new BlobOwner("bystander", ""));
         Database.Execute("CREATE TABLE backup AS SELECT * FROM iridium_receipt");
-        await Store.UpdateTenantAsync(Tenant, new() { IsSuspended = false });
+        await Store.Tenants.UpdateAsync(Tenant, new() { IsSuspended = false });
         Database.Execute("DELETE FROM iridium_receipt WHERE id NOT IN (SELECT id FROM backup)");
 
-        foreach (IProgramStore store in (IProgramStore[])[Store, bystander])
+        foreach (ProgramStore store in (ProgramStore[])[Store, bystander])
         {
-            Assert.False(store.HasGoneBack);
+            Assert.False(store.Database.HasGoneBack);
             var error = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
                 store.CommitAsync(Append(program, 2))
             );
             Assert.Contains("gone back in time", error.Message);
-            Assert.True(store.HasGoneBack);
-            await store.AcceptRewindAsync();
+            Assert.True(store.Database.HasGoneBack);
+            await store.Database.AcceptRewindAsync();
         }
 
-        Assert.Equal(Store.Generation, bystander.Generation);
+        Assert.Equal(Store.Database.Generation, bystander.Database.Generation);
         await CommitAsync(Append(program, 2));
         Assert.Equal(CommitOutcome.Committed, await bystander.CommitAsync(Append(program, 3)));
     }
@@ -39,7 +39,7 @@ public sealed class ReceiptTests : StoreTest
                 .Select(async _ =>
                 {
                     for (int i = 0; i < 150; i++)
-                        await Store.AddUsageAsync(Tenant, calls: 1, fuel: 0);
+                        await Store.Tenants.AddUsageAsync(Tenant, calls: 1, fuel: 0);
                 })
         );
 

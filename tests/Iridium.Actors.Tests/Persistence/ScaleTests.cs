@@ -15,7 +15,7 @@ public sealed class ScaleTests : StoreTest
         var database = new MeasuredDatabase(
             SqlDatabase.Create(StoreLocation.Parse(Database.Location), NullLogger.Instance)
         );
-        await using var store = new SqlProgramStore(database, Options, NullLogger.Instance);
+        await using var store = new ProgramStore(database, Options, NullLogger.Instance);
         DeploymentRecord[] deployments =
         [
             await DeployAsync("common"),
@@ -94,7 +94,7 @@ public sealed class ScaleTests : StoreTest
             Results = [new("key", Now.AddDays(1), Bytes(5, 1))],
         };
 
-    private static IEnumerable<(string Name, Func<Task> Run)> Operations(SqlProgramStore store, ProgramRecord program)
+    private static IEnumerable<(string Name, Func<Task> Run)> Operations(ProgramStore store, ProgramRecord program)
     {
         ProgramQuery[] queries =
         [
@@ -120,16 +120,16 @@ public sealed class ScaleTests : StoreTest
             new() { HasFailure = true, Status = StoredStatus.Passivated },
         ];
         foreach (ProgramQuery query in queries)
-            yield return (query.ToString(), () => store.ListProgramsAsync(Tenant, query, Page));
+            yield return (query.ToString(), () => store.Catalog.ListAsync(Tenant, query, Page));
         yield return ("create", () => store.CommitAsync(Loaded(Creation(program), 1)));
         yield return ("append", () => store.CommitAsync(Append(program, 2)));
         yield return ("activate", () => store.CommitAsync(Loaded(Activation(program, 3), 3)));
         yield return ("find", () => store.FindProgramAsync(program.Id));
-        yield return ("load", () => store.LoadAsync(program.Instance));
-        yield return ("output", () => store.ReadOutputAsync(program.Instance, 0, 10));
-        yield return ("due", () => store.ListDueProgramsAsync(Now, null, Page));
+        yield return ("load", () => store.History.LoadAsync(program.Instance));
+        yield return ("output", () => store.Output.ReadAsync(program.Instance, 0, 10));
+        yield return ("due", () => store.Catalog.ListDueProgramsAsync(Now, null, Page));
         yield return ("later page of due", () =>
-            store.ListDueProgramsAsync(
+            store.Catalog.ListDueProgramsAsync(
                 Now.AddDays(2),
                 new DueProgram(program.Id, program.Instance - 50, Now.AddDays(1)),
                 Page
@@ -137,8 +137,8 @@ public sealed class ScaleTests : StoreTest
         );
         yield return ("leases", store.Leases.ReadAsync);
         yield return ("release", () => store.Leases.ReleaseAsync(2, Now, Page));
-        yield return ("delete", () => store.DeleteProgramAsync(program.Instance));
-        yield return ("sweep", () => store.SweepAsync(Now));
+        yield return ("delete", () => store.Deletions.DeleteProgramAsync(program.Instance));
+        yield return ("sweep", () => store.Sweeper.SweepAsync(Now));
     }
 
     /// <summary>Adds up SQLite's instructions, or the rows that PostgreSQL reads.</summary>
@@ -150,7 +150,7 @@ public sealed class ScaleTests : StoreTest
 
         public override ValueTask DisposeAsync() => inner.DisposeAsync();
 
-        protected override Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite) =>
+        protected internal override Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite) =>
             inner.WriteAsync("test", async transaction =>
             {
                 long before = await ReadWorkAsync(transaction);
@@ -159,20 +159,20 @@ public sealed class ScaleTests : StoreTest
                 return result;
             });
 
-        protected override Task ConfigureAsync() => Task.CompletedTask;
+        protected internal override Task ConfigureAsync() => Task.CompletedTask;
 
-        protected override Task<bool> VacuumAsync() => inner.ReclaimSpaceAsync();
+        protected internal override Task<bool> VacuumAsync() => inner.ReclaimSpaceAsync();
 
-        protected override string? Advise(Exception error) => null;
+        protected internal override string? Advise(Exception error) => null;
 
         private static async ValueTask<long> ReadWorkAsync(SqlTransaction transaction) =>
             transaction is SqliteSession session
                 ? session.Steps
                 : (
-                    await transaction.QueryAsync(
-                        "SELECT CAST(SUM(pg_stat_get_xact_tuples_returned(oid)) AS BIGINT) FROM pg_class WHERE "
-                            + "relnamespace = to_regnamespace(current_schema())",
-                        row => row.Long()
+                    await transaction.QueryAsync<long>(
+                        $"""
+                        SELECT CAST(SUM(pg_stat_get_xact_tuples_returned(oid)) AS BIGINT) FROM pg_class WHERE relnamespace = to_regnamespace(current_schema())
+                        """
                     )
                 )[0];
     }

@@ -37,7 +37,7 @@ public sealed class SchemaTests : StoreTest
         await IridiumStore.MigrateAsync(Database.Location);
         Database.Execute(change);
         var failure = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
-            Store.FindDeploymentAsync("default", "cart")
+            Store.Deployments.FindAsync("default", "cart")
         );
         Assert.Contains("a pre-release build", failure.Message);
     }
@@ -57,10 +57,10 @@ public sealed class SchemaTests : StoreTest
     [Fact]
     public async Task Each_store_in_memory_is_private()
     {
-        (IProgramStore first, IProgramStore second) = (Connect(":memory:"), Connect(":memory:"));
+        (ProgramStore first, ProgramStore second) = (Connect(":memory:"), Connect(":memory:"));
         ProgramRecord program = NewProgram("p");
         Assert.Equal(CommitOutcome.Committed, await first.CommitAsync(Creation(program)));
-        Assert.False(await first.SweepAsync(Now));
+        Assert.False(await first.Sweeper.SweepAsync(Now));
         Assert.Equal(program, await first.FindProgramAsync(program.Id));
         Assert.Null(await second.FindProgramAsync(program.Id));
         Assert.NotEqual(await first.OpenAsync(), await second.OpenAsync());

@@ -21,7 +21,7 @@ public abstract class StoreTest : IAsyncLifetime
     ).AddTicks(6);
     private protected static readonly CatalogState Passivated = new() { Status = StoredStatus.Passivated };
 
-    private readonly List<IProgramStore> _stores = [];
+    private readonly List<ProgramStore> _stores = [];
     private long _instance = 1L << 60;
 
     protected StoreTest()
@@ -34,13 +34,13 @@ public abstract class StoreTest : IAsyncLifetime
 
     private protected StoreOptions Options { get; }
 
-    private protected IProgramStore Store { get; }
+    private protected ProgramStore Store { get; }
 
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync()
     {
-        foreach (IProgramStore store in _stores)
+        foreach (ProgramStore store in _stores)
             await store.DisposeAsync();
         Database.Dispose();
     }
@@ -73,13 +73,10 @@ public abstract class StoreTest : IAsyncLifetime
         };
 
     /// <summary>Opens the store as another node would.</summary>
-    private protected IProgramStore Connect(string? location = null)
+    private protected ProgramStore Connect(string? location = null)
     {
         _stores.Add(
-            new SqlProgramStore(
-                location is null ? Options : new StoreOptions { Location = location },
-                NullLogger.Instance
-            )
+            new ProgramStore(location is null ? Options : new StoreOptions { Location = location }, NullLogger.Instance)
         );
         return _stores[^1];
     }
@@ -108,7 +105,7 @@ public abstract class StoreTest : IAsyncLifetime
 
     private protected async Task<ProgramRecord> CreateAsync(ProgramRecord program)
     {
-        program = program with { PreviousDeletion = (await Store.FindNameAsync(program.Id)).Deletions.Latest };
+        program = program with { PreviousDeletion = (await Store.Names.FindAsync(program.Id)).Deletions.Latest };
         await CommitAsync(Creation(program));
         return program;
     }
@@ -126,11 +123,11 @@ public abstract class StoreTest : IAsyncLifetime
             tenant,
             name,
             version,
-            await Store.PutBlobAsync(Bytes(20, 1), new BlobOwner(tenant, name)),
-            await Store.PutBlobAsync(Bytes(20, 2), new BlobOwner(tenant, name)),
+            await Store.Blobs.PutAsync(Bytes(20, 1), new BlobOwner(tenant, name)),
+            await Store.Blobs.PutAsync(Bytes(20, 2), new BlobOwner(tenant, name)),
             Now
         );
-        Assert.True(await Store.AddDeploymentAsync(deployment));
+        Assert.True(await Store.Deployments.AddAsync(deployment));
         return deployment;
     }
 
@@ -169,11 +166,11 @@ public abstract class StoreTest : IAsyncLifetime
 
     private protected async Task SweepAsync(DateTimeOffset now)
     {
-        for (int rounds = 0; await Store.SweepAsync(now); rounds++)
+        for (int rounds = 0; await Store.Sweeper.SweepAsync(now); rounds++)
             Assert.True(rounds < 100, "The sweep does not finish.");
     }
 
-    private protected async Task<TenantUsage> UsageAsync() => (await Store.FindTenantAsync(Tenant))!.Usage;
+    private protected async Task<TenantUsage> UsageAsync() => (await Store.Tenants.FindAsync(Tenant))!.Usage;
 
     /// <summary>Asserts a tenant's number of programs, and that its stored bytes are those of its rows.</summary>
     private protected async Task AssertUsageAsync(long programs, string tenant = Tenant)
@@ -184,7 +181,7 @@ public abstract class StoreTest : IAsyncLifetime
     }
 
     private protected async Task<List<long>> JournalAsync(ProgramRecord program) =>
-        [.. (await Store.LoadHistoryAsync(program.Instance)).Entries.Select(entry => entry.SequenceNr)];
+        [.. (await Store.History.LoadAllAsync(program.Instance)).Entries.Select(entry => entry.SequenceNr)];
 
     private protected long FileBytes() =>
         Directory

@@ -28,7 +28,7 @@ public sealed class TokenTests : StoreTest
         Assert.Null(await new IridiumTokens(Store, new Clock(Now.AddDays(1))).ValidateAsync(issued.Secret));
         Assert.Null(await Tokens.ValidateAsync(issued.Secret[..^1] + (issued.Secret[^1] == '0' ? '1' : '0')));
         Assert.Null(await Tokens.ValidateAsync(new string('\0', issued.Secret.Length)));
-        TokenRecord stored = Assert.Single(await Store.ListTokensAsync(null, 10));
+        TokenRecord stored = Assert.Single(await Store.Tokens.ListAsync(null, 10));
         Assert.Equal(
             System.Security.Cryptography.SHA256.HashData(System.Text.Encoding.UTF8.GetBytes(issued.Secret)),
             stored.SecretHash
@@ -44,7 +44,7 @@ public sealed class TokenTests : StoreTest
 
         Assert.True(await Tokens.RevokeAsync(revoked.Token.Id));
         Assert.False(await Tokens.RevokeAsync("0123456789abcdef"));
-        await Store.UpdateTenantAsync(Tenant, new());
+        await Store.Tenants.UpdateAsync(Tenant, new());
         await Store.DeletionJobs.DeleteTenantAsync(Tenant, null, Now);
 
         Assert.Null(await Tokens.ValidateAsync(revoked.Secret));

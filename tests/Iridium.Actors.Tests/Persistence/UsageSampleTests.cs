@@ -12,10 +12,10 @@ public sealed class UsageSampleTests : StoreTest
     public async Task Usage_stays_in_its_interval_and_always_adds_up_to_the_totals()
     {
         await SweepAsync(Now);
-        await Store.AddUsageAsync(Tenant, 1, 10);
-        await Store.AddUsageAsync("other", 5, 50);
+        await Store.Tenants.AddUsageAsync(Tenant, 1, 10);
+        await Store.Tenants.AddUsageAsync("other", 5, 50);
         await SweepAsync(Now + Minute);
-        await Store.AddUsageAsync(Tenant, 2, 20);
+        await Store.Tenants.AddUsageAsync(Tenant, 2, 20);
 
         Assert.Equal([1, 0, 2], (await ReadAsync(Tenant, Minute, Now + 2 * Minute)).Intervals.Select(one => one.Calls));
         UsageHistory all = await ReadAsync(null, Minute, Now + Minute);
@@ -38,7 +38,7 @@ public sealed class UsageSampleTests : StoreTest
     public async Task Every_tenant_is_sampled_although_they_fill_several_pages()
     {
         await SweepAsync(Now);
-        await Task.WhenAll(Enumerable.Range(0, 260).Select(tenant => Store.AddUsageAsync($"t{tenant}", 1, 1)));
+        await Task.WhenAll(Enumerable.Range(0, 260).Select(tenant => Store.Tenants.AddUsageAsync($"t{tenant}", 1, 1)));
 
         await SweepAsync(Now + Minute);
 

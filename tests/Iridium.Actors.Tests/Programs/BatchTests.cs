@@ -137,7 +137,7 @@ public sealed class BatchTests : IAsyncLifetime
             // A passivated order is checked on a copy, and then its receipt is looked up. An active one is only listed.
             bool isChecked = isPassivated
                 ? operation.Keys is [var key] && key.EndsWith("-0", StringComparison.Ordinal)
-                : operation.Arguments.OfType<ProgramQuery>().Any(query => query.Instances is not null);
+                : operation.Subject is ProgramQuery { Instances: not null };
             return isChecked && Interlocked.Increment(ref payments) == 1 ? Program(1).Call("pay") : Task.CompletedTask;
         };
 
@@ -287,7 +287,7 @@ public sealed class BatchTests : IAsyncLifetime
         await StartAsync(2);
         JobDescription first = await Jobs.StartAsync(Note);
         await EndOfAsync(first);
-        IProgramStore store = _node.Services.Session.Store!;
+        ProgramStore store = _node.Services.Session.Store!;
 
         for (int later = 0; later < JobTable.MaxEnded; later++)
         {
@@ -296,7 +296,7 @@ public sealed class BatchTests : IAsyncLifetime
             JobRecord job = JobRecord.New(id, JobAction.Upgrade, first.Tenant, "order", null, 0, now);
             await store.Jobs.EndAsync(await store.Jobs.StartAsync(job, $"{later}"), JobStatus.Cancelled, null, now);
         }
-        await store.SweepAsync(_node.Services.Clock.Now);
+        await store.Sweeper.SweepAsync(_node.Services.Clock.Now);
 
         Assert.Null(await Jobs.GetAsync(first.Id));
         Assert.Equal((JobTable.MaxEnded, 0), (_store.Count("iridium_job"), _store.Count("iridium_outcome")));

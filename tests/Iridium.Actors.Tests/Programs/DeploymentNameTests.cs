@@ -67,7 +67,7 @@ public sealed class DeploymentNameTests : IAsyncLifetime
     public async Task A_deploy_that_overtakes_the_commit_of_a_start_keeps_its_name()
     {
         Task deployed = HoldUntil(
-            operation => operation.Arguments is [ProgramCommit { Program.Id.Name: "billing" }],
+            operation => operation.Commit?.Program.Id.Name == "billing",
             () => _node.DeployAsync("billing", Billing)
         );
 
@@ -80,7 +80,7 @@ public sealed class DeploymentNameTests : IAsyncLifetime
     [Fact]
     public async Task A_start_that_overtakes_a_deploy_fails_that_deploy()
     {
-        Task started = HoldUntil(operation => operation.Name == nameof(IProgramStore.AddDeploymentAsync), StartAsync);
+        Task started = HoldUntil(operation => operation.Name == "deploy", StartAsync);
 
         var rejected = await Assert.ThrowsAsync<DeploymentRejectedException>(() =>
             _node.DeployAsync("billing", Billing)

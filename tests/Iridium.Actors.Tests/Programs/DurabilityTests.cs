@@ -64,27 +64,6 @@ public sealed class DurabilityTests : IDisposable
         Assert.Equal("5\n11\ndone\n", await node.Client.GetProgram("till").OutputAsync());
     }
 
-    [Fact]
-    public async Task An_instance_that_an_earlier_build_kept_in_memory_is_replaced_by_a_durable_one()
-    {
-        await using (TestNode earlier = await TestNode.StartAsync(_store.Location))
-        {
-            await (await earlier.DeployAsync("cache", Sources.Counter)).Call("add", 1);
-            await (await earlier.DeployAsync("counter", Sources.Counter)).Call("add", 1);
-        }
-        _store.Execute("UPDATE iridium_origin SET is_durable = 0 WHERE deployment = 'cache'");
-
-        await using (TestNode node = await TestNode.StartAsync(_store.Location))
-        {
-            Assert.Equal(5, await node.Client.GetProgram("cache").Call<int>("add", 5));
-            Assert.Equal(6, await node.Client.GetProgram("counter").Call<int>("add", 5));
-            Assert.Single(node.Log, line => line.Contains("Deleted 1 programs", StringComparison.Ordinal));
-        }
-
-        await using TestNode later = await TestNode.StartAsync(_store.Location);
-        Assert.Equal(10, await later.Client.GetProgram("cache").Call<int>("add", 5));
-    }
-
     /// <summary>Case 10.</summary>
     [Fact]
     public async Task An_exception_in_a_timer_is_logged_once_and_shown()

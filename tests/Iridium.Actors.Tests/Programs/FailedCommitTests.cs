@@ -51,7 +51,7 @@ public sealed class FailedCommitTests : IAsyncLifetime
         await TestNode.Until(() => _faults.Operations.Any(operation => operation.Commit is not null));
         _node.Services.Outbox.Withdraw(request);
         await TestNode.Until(() =>
-            _faults.Operations.Any(operation => operation.Name == nameof(IProgramStore.ListOwnedAsync))
+            _faults.Operations.Any(operation => operation.Name == nameof(LeaseTable.ListOwnedAsync))
         );
         await TestNode.Until(() => _node.Services.Memory.Programs == 0);
 
@@ -89,7 +89,7 @@ public sealed class FailedCommitTests : IAsyncLifetime
 
         _store.Fill(_store.Scalar("SELECT instance FROM iridium_program"));
         Task call = counter.Call("add", 1);
-        await TestNode.Until(() => _faults.Operations.Count(one => one.Name == nameof(IProgramStore.ProbeAsync)) > 1);
+        await TestNode.Until(() => _faults.Operations.Count(one => one.Name == "probe") > 1);
 
         Assert.Null(_node.Cluster.Status.Reason);
         _store.MakeRoom();

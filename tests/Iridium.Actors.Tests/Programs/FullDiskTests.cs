@@ -72,7 +72,7 @@ public sealed class FullDiskTests : IDisposable
     }
 
     /// <summary>Leaves no room on the disk, or in the write-ahead log for even the smallest transaction.</summary>
-    private async Task FillAsync(IProgramStore store)
+    private async Task FillAsync(ProgramStore store)
     {
         await using (
             FileStream filler = new(
@@ -89,7 +89,7 @@ public sealed class FullDiskTests : IDisposable
             await Assert.ThrowsAsync<StoreUnavailableException>(async () =>
             {
                 for (int i = 0; i < 100_000; i++)
-                    await store.PutBlobAsync(RandomNumberGenerator.GetBytes(bytes), new("filler", ""));
+                    await store.Blobs.PutAsync(RandomNumberGenerator.GetBytes(bytes), new("filler", ""));
             });
         }
     }

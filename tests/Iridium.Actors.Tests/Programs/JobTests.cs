@@ -146,6 +146,7 @@ public sealed class JobTests : IAsyncLifetime
         Assert.Equal("Completed 0 0 40", await OutcomeAsync(node.Client.Jobs, job));
         // The first step only selects.
         Assert.Equal(3, _store.Scalar("SELECT step FROM iridium_job"));
+        FaultyStore.Disconnect(node.Services.Session.Store!);
     }
 
     [Trait("Category", "Long")]
@@ -155,21 +156,20 @@ public sealed class JobTests : IAsyncLifetime
         var faults = new FaultyStore();
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
         TestNode node = await StartAsync(build: iridium => faults.Install(iridium, _store.Location), time: time);
-        faults.Before = operation =>
-            operation.Name == nameof(IProgramStore.SweepAsync) ? new TaskCompletionSource().Task : Task.CompletedTask;
+        faults.Before = operation => BeginsSweep(operation) ? new TaskCompletionSource().Task : Task.CompletedTask;
         ProgramHandle alarm = await node.DeployAsync(
             "alarm",
             "from iridium import send\ndef ring(): print('rang')\ndef arm(): send(ring, after=3600)"
         );
         await alarm.Call("arm");
         await UntilPassivatedAsync();
-        await TestNode.Until(() =>
-            faults.Operations.Any(operation => operation.Name == nameof(IProgramStore.SweepAsync))
-        );
+        await TestNode.Until(() => faults.Operations.Any(operation => BeginsSweep(operation)));
 
         time.Advance(TimeSpan.FromHours(2));
 
         await TestNode.Until(() => _store.Count("iridium_output") == 1);
+
+        static bool BeginsSweep(FaultyStore.Operation operation) => operation.Name == "DeleteEndedAsync";
     }
 
     [Fact]
@@ -222,10 +222,7 @@ public sealed class JobTests : IAsyncLifetime
             await program.Call("add", 5);
 
         // This is all that a node has done if it crashes right after the first commit.
-        await using var other = new SqlProgramStore(
-            new StoreOptions { Location = _store.Location },
-            NullLogger.Instance
-        );
+        await using var other = new ProgramStore(new StoreOptions { Location = _store.Location }, NullLogger.Instance);
         JobRecord? job = isTenant
             ? await other.DeletionJobs.DeleteTenantAsync(ProgramId.DefaultTenant, 1, DateTimeOffset.UtcNow)
             : await other.DeletionJobs.DeleteDeploymentAsync(
@@ -296,7 +293,7 @@ public sealed class JobTests : IAsyncLifetime
         string source = $"import helper\nfrom iridium import start\nstart(helper, 'child').put('{Code}')";
         await (await node.SpawnAsync(source, modules: ("helper", Helper))).WaitForExitAsync();
         await TestNode.Until(() => _store.Count("iridium_blob_hold WHERE held_at > 0") == 0);
-        await node.Services.Session.Store!.SweepAsync(DateTimeOffset.UtcNow);
+        await node.Services.Session.Store!.Sweeper.SweepAsync(DateTimeOffset.UtcNow);
         Assert.Contains("iridium_blob.data", _store.Search(Code));
 
         await node.Client.GetProgram("child").DeleteAsync();
@@ -400,10 +397,10 @@ public sealed class JobTests : IAsyncLifetime
 
         // The history is left as it is, as that of a program without further snapshots would be.
         var options = new StoreOptions { Location = _store.Location, HistoryRetention = TimeSpan.FromHours(1) };
-        await using var store = new SqlProgramStore(options, NullLogger.Instance);
+        await using var store = new ProgramStore(options, NullLogger.Instance);
         _store.Execute("UPDATE iridium_program SET oldest_at = NULL");
         for (int day = 1; day <= 2; day++)
-            await store.SweepAsync(DateTimeOffset.UtcNow.AddDays(day));
+            await store.Sweeper.SweepAsync(DateTimeOffset.UtcNow.AddDays(day));
         Assert.DoesNotContain("iridium_blob.data", _store.Search(Code));
 
         node = await StartAsync();
@@ -446,8 +443,8 @@ public sealed class JobTests : IAsyncLifetime
         {
             // A call that exceeds a limit forces a snapshot.
             await Assert.ThrowsAsync<LimitException>(() => hub.Call("overflow"));
-            IProgramStore store = node.Services.Session.Store!;
-            StoredProgram stored = await store.LoadAsync((await store.FindProgramAsync(hub.Id))!.Instance);
+            ProgramStore store = node.Services.Session.Store!;
+            StoredProgram stored = await store.History.LoadAsync((await store.FindProgramAsync(hub.Id))!.Instance);
             return ProgramSnapshot
                 .Parser.ParseFrom(stored.Snapshot!.Value.Data.Span)
                 .Senders.Count(sender => sender.IsNamedProgram);

@@ -91,7 +91,7 @@ public sealed class NextReleaseTests : IDisposable
     {
         long entries = await WriteHistoryAsync(change, Next);
         await using TestNode node = await TestNode.StartAsync(_store.Location);
-        IProgramStore store = await node.Services.Session.GetAsync();
+        ProgramStore store = await node.Services.Session.GetAsync();
 
         await TestNode.Until(async () =>
         {
@@ -108,7 +108,7 @@ public sealed class NextReleaseTests : IDisposable
         ProgramRecord row = (await store.FindProgramAsync(Id))!;
         Assert.Equal((Next, 0), (row.State.Crashes!.NeededLevel, row.State.Crashes.Strikes));
         Assert.NotNull(row.State.WakeAt);
-        Assert.Equal(entries, (await store.LoadAsync(row.Instance)).SequenceNr);
+        Assert.Equal(entries, (await store.History.LoadAsync(row.Instance)).SequenceNr);
     }
 
     [Fact]
@@ -124,13 +124,13 @@ public sealed class NextReleaseTests : IDisposable
     public async Task A_version_that_needs_the_next_release_is_not_offered_and_a_deploy_replaces_it()
     {
         await CountOnceAsync();
-        await using (IProgramStore store = Open())
+        await using (ProgramStore store = Open())
         {
-            DeploymentRecord first = (await store.FindDeploymentAsync(Id.Tenant, "counter"))!;
-            Template template = Template.Parser.ParseFrom(await store.GetBlobAsync(first.Template));
+            DeploymentRecord first = (await store.Deployments.FindAsync(Id.Tenant, "counter"))!;
+            Template template = Template.Parser.ParseFrom(await store.Blobs.GetAsync(first.Template));
             var next = new Template(template) { Version = 2, OldestLevel = Next };
-            BlobHash hash = await store.PutBlobAsync(next.ToByteArray(), new BlobOwner(Id.Tenant, "counter"));
-            Assert.True(await store.AddDeploymentAsync(first with { Version = 2, Template = hash }));
+            BlobHash hash = await store.Blobs.PutAsync(next.ToByteArray(), new BlobOwner(Id.Tenant, "counter"));
+            Assert.True(await store.Deployments.AddAsync(first with { Version = 2, Template = hash }));
         }
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         ProgramHandle old = node.Client.GetProgram("counter");
@@ -190,7 +190,7 @@ public sealed class NextReleaseTests : IDisposable
         );
     }
 
-    private SqlProgramStore Open() => new(new StoreOptions { Location = _store.Location }, NullLogger.Instance);
+    private ProgramStore Open() => new(new StoreOptions { Location = _store.Location }, NullLogger.Instance);
 
     private async Task CountOnceAsync()
     {
@@ -203,9 +203,9 @@ public sealed class NextReleaseTests : IDisposable
     private async Task<long> WriteHistoryAsync(Change change, int level)
     {
         await CountOnceAsync();
-        await using IProgramStore store = Open();
+        await using ProgramStore store = Open();
         ProgramRecord row = (await store.FindProgramAsync(Id))!;
-        StoredProgram stored = await store.LoadAsync(row.Instance);
+        StoredProgram stored = await store.History.LoadAsync(row.Instance);
         ProgramSnapshot state = ProgramSnapshot.Parser.ParseFrom(stored.Snapshot!.Value.Data.Span);
         state.Identity.Engine = new Engine { Version = "9.0.0", Level = level };
         var entry = new JournalEntry { Events = { new ProgramEvent { EngineChanged = state.Identity.Engine } } };

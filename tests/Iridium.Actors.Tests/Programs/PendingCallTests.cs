@@ -157,7 +157,7 @@ public sealed class PendingCallTests : IDisposable, IPendingCallSubscriber
         var late = await Assert.ThrowsAsync<PendingCallClosedException>(() => Pending.CompleteAsync(pending.Id));
         Assert.Equal(PendingCallStatus.Expired, late.Call.Status);
         Assert.StartsWith("HostTimeout: host.pay() was not approved in time", await result);
-        await _node.Services.Session.Store!.SweepAsync(time.GetUtcNow().AddDays(8));
+        await _node.Services.Session.Store!.Sweeper.SweepAsync(time.GetUtcNow().AddDays(8));
         Assert.Null(await Pending.GetAsync(pending.Id));
     }
 

@@ -1295,7 +1295,7 @@ public sealed class RetryTests : IAsyncLifetime
         int checks = 0;
         _shop.Faults.After = operation =>
         {
-            bool isCheck = operation.Arguments.OfType<ProgramQuery>().Any(query => query.Instances is not null);
+            bool isCheck = operation.Subject is ProgramQuery { Instances: not null };
             if (!isCheck || Interlocked.Increment(ref checks) > 1)
                 return Task.CompletedTask;
             return isRetried ? Order.RetryAsync() : Order.DismissFailuresAsync();
@@ -1319,7 +1319,7 @@ public sealed class RetryTests : IAsyncLifetime
         int checks = 0;
         _shop.Faults.After = async operation =>
         {
-            bool isCheck = operation.Arguments.OfType<ProgramQuery>().Any(query => query.Instances is not null);
+            bool isCheck = operation.Subject is ProgramQuery { Instances: not null };
             if (!isCheck || Interlocked.Increment(ref checks) > 1)
                 return;
             await Order.SendAsync("place", []);
@@ -1360,7 +1360,7 @@ public sealed class RetryTests : IAsyncLifetime
         await FixAsync(source);
         long damaged = _shop.Store.Scalar("SELECT MIN(instance) FROM iridium_program");
         _shop.Faults.Before = operation =>
-            IsHistoryRead(operation) && operation.Arguments[0]!.Equals(damaged)
+            IsHistoryRead(operation) && damaged.Equals(operation.Subject)
                 ? Task.FromException(new StoreDamagedException("Its code is missing."))
                 : Task.CompletedTask;
 
@@ -1426,7 +1426,7 @@ public sealed class RetryTests : IAsyncLifetime
     }
 
     private static bool IsHistoryRead(FaultyStore.Operation operation) =>
-        operation.Name == nameof(IProgramStore.LoadHistoryAsync);
+        operation.Name == nameof(HistoryReader.LoadAllAsync);
 
     private async Task<string> EndOfAsync(JobDescription job)
     {

@@ -587,7 +587,7 @@ public sealed class RetryWaitingTests : IAsyncLifetime
     private async Task SweepAsync(DateTimeOffset now)
     {
         await TestNode.Until(() => _shop.Store.Count("iridium_program WHERE owner IS NOT NULL") == 0);
-        await (await _shop.Node.Services.Session.GetAsync()).SweepAsync(now);
+        await (await _shop.Node.Services.Session.GetAsync()).Sweeper.SweepAsync(now);
     }
 
     private async Task DeployAsync(string source, string name = "order")

@@ -151,7 +151,7 @@ public sealed class ScriptTests : IDisposable
             await TestNode.Until(script, described => described.Node is null);
 
         time.Advance(TimeSpan.FromDays(29));
-        while (await node.Services.Session.Store!.SweepAsync(time.GetUtcNow()))
+        while (await node.Services.Session.Store!.Sweeper.SweepAsync(time.GetUtcNow()))
             continue;
         Assert.Equal(0, await counter.Call<int>("add", 0));
         time.Advance(TimeSpan.FromDays(1));

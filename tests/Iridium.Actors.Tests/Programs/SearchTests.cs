@@ -105,7 +105,7 @@ public sealed class SearchTests : IDisposable
     }
 
     private static async Task<long> FuelAsync(TestNode node) =>
-        (await (await node.Services.Session.GetAsync()).FindTenantAsync(ProgramId.DefaultTenant))!.Usage.Fuel;
+        (await (await node.Services.Session.GetAsync()).Tenants.FindAsync(ProgramId.DefaultTenant))!.Usage.Fuel;
 
     private static async Task<(string[] Keys, SearchProgress Progress)> SearchAsync(
         TestNode node,

@@ -47,7 +47,7 @@ public sealed class SuccessorTests : IAsyncLifetime
     private TestNode _node = null!;
 
     /// <summary>A connection whose deletions nobody announces to the node.</summary>
-    private SqlProgramStore _other = null!;
+    private ProgramStore _other = null!;
 
     public enum Removal
     {
@@ -62,7 +62,7 @@ public sealed class SuccessorTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         await StartNodeAsync();
-        _other = new SqlProgramStore(new StoreOptions { Location = _store.Location }, NullLogger.Instance);
+        _other = new ProgramStore(new StoreOptions { Location = _store.Location }, NullLogger.Instance);
         await _node.DeployAsync("bank", Bank, tenant: Tenant);
         await _node.DeployAsync("child", Child, tenant: Tenant);
         await _node.DeployAsync("parent", Parent, tenant: Tenant, modules: ("temp", "def ping(): pass"));
@@ -103,7 +103,7 @@ public sealed class SuccessorTests : IAsyncLifetime
         {
             // The latest deletion never expires.
             await _other.DeletionJobs.DeleteDeploymentAsync(Tenant, "bank", null, _time.GetUtcNow());
-            await _other.SweepAsync(_time.GetUtcNow().AddDays(30));
+            await _other.Sweeper.SweepAsync(_time.GetUtcNow().AddDays(30));
         }
         _store.ExpireLeases();
         await StartNodeAsync();
@@ -256,9 +256,7 @@ public sealed class SuccessorTests : IAsyncLifetime
         _store.Execute($"UPDATE iridium_program SET reserved_until = {TimeSpan.TicksPerDay * 100_000}");
         _faults.Operations.Clear();
         Task call = Client.GetProgram("child").Call("ping");
-        await TestNode.Until(() =>
-            _faults.Operations.Count(one => one.Name == nameof(IProgramStore.FindNameAsync)) > 1
-        );
+        await TestNode.Until(() => _faults.Operations.Count(one => one.Lookup is not null) > 1);
 
         await Client.GetProgram("child").DeleteAsync();
 
@@ -392,7 +390,7 @@ public sealed class SuccessorTests : IAsyncLifetime
             case Removal.Retention:
                 await _node.Tenants.SuspendAsync(Tenant);
                 await Client.GetProgram("child").TerminateAsync();
-                await _other.SweepAsync(_time.GetUtcNow().AddDays(30));
+                await _other.Sweeper.SweepAsync(_time.GetUtcNow().AddDays(30));
                 await _node.Tenants.UnsuspendAsync(Tenant);
                 break;
             default:
@@ -405,7 +403,9 @@ public sealed class SuccessorTests : IAsyncLifetime
     }
 
     private async Task DeleteUnannouncedAsync(string name) =>
-        await _other.DeleteProgramAsync((await _other.FindProgramAsync(ProgramId.Parse(Tenant, name)))!.Instance);
+        await _other.Deletions.DeleteProgramAsync(
+            (await _other.FindProgramAsync(ProgramId.Parse(Tenant, name)))!.Instance
+        );
 
     /// <summary>Deletes a program as soon as its first commit has succeeded, and loses that commit's reply.</summary>
     private void DeleteAfterCreation(string name) =>

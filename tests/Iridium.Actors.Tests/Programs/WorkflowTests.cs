@@ -224,8 +224,8 @@ public sealed class WorkflowTests : IDisposable
 
     private static async Task<int> CountResultsAsync(TestNode node, ProgramHandle program)
     {
-        IProgramStore store = node.Services.Session.Store!;
-        StoredHistory history = await store.LoadHistoryAsync((await store.FindProgramAsync(program.Id))!.Instance);
+        ProgramStore store = node.Services.Session.Store!;
+        StoredHistory history = await store.History.LoadAllAsync((await store.FindProgramAsync(program.Id))!.Instance);
         return history
             .Entries.SelectMany(entry => JournalEntry.Parser.ParseFrom(entry.Data.Span).Events)
             .Count(recorded => recorded.OperationCompleted is not null);

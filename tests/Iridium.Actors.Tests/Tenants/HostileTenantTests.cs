@@ -44,7 +44,7 @@ public sealed class HostileTenantTests : IDisposable
         var faults = new FaultyStore();
         var never = new TaskCompletionSource();
         faults.Before = operation =>
-            operation.Name == "ListDueWatchesAsync" && !operation.Arguments.Contains("victim")
+            operation.Name == nameof(Actors.Persistence.WatchTable.ListDueAsync) && !operation.Mentions("victim")
                 ? never.Task
                 : Task.CompletedTask;
         await using TestNode node = await TestNode.StartAsync(_store.Location, build: iridium =>
@@ -223,9 +223,7 @@ public sealed class HostileTenantTests : IDisposable
         var faults = new FaultyStore();
         var released = new TaskCompletionSource();
         faults.Before = operation =>
-            operation is { Name: "FindNameAsync", Arguments: [ProgramId { Tenant: Hostile, Key.Length: > 0 }, ..] }
-                ? released.Task
-                : Task.CompletedTask;
+            operation.Lookup is { Tenant: Hostile, Key.Length: > 0 } ? released.Task : Task.CompletedTask;
         await using TestNode node = await TestNode.StartAsync(
             _store.Location,
             configure: options => options.Node.PassivateAfter = TimeSpan.FromMilliseconds(100),
@@ -340,7 +338,7 @@ public sealed class HostileTenantTests : IDisposable
         await using TestNode node = await TestNode.StartAsync(_store.Location);
         await (await node.DeployAsync("app", "pin = 1234", tenant: "victim")).StartAsync();
         await (await node.DeployAsync("app", "pass", tenant: Hostile)).StartAsync();
-        IProgramStore store = await node.Services.Session.GetAsync();
+        ProgramStore store = await node.Services.Session.GetAsync();
         ProgramRecord victim = (await store.FindProgramAsync(new ProgramId("victim", "app")))!;
         ProgramRecord hostile = (await store.FindProgramAsync(new ProgramId(Hostile, "app")))!;
         var snapshot = new ProgramSnapshot { Identity = new Identity { Template = victim.Origin.Template.Hex } };

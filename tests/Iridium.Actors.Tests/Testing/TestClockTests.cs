@@ -236,15 +236,19 @@ public sealed class TestClockTests(ITestOutputHelper output) : IAsyncLifetime
         await program.Call("run");
         await AdvanceAsync(days: 2);
         await PassivateAsync("app");
-        IProgramStore store = Node.Session.Store!;
+        ProgramStore store = Node.Session.Store!;
         byte[] image = [1, 2, 3];
-        await store.PutBlobsAsync([image.AsMemory()], new BlobOwner(ProgramId.DefaultTenant, "next"), long.MaxValue);
+        await store.Blobs.PutAllAsync(
+            [image.AsMemory()],
+            new BlobOwner(ProgramId.DefaultTenant, "next"),
+            long.MaxValue
+        );
         Assert.NotNull(await store.FindProgramAsync(program.Id));
 
         await AdvanceAsync(days: 7);
 
         Assert.Null(await store.FindProgramAsync(program.Id));
-        Assert.Equal(image, await store.GetBlobAsync(new BlobHash(Template.HashOf(image))));
+        Assert.Equal(image, await store.Blobs.GetAsync(new BlobHash(Template.HashOf(image))));
     }
 
     [Fact]

@@ -230,7 +230,7 @@ internal sealed class SimulatedNode : ILogger
         services.AddSingleton(Options.Create(options));
         services.AddSingleton(new NodeAccessor(options, environment));
         var database = _world.Store.Connect(this, environment, _world.Settings.CommitLanes);
-        services.AddSingleton(new ConfiguredStore(new SqlProgramStore(database, options.Store, this)));
+        services.AddSingleton(new ConfiguredStore(new ProgramStore(database, options.Store, this)));
         services
             .AddIridium()
             .AddHostFunctions(functions => _world.Host.AddTo(functions, this))

@@ -104,7 +104,7 @@ internal sealed class SimulatedStore : IDisposable
     public void Observe()
     {
         _session.Add(
-            """
+            $"""
             CREATE TEMP TRIGGER observe_journal AFTER INSERT ON main.iridium_journal BEGIN
                 SELECT appended(name, instance, epoch, owner, NEW.sequence) FROM iridium_program
                 WHERE instance = NEW.instance;
@@ -112,7 +112,7 @@ internal sealed class SimulatedStore : IDisposable
             """
         );
         _session.Add(
-            """
+            $"""
             CREATE TEMP TRIGGER observe_catalog AFTER UPDATE OF epoch ON main.iridium_program
             WHEN NEW.epoch <> OLD.epoch OR NEW.owner IS NOT OLD.owner BEGIN
                 SELECT changed(NEW.name, NEW.owner, NEW.status);
@@ -120,7 +120,7 @@ internal sealed class SimulatedStore : IDisposable
             """
         );
         _session.Add(
-            """
+            $"""
             CREATE TEMP TRIGGER observe_leases AFTER UPDATE OF is_revoked ON main.iridium_node
             WHEN NEW.is_revoked > OLD.is_revoked AND NEW.is_removed = 0 BEGIN
                 SELECT revoked(OLD.id, OLD.renewed_at);
@@ -128,7 +128,7 @@ internal sealed class SimulatedStore : IDisposable
             """
         );
         _session.Add(
-            """
+            $"""
             CREATE TEMP TRIGGER observe_removals AFTER UPDATE OF is_removed ON main.iridium_node
             WHEN NEW.is_removed > OLD.is_removed BEGIN
                 SELECT removed(OLD.uid, OLD.is_revoked = 0);
@@ -138,8 +138,13 @@ internal sealed class SimulatedStore : IDisposable
     }
 
     /// <summary>Returns the number that a query selects from what is committed now.</summary>
-    public long Read(string sql, params SqlValue[] arguments) =>
-        _session.Add(sql, row => row.LongOrNull() ?? 0, arguments).Rows.SingleOrDefault();
+    /// <param name="arguments">The values of <c>$1</c>, <c>$2</c> and so on.</param>
+    public long Read(string sql, params SqlValue[] arguments)
+    {
+        var query = SqlText.Raw(sql);
+        query.Arguments.AddRange(arguments);
+        return _session.Add<long>(query).Rows.SingleOrDefault();
+    }
 
     /// <summary>Returns whether a journal contains a text.</summary>
     /// <param name="program">Null for the journal of any program.</param>
@@ -156,10 +161,11 @@ internal sealed class SimulatedStore : IDisposable
     public List<ProgramId> ListFaulted() =>
         _session
             .Add(
-                "SELECT t.name, p.name FROM iridium_program p JOIN iridium_tenant t ON t.id = p.tenant "
-                    + "WHERE p.status = $1 AND t.is_suspended = 0",
-                row => new ProgramId(row.Text(), row.Text()),
-                (long)ProgramStatus.Faulted
+                $"""
+                SELECT t.name AS tenant, p.name FROM iridium_program p JOIN iridium_tenant t ON t.id = p.tenant WHERE p.status = {(long)
+                    ProgramStatus.Faulted} AND t.is_suspended = 0
+                """,
+                row => new ProgramId(row.Text("tenant"), row.Text("name"))
             )
             .Rows;
 
@@ -312,13 +318,13 @@ internal sealed class SimulatedStore : IDisposable
 
         public override ValueTask DisposeAsync() => default;
 
-        protected override Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite) =>
+        protected internal override Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite) =>
             store.RunAsync(node, body, isWrite);
 
-        protected override Task ConfigureAsync() => Task.CompletedTask;
+        protected internal override Task ConfigureAsync() => Task.CompletedTask;
 
-        protected override Task<bool> VacuumAsync() => Task.FromResult(false);
+        protected internal override Task<bool> VacuumAsync() => Task.FromResult(false);
 
-        protected override string? Advise(Exception error) => null;
+        protected internal override string? Advise(Exception error) => null;
     }
 }

@@ -61,7 +61,7 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
         await _source.DisposeAsync().ConfigureAwait(false);
     }
 
-    protected override async Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite)
+    protected internal override async Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite)
     {
         using var timeout = new CancellationTokenSource(Timeout);
         if (!isWrite)
@@ -80,7 +80,7 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
     /// <summary>
     /// Turns on prepared statements, unless a pooler is in between: it reports a process id of its own.
     /// </summary>
-    protected override async Task ConfigureAsync()
+    protected internal override async Task ConfigureAsync()
     {
         if (_settings.ShouldSerialize("Max Auto Prepare"))
             return;
@@ -100,7 +100,7 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
     /// Autovacuum does the work, but an open transaction holds it back. So this ends those that their nodes have given
     /// up, even if they block nobody.
     /// </summary>
-    protected override async Task<bool> VacuumAsync()
+    protected internal override async Task<bool> VacuumAsync()
     {
         long now = Environment.Milliseconds;
         if (now - _vacuumedAt < Timeout.TotalMilliseconds)
@@ -110,7 +110,7 @@ internal sealed class PostgreSqlDatabase : SqlDatabase
         return false;
     }
 
-    protected override string? Advise(Exception error) =>
+    protected internal override string? Advise(Exception error) =>
         error switch
         {
             PostgresException

@@ -15,6 +15,7 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
     // "Irid" in ASCII: the first half of the key of an advisory lock.
     private const int LockSpace = 0x49726964;
 
+    private const string LockTimeout = "1s";
     private const int LockTimeoutArgument = 1;
 
     /// <summary>The slowest transfer of arguments that is not mistaken for silence.</summary>
@@ -26,17 +27,18 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
 
     // A node that freezes within a transaction must not keep its locks. Every query has an index, and a plan that was
     // cached while a table was small must not scan it later.
-    private static readonly string LocalSettings = $"""
-        SELECT set_config('search_path', COALESCE($1, current_setting('search_path')), true),
-            set_config('lock_timeout', $2, true), set_config('idle_in_transaction_session_timeout', '5000', true),
-            set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true),
-            pg_advisory_xact_lock_shared({MarkerSpace}, CAST($3 AS INTEGER))
-        """;
+    private static SqlText LocalSettings(string? searchPath, int marker) =>
+        $"""
+            SELECT set_config('search_path', COALESCE({searchPath}, current_setting('search_path')), true),
+                set_config('lock_timeout', {LockTimeout}, true), set_config('idle_in_transaction_session_timeout',
+                    '5000', true), set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true),
+                pg_advisory_xact_lock_shared({MarkerSpace:literal}, CAST({marker} AS INTEGER))
+            """;
 
     /// <summary>How often a round trip without a reply asks whether the server works on it.</summary>
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1.25);
 
-    private static readonly ConcurrentDictionary<(string Sql, bool IsRequired), string> Translations = new();
+    private static readonly ConcurrentDictionary<(SqlTemplate Template, bool IsRequired), string> Translations = new();
 
     private readonly NpgsqlConnection _connection;
     private readonly PostgreSqlMonitor _monitor;
@@ -68,8 +70,12 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
         _monitor = monitor;
         _isWrite = isWrite;
         _timeout = timeout;
-        Add(isWrite ? "BEGIN ISOLATION LEVEL READ COMMITTED" : "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY");
-        _settings = Add(LocalSettings, _ => true, searchPath, "1s", _marker);
+        Add(
+            SqlText.Raw(
+                isWrite ? "BEGIN ISOLATION LEVEL READ COMMITTED" : "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"
+            )
+        );
+        _settings = Add(LocalSettings(searchPath, _marker), _ => true);
     }
 
     /// <summary>Returns whether a transaction was rolled back because of another one's locks.</summary>
@@ -94,11 +100,8 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
     public override void Lock(AdvisoryLock name) => Lock(LockSpace, (int)name);
 
     public override void Share(AdvisoryLock name) =>
-        Add(
-            "SELECT pg_advisory_xact_lock_shared(CAST($1 AS INTEGER), CAST($2 AS INTEGER))",
-            _ => true,
-            LockSpace,
-            (int)name
+        Add($"SELECT pg_advisory_xact_lock_shared(CAST({LockSpace} AS INTEGER), CAST({(int)name} AS INTEGER))", _ =>
+            true
         );
 
     /// <remarks>Names with the same hash share a lock, which costs only time.</remarks>
@@ -115,7 +118,7 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
 
     public ValueTask CommitAsync()
     {
-        Add("COMMIT");
+        Add($"COMMIT");
         _isCommitting = true;
         return FlushAsync();
     }
@@ -142,9 +145,9 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
 
     protected override void Enqueue(SqlStatement statement) => _pending.Add(statement);
 
-    private static string Translate((string Sql, bool IsRequired) statement)
+    private static string Translate((SqlTemplate Template, bool IsRequired) statement)
     {
-        string sql = SqlDialect.PostgreSql.Translate(statement.Sql);
+        string sql = SqlDialect.PostgreSql.Translate(statement.Template.ToString());
         if (!statement.IsRequired)
             return sql;
         string returning = sql.StartsWith("SELECT", StringComparison.Ordinal) ? "" : " RETURNING 1";
@@ -152,7 +155,7 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
     }
 
     private void Lock(int space, int key) =>
-        Add("SELECT pg_advisory_xact_lock(CAST($1 AS INTEGER), CAST($2 AS INTEGER))", _ => true, space, key);
+        Add($"SELECT pg_advisory_xact_lock(CAST({space} AS INTEGER), CAST({key} AS INTEGER))", _ => true);
 
     /// <summary>
     /// Waits as long as the server works on the round trip, or cannot be reached by a new connection either. A reply
@@ -187,7 +190,7 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
         foreach (SqlStatement statement in _pending)
         {
             var command = new NpgsqlBatchCommand(
-                Translations.GetOrAdd((statement.Sql, _required.Contains(statement)), Translate)
+                Translations.GetOrAdd((statement.Template, _required.Contains(statement)), Translate)
             );
             foreach (SqlValue argument in statement.Arguments)
                 command.Parameters.Add(ToParameter(argument));
@@ -276,6 +279,10 @@ internal sealed class PostgreSqlTransaction : SqlTransaction
 
     private sealed class Row(NpgsqlDataReader reader) : SqlRow
     {
+        protected override int ColumnCount => reader.FieldCount;
+
+        protected override string GetName(int column) => reader.GetName(column);
+
         protected override bool IsNull(int column) => reader.IsDBNull(column);
 
         protected override long GetLong(int column) =>

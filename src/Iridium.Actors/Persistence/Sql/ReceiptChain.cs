@@ -92,21 +92,18 @@ internal sealed class ReceiptChain
         {
             transaction.Subject = this;
             SqlStatement insert = transaction.Add(
+                $"""
+                INSERT INTO iridium_receipt (id, written_at) SELECT {Id}, {Db.Now} FROM iridium_store
+                WHERE generation = {Generation} AND (SELECT COUNT(*) FROM iridium_receipt
+                    WHERE id IN {Predecessors}) = {Predecessors.Length}
                 """
-                INSERT INTO iridium_receipt (id, written_at) SELECT $1, {now} FROM iridium_store
-                WHERE generation = $2 AND (SELECT COUNT(*) FROM iridium_receipt WHERE id {in $3}) = $4
-                """,
-                Id,
-                Generation,
-                Predecessors,
-                Predecessors.Length
             );
             transaction.Subject = null;
             transaction.Require(insert);
             if (Obsolete is var (first, last))
-                transaction.Add("DELETE FROM iridium_receipt WHERE id BETWEEN $1 AND $2", first, last);
+                transaction.Add($"DELETE FROM iridium_receipt WHERE id BETWEEN {first} AND {last}");
             if (IsFirst)
-                transaction.Add("DELETE FROM iridium_receipt WHERE written_at < {now} - $1", Retention.Ticks);
+                transaction.Add($"DELETE FROM iridium_receipt WHERE written_at < {Db.Now} - {Retention.Ticks}");
         }
     }
 }

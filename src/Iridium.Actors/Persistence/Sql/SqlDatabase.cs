@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using Iridium.Actors.Diagnostics;
 using Microsoft.Extensions.Logging;
 
@@ -28,6 +29,9 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
 
     /// <summary>The number of batches of commits that can usefully be in flight at once.</summary>
     public virtual int Lanes => 1;
+
+    /// <summary>How many of the <see cref="Lanes"/> one tenant may occupy; see <see cref="CommitQueue"/>.</summary>
+    public virtual int LanesOfTenant => 2;
 
     /// <inheritdoc cref="ReceiptChain.Generation"/>
     public long Generation => _receipts.Generation;
@@ -62,7 +66,12 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     }
 
     /// <summary>Runs a transaction that sees one snapshot of the database and takes no locks.</summary>
-    public async Task<T> ReadAsync<T>(Func<SqlTransaction, ValueTask<T>> body)
+    /// <param name="subject">What it is about. Tests choose by this and the operation which one fails.</param>
+    public virtual async Task<T> ReadAsync<T>(
+        Func<SqlTransaction, ValueTask<T>> body,
+        object? subject = null,
+        [CallerMemberName] string operation = ""
+    )
     {
         await OpenAsync().ConfigureAwait(false);
         Task<T> reading = RequestMeter.Current is { } request
@@ -75,17 +84,34 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
     public Task<T> InspectAsync<T>(Func<SqlTransaction, ValueTask<T>> body) =>
         TranslateErrorsAsync(RunAsync(body, isWrite: false));
 
-    public async Task<IReadOnlyList<T>> QueryAsync<T>(string sql, Func<SqlRow, T> map, params SqlValue[] arguments) =>
-        await ReadAsync(transaction => ValueTask.FromResult(transaction.Add(sql, map, arguments).Rows))
+    public async Task<IReadOnlyList<T>> QueryAsync<T>(
+        SqlText sql,
+        Func<SqlRow, T> map,
+        [CallerMemberName] string operation = ""
+    ) =>
+        await ReadAsync(transaction => ValueTask.FromResult(transaction.Add(sql, map).Rows), sql, operation)
             .ConfigureAwait(false);
 
-    public async Task<T?> FindAsync<T>(string sql, Func<SqlRow, T> map, params SqlValue[] arguments)
-        where T : class => await QueryAsync(sql, map, arguments).ConfigureAwait(false) is [var row, ..] ? row : null;
+    /// <summary>Runs a query that has one column.</summary>
+    public Task<IReadOnlyList<T>> QueryAsync<T>(SqlText sql, [CallerMemberName] string operation = "") =>
+        QueryAsync(sql, SqlRow.Scalar<T>, operation);
+
+    /// <summary>Returns the first row of a query; the default if there is none.</summary>
+    public async Task<T?> FindAsync<T>(SqlText sql, Func<SqlRow, T> map, [CallerMemberName] string operation = "") =>
+        await QueryAsync(sql, map, operation).ConfigureAwait(false) is [var row, ..] ? row : default;
+
+    public Task<T?> FindAsync<T>(SqlText sql, [CallerMemberName] string operation = "") =>
+        FindAsync(sql, SqlRow.Scalar<T>, operation);
 
     /// <summary>Runs a write transaction, which is on disk when the task completes.</summary>
     /// <param name="operation">What the transaction is for, as a tag of the metrics.</param>
+    /// <param name="subject">What it is about; see <see cref="ReadAsync"/>.</param>
     /// <exception cref="SqlConflictException">The body has asked for it.</exception>
-    public async Task<T> WriteAsync<T>(string operation, Func<SqlTransaction, ValueTask<T>> body)
+    public virtual async Task<T> WriteAsync<T>(
+        string operation,
+        Func<SqlTransaction, ValueTask<T>> body,
+        object? subject = null
+    )
     {
         await OpenAsync().ConfigureAwait(false);
         long start = Stopwatch.GetTimestamp();
@@ -139,18 +165,19 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
         // one. The revision is random too, because the next numbers may have been used in the lost history.
         ValueTask<(string, long)> ReplaceGeneration(SqlTransaction transaction)
         {
+            long fresh = Random.Shared.NextInt64(1L << 62);
             transaction.Add(
-                "UPDATE iridium_store SET revision = $2, generation = CASE generation WHEN $1 THEN $2 ELSE "
-                    + "generation END",
-                Generation,
-                Random.Shared.NextInt64(1L << 62)
+                $"""
+                UPDATE iridium_store SET revision = {fresh},
+                    generation = CASE generation WHEN {Generation} THEN {fresh} ELSE generation END
+                """
             );
             return StoreSchema.ReadIdentityAsync(transaction);
         }
     }
 
-    public Task ExecuteAsync(string operation, string sql, params SqlValue[] arguments) =>
-        WriteAsync(operation, transaction => ValueTask.FromResult(transaction.Add(sql, arguments)));
+    public Task ExecuteAsync(string operation, SqlText sql) =>
+        WriteAsync(operation, transaction => ValueTask.FromResult(transaction.Add(sql)));
 
     /// <summary>Runs a write transaction that deletes data, and so must succeed on a full disk if it can.</summary>
     public Task<T> DeleteAsync<T>(Func<SqlTransaction, ValueTask<T>> body) => WriteAsync("delete", transaction =>
@@ -174,17 +201,17 @@ internal abstract class SqlDatabase(StoreLocation location, ILogger logger) : IA
 
     public abstract ValueTask DisposeAsync();
 
-    protected abstract Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite);
+    protected internal abstract Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite);
 
     /// <summary>
     /// Applies settings. It is called only after the database is known to be empty or a store of a supported version.
     /// </summary>
-    protected abstract Task ConfigureAsync();
+    protected internal abstract Task ConfigureAsync();
 
-    protected abstract Task<bool> VacuumAsync();
+    protected internal abstract Task<bool> VacuumAsync();
 
     /// <summary>Says what an operator can do about an error; null if its own message is all that is known.</summary>
-    protected abstract string? Advise(Exception error);
+    protected internal abstract string? Advise(Exception error);
 
     /// <summary>The advice for a missing table or column, which the schema's version does not explain.</summary>
     protected static string SchemaAdvice =>

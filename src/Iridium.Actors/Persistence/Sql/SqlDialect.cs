@@ -1,21 +1,21 @@
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace Iridium.Actors.Persistence.Sql;
 
 /// <summary>
-/// Expands the placeholders that let one SQL text serve both databases. Arguments are <c>$1</c>, <c>$2</c> and so on.
+/// Expands the placeholders that let one SQL text serve both databases. Statements get them from
+/// <see cref="Db"/>.
 /// </summary>
-internal sealed class SqlDialect
+internal sealed partial class SqlDialect
 {
     // Placeholder, SQLite, PostgreSQL. An asterisk stands for the placeholder's operand.
     private static readonly (string Name, string Sqlite, string PostgreSql)[] Placeholders =
     [
         ("lock", "", "FOR NO KEY UPDATE"),
         ("skip_locked", "", "FOR NO KEY UPDATE SKIP LOCKED"),
-        // A shared lock keeps a row from being deleted, as a foreign key would. Only an exclusive one waits for it.
         ("share", "", "FOR KEY SHARE"),
         ("exclusive", "", "FOR UPDATE"),
-        // A condition that matters only if another transaction can write at the same time.
         ("if_concurrent", "", "*"),
         ("in", "IN (SELECT value FROM json_each(*))", "= ANY(*)"),
         ("index", "INDEXED BY *", ""),
@@ -52,6 +52,9 @@ internal sealed class SqlDialect
 
     public string Translate(string sql)
     {
+        // The parameters get numbers first, because an expansion can drop one.
+        sql = string.Concat(sql.Split('?').Select((part, index) => index == 0 ? part : $"${index}{part}"));
+        sql = ArrayOperand().Replace(sql, "{in $1}");
         var text = new StringBuilder(sql);
 
         // From the last to the first, so that a placeholder within an operand is expanded before the one around it.
@@ -70,4 +73,7 @@ internal sealed class SqlDialect
         }
         return (this == Sqlite ? text.Replace('$', '?') : text).ToString();
     }
+
+    [GeneratedRegex(@"\bIN\s+(\$\d+)")]
+    private static partial Regex ArrayOperand();
 }

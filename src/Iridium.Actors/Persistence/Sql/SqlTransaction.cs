@@ -19,19 +19,36 @@ internal abstract class SqlTransaction
     public bool MayNumberDeletions { get; set; }
 
     /// <summary>Adds a statement that returns no rows.</summary>
-    /// <param name="sql">SQL with the placeholders of <see cref="SqlDialect"/>.</param>
-    public SqlStatement Add(string sql, params SqlValue[] arguments) => Submit(new SqlStatement(sql, arguments));
+    public SqlStatement Add(SqlText sql) => Submit(new SqlStatement(sql));
 
     /// <summary>Adds a query.</summary>
-    public SqlQuery<T> Add<T>(string sql, Func<SqlRow, T> map, params SqlValue[] arguments) =>
-        Submit(new SqlQuery<T>(sql, arguments, map));
+    public SqlQuery<T> Add<T>(SqlText sql, Func<SqlRow, T> map) => Submit(new SqlQuery<T>(sql, map));
 
-    public async ValueTask<List<T>> QueryAsync<T>(string sql, Func<SqlRow, T> map, params SqlValue[] arguments)
+    /// <summary>Adds a query that has one column.</summary>
+    public SqlQuery<T> Add<T>(SqlText sql) => Add(sql, SqlRow.Scalar<T>);
+
+    /// <summary>Runs a statement now.</summary>
+    /// <returns>The number of rows that it has changed.</returns>
+    public async ValueTask<int> ExecuteAsync(SqlText sql)
     {
-        SqlQuery<T> query = Add(sql, map, arguments);
+        SqlStatement statement = Add(sql);
+        await FlushAsync().ConfigureAwait(false);
+        return statement.Changes;
+    }
+
+    /// <summary>Runs a query now.</summary>
+    public async ValueTask<List<T>> QueryAsync<T>(SqlText sql, Func<SqlRow, T> map)
+    {
+        SqlQuery<T> query = Add(sql, map);
         await FlushAsync().ConfigureAwait(false);
         return query.Rows;
     }
+
+    public ValueTask<List<T>> QueryAsync<T>(SqlText sql) => QueryAsync(sql, SqlRow.Scalar<T>);
+
+    /// <summary>Returns the first value that a query with one column finds; the default if there is none.</summary>
+    public async ValueTask<T?> FindAsync<T>(SqlText sql) =>
+        (await QueryAsync<T>(sql).ConfigureAwait(false)).FirstOrDefault();
 
     /// <summary>
     /// Waits for a lock that is held until the transaction ends. SQLite's write lock already includes it.
@@ -86,11 +103,11 @@ internal enum AdvisoryLock
 }
 
 /// <summary>A statement and, once it has run, its result.</summary>
-internal class SqlStatement(string sql, SqlValue[] arguments)
+internal class SqlStatement(SqlText sql)
 {
-    public string Sql => sql;
+    public SqlTemplate Template => sql.Template;
 
-    public SqlValue[] Arguments => arguments;
+    public List<SqlValue> Arguments => sql.Arguments;
 
     /// <summary>The number of rows that it inserted, updated or deleted.</summary>
     public int Changes { get; set; }
@@ -107,7 +124,7 @@ internal class SqlStatement(string sql, SqlValue[] arguments)
 }
 
 /// <summary>A statement that returns rows.</summary>
-internal sealed class SqlQuery<T>(string sql, SqlValue[] arguments, Func<SqlRow, T> map) : SqlStatement(sql, arguments)
+internal sealed class SqlQuery<T>(SqlText sql, Func<SqlRow, T> map) : SqlStatement(sql)
 {
     public List<T> Rows { get; } = [];
 
@@ -117,7 +134,7 @@ internal sealed class SqlQuery<T>(string sql, SqlValue[] arguments, Func<SqlRow,
 
     public override void Read(SqlRow row)
     {
-        row.Rewind();
+        row.Query = Template;
         Rows.Add(map(row));
     }
 }

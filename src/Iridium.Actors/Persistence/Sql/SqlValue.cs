@@ -60,6 +60,6 @@ internal enum SqlType
     Text,
     Bytes,
 
-    /// <summary>The operand of <c>{in $n}</c>.</summary>
+    /// <summary>The operand of <c>IN</c>.</summary>
     Integers,
 }

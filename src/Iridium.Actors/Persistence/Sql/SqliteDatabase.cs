@@ -11,7 +11,7 @@ internal sealed class SqliteDatabase : SqlDatabase
     private const int SparePages = 256;
 
     // The pages that are moved pass through the write-ahead log, for which a full disk has only the reserve.
-    private const string Vacuum = "PRAGMA incremental_vacuum(512)";
+    private static readonly SqlText Vacuum = $"PRAGMA incremental_vacuum(512)";
 
     private const int VacuumRounds = 4;
 
@@ -50,7 +50,7 @@ internal sealed class SqliteDatabase : SqlDatabase
         await _writer.StopAsync().ConfigureAwait(false);
     }
 
-    protected override Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite) =>
+    protected internal override Task<T> RunAsync<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite) =>
         (isWrite ? _writer : _readers).RunAsync(
             session =>
             {
@@ -69,21 +69,21 @@ internal sealed class SqliteDatabase : SqlDatabase
             Timeout
         );
 
-    protected override Task ConfigureAsync() =>
+    protected internal override Task ConfigureAsync() =>
         _writer.RunAsync(
             session =>
             {
                 // It can be chosen only before the first page is written.
                 if (session.ReadPragma("page_count") == 0)
-                    session.Add("PRAGMA auto_vacuum = INCREMENTAL");
-                session.Add("PRAGMA journal_mode = WAL");
+                    session.Add($"PRAGMA auto_vacuum = INCREMENTAL");
+                session.Add($"PRAGMA journal_mode = WAL");
                 _reserve?.Grow();
                 return _hasExisted = true;
             },
             Timeout
         );
 
-    protected override Task<bool> VacuumAsync() =>
+    protected internal override Task<bool> VacuumAsync() =>
         _writer.RunAsync(
             session =>
             {
@@ -100,7 +100,7 @@ internal sealed class SqliteDatabase : SqlDatabase
             Timeout
         );
 
-    protected override string? Advise(Exception error) =>
+    protected internal override string? Advise(Exception error) =>
         error switch
         {
             SqliteException { SqliteErrorCode: raw.SQLITE_FULL } => "Free some space on its disk.",
@@ -132,7 +132,7 @@ internal sealed class SqliteDatabase : SqlDatabase
         {
             session.Add(Vacuum);
             // The file shrinks only at a checkpoint.
-            session.Add("PRAGMA wal_checkpoint(TRUNCATE)");
+            session.Add($"PRAGMA wal_checkpoint(TRUNCATE)");
             long left = session.ReadPragma("freelist_count");
             if (left >= free)
                 return false;
@@ -146,7 +146,7 @@ internal sealed class SqliteDatabase : SqlDatabase
     {
         try
         {
-            session.Add("PRAGMA wal_checkpoint(TRUNCATE)");
+            session.Add($"PRAGMA wal_checkpoint(TRUNCATE)");
         }
         catch (SqliteException error) when (MayBeFull(error))
         {

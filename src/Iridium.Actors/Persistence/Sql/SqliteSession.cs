@@ -19,7 +19,7 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
 
     private readonly SqliteConnection _connection;
     private readonly sqlite3 _handle;
-    private readonly Dictionary<string, PreparedStatement> _statements = [];
+    private readonly Dictionary<SqlTemplate, PreparedStatement> _statements = [];
     private readonly TimeSpan _timeout;
     private readonly CancellationToken _closing;
 
@@ -41,11 +41,11 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
             _connection.Open();
             _handle = _connection.Handle!;
             raw.sqlite3_busy_timeout(_handle, BusyMilliseconds);
-            Add("PRAGMA synchronous = FULL");
-            Add("PRAGMA fullfsync = ON"); // On macOS, fsync alone does not flush the drive's cache.
-            Add("PRAGMA temp_store = MEMORY");
-            Add("PRAGMA cache_size = -16384");
-            Add("PRAGMA journal_size_limit = 8388608");
+            Add($"PRAGMA synchronous = FULL");
+            Add($"PRAGMA fullfsync = ON"); // On macOS, fsync alone does not flush the drive's cache.
+            Add($"PRAGMA temp_store = MEMORY");
+            Add($"PRAGMA cache_size = -16384");
+            Add($"PRAGMA journal_size_limit = 8388608");
         }
         catch
         {
@@ -72,14 +72,14 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
     public T InTransaction<T>(Func<SqlTransaction, ValueTask<T>> body, bool isWrite)
     {
         IsReserveAllowed = false;
-        Add(isWrite ? "BEGIN IMMEDIATE" : "BEGIN");
+        Add(SqlText.Raw(isWrite ? "BEGIN IMMEDIATE" : "BEGIN"));
         try
         {
             ValueTask<T> task = body(this);
             if (!task.IsCompleted)
                 throw new InvalidOperationException("A transaction awaited something other than its statements.");
             T result = task.GetAwaiter().GetResult();
-            Add("COMMIT");
+            Add($"COMMIT");
             return result;
         }
         finally
@@ -87,11 +87,11 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
             Subject = null;
             MayNumberDeletions = false;
             if (raw.sqlite3_get_autocommit(_handle) == 0)
-                Add("ROLLBACK");
+                Add($"ROLLBACK");
         }
     }
 
-    public long ReadPragma(string name) => Add($"PRAGMA {name}", row => row.Long()).Rows[0];
+    public long ReadPragma(string name) => Add<long>($"PRAGMA {SqlText.Raw(name)}").Rows[0];
 
     public override void Require(SqlStatement statement)
     {
@@ -124,18 +124,19 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
 
     private bool TryRun(SqlStatement statement)
     {
-        if (!_statements.TryGetValue(statement.Sql, out PreparedStatement? prepared))
+        if (!_statements.TryGetValue(statement.Template, out PreparedStatement? prepared))
         {
-            string sql = SqlDialect.Sqlite.Translate(statement.Sql);
+            string sql = SqlDialect.Sqlite.Translate(statement.Template.ToString());
             int result = raw.sqlite3_prepare_v2(_handle, sql, out sqlite3_stmt handle);
             if (IsBusy(result))
                 return false;
-            _statements.Add(statement.Sql, prepared = new PreparedStatement(handle));
+            _statements.Add(statement.Template, prepared = new PreparedStatement(handle));
         }
         try
         {
-            SqlValue[] arguments = statement.Arguments;
-            for (int i = 0; i < arguments.Length; i++)
+            List<SqlValue> arguments = statement.Arguments;
+            int count = Math.Min(arguments.Count, prepared.ParameterCount);
+            for (int i = 0; i < count; i++)
                 SqliteException.ThrowExceptionForRC(prepared.Bind(i + 1, arguments[i]), _handle);
             int code = raw.sqlite3_step(prepared.Handle);
             while (code == raw.SQLITE_ROW)
@@ -167,6 +168,11 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
     {
         public sqlite3_stmt Handle => handle;
 
+        /// <summary>The last arguments can belong to a part that only PostgreSQL has.</summary>
+        public int ParameterCount { get; } = raw.sqlite3_bind_parameter_count(handle);
+
+        protected override int ColumnCount => raw.sqlite3_column_count(handle);
+
         public int Bind(int index, in SqlValue value) =>
             value switch
             {
@@ -181,6 +187,8 @@ internal sealed class SqliteSession : SqlTransaction, IDisposable
                 { Bytes.IsEmpty: true } => raw.sqlite3_bind_zeroblob(handle, index, 0),
                 _ => raw.sqlite3_bind_blob(handle, index, value.Bytes.Span),
             };
+
+        protected override string GetName(int column) => raw.sqlite3_column_name(handle, column).utf8_to_string();
 
         protected override bool IsNull(int column) => raw.sqlite3_column_type(handle, column) == raw.SQLITE_NULL;
 

@@ -19,10 +19,11 @@ internal static class StoreSchema
     public static async ValueTask<int> ReadVersionAsync(SqlTransaction transaction, StoreLocation location)
     {
         List<string> tables = await transaction
-            .QueryAsync(
-                "SELECT name FROM ({tables}) t WHERE name IN ('iridium_schema', 'iridium_program', "
-                    + "'iridium_journal', 'iridium_image')",
-                row => row.Text()
+            .QueryAsync<string>(
+                $"""
+                SELECT name FROM ({Db.Tables}) t WHERE name IN ('iridium_schema', 'iridium_program', 'iridium_journal',
+                    'iridium_image')
+                """
             )
             .ConfigureAwait(false);
         if (tables.Count == 0)
@@ -35,20 +36,16 @@ internal static class StoreSchema
                     + "Choose another location, or delete the store if you no longer need its programs."
             );
         }
-        int version = (
-            await transaction
-                .QueryAsync("SELECT COALESCE(MAX(version), 0) FROM iridium_schema", row => row.Int())
-                .ConfigureAwait(false)
-        )[0];
+        int version = await transaction
+            .FindAsync<int>($"SELECT MAX(version) FROM iridium_schema")
+            .ConfigureAwait(false);
         if (version <= Version)
             return version;
-        List<int> oldest = await transaction
-            .QueryAsync("SELECT oldest_level FROM iridium_store", row => row.Int())
-            .ConfigureAwait(false);
-        return oldest[0] <= Compatibility.Level
+        int oldest = await transaction.FindAsync<int>($"SELECT oldest_level FROM iridium_store").ConfigureAwait(false);
+        return oldest <= Compatibility.Level
             ? version
             : throw new StoreUnavailableException(
-                $"The store {location} has schema version {version}, which needs {Compatibility.Describe(oldest[0])}. "
+                $"The store {location} has schema version {version}, which needs {Compatibility.Describe(oldest)}. "
                     + $"This one has level {Compatibility.Level}. The store was not changed. Upgrade this node."
             );
     }
@@ -59,11 +56,11 @@ internal static class StoreSchema
         transaction.Lock(AdvisoryLock.Schema);
         int current = await ReadVersionAsync(transaction, location).ConfigureAwait(false);
         if (current == 0)
-            transaction.Add(CreateVersionTable);
+            transaction.Add(SqlText.Raw(CreateVersionTable));
         for (int version = current + 1; version <= Version; version++)
         {
             foreach (string statement in Statements(version, location.Dialect))
-                transaction.Add(statement);
+                transaction.Add(SqlText.Raw(statement));
         }
         return current < Version;
     }
@@ -71,7 +68,9 @@ internal static class StoreSchema
     public static async ValueTask<(string Id, long Generation)> ReadIdentityAsync(SqlTransaction transaction) =>
         (
             await transaction
-                .QueryAsync("SELECT id, generation FROM iridium_store", row => (row.Text(), row.Long()))
+                .QueryAsync($"SELECT id, generation FROM iridium_store", row =>
+                    (row.Text("id"), row.Long("generation"))
+                )
                 .ConfigureAwait(false)
         ).Single();
 
@@ -101,7 +100,9 @@ internal static class StoreSchema
             .. StoreMigrations
                 .All[version - 1]
                 .Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries),
-            .. version == 1 ? BilledTable.All.SelectMany(table => table.CreateTriggers(dialect)) : [],
+            .. StoreTable
+                .Billed.Where(table => table.Since == version)
+                .SelectMany(table => table.CreateTriggers(dialect)),
             $"INSERT INTO iridium_schema (version, applied_at) VALUES ({version}, {{now}})",
         ];
 }

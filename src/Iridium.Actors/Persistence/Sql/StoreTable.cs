@@ -2,7 +2,10 @@ using System.Text.RegularExpressions;
 
 namespace Iridium.Actors.Persistence.Sql;
 
-/// <summary>A table whose rows count toward their tenants' stored bytes by means of triggers.</summary>
+/// <summary>
+/// Declares how the rows of a table are billed and removed. Billing, its verification, the deletion of programs and
+/// tenants, and the sweep all read <see cref="All"/>.
+/// </summary>
 /// <remarks>
 /// <para>
 /// A trigger adds a row's size to <c>iridium_usage</c> in the statement that inserts, resizes or deletes it. So no
@@ -11,20 +14,20 @@ namespace Iridium.Actors.Persistence.Sql;
 /// </para>
 /// <para>
 /// The four tables of programs' data have no triggers, because every commit writes to them. <c>StoredBytes</c> counts
-/// those. After a release, a change to <see cref="All"/> needs a migration that replaces the triggers.
+/// those. After a release, a change to a table's size needs a migration that replaces its triggers.
 /// </para>
 /// </remarks>
 /// <param name="Size">
 /// An expression for a row's size, including its index entries, in which <c>@column</c> is a column's value and
-/// <c>#column</c> its length in bytes.
+/// <c>#column</c> its length in bytes. It is empty if the table has no triggers.
 /// </param>
 /// <param name="Owner">A condition on the tenant <c>t</c> that a row belongs to. An update never changes it.</param>
-internal sealed record BilledTable(string Name, string Size, string Owner = "t.id = @tenant")
+internal sealed record StoreTable(string Name, string Size = "", string Owner = "t.id = @tenant")
 {
     /// <summary>
     /// The catalog. A batch of creations is billed with one statement, which a trigger would repeat for each row.
     /// </summary>
-    public static BilledTable Programs { get; } =
+    public static StoreTable Programs { get; } =
         new(
             "iridium_program",
             "200 + 5 * #name + 2 * #waits_at + #labels + #crashes + #detail + #last_failure + #rejection"
@@ -33,33 +36,58 @@ internal sealed record BilledTable(string Name, string Size, string Owner = "t.i
             BillsInserts = false,
         };
 
-    public static IReadOnlyList<BilledTable> All { get; } =
+    public static IReadOnlyList<StoreTable> All { get; } =
     [
         Programs,
+        new("iridium_journal") { IsDeletedWithProgram = true },
+        new("iridium_snapshot") { IsDeletedWithProgram = true },
+        new("iridium_output") { IsDeletedWithProgram = true },
+        new("iridium_call") { IsDeletedWithProgram = true },
         // Each tenant that uses a blob pays for all of it, so that its usage does not depend on other tenants.
         new("iridium_blob_use", "400 + @size"),
         new("iridium_blob_hold", "250 + 2 * #deployment"),
         new("iridium_deployment", "400 + 2 * #name"),
         new("iridium_origin", "500 + 2 * #deployment"),
-        new("iridium_watch", "100 + 3 * #key + 2 * #watched + 2 * #target + #function + #arguments"),
+        new("iridium_watch", "100 + 3 * #key + 2 * #watched + 2 * #target + #function + #arguments")
+        {
+            IsDeletedWithTenant = true,
+        },
         new(
             "iridium_pending",
             "400 + #call_key + #function + #decided_by + #message + #description + #arguments + #result"
-        ),
+        )
+        {
+            IsDeletedWithProgram = true,
+            ExpiresAt = "purge_at",
+        },
         new(
             "iridium_job",
             "500 + #deployment + #goal + #error + #after_name + #selected + #filter_text + #function + #definition",
             "t.name = @owner"
         ),
-        new("iridium_outcome", "150 + 3 * #name + #detail"),
+        new("iridium_outcome", "150 + 3 * #name + #detail") { IsDeletedWithProgram = true },
         // A revoked token outlives its tenant, and must not count toward another one of the same name.
         new("iridium_token", "(1 - @is_revoked) * (500 + #name)", "t.name = @tenant"),
         new("iridium_occurrence", "100 + #type + #place + #message"),
         new("iridium_failure", "200 + #deployment + #program + #type + #place + #message"),
         new("iridium_failure_count", "100"),
-        new("iridium_label", "100 + 3 * #key + 3 * #value + 2 * #name"),
+        new("iridium_label", "100 + 3 * #key + 3 * #value + 2 * #name") { IsDeletedWithProgram = true },
         new("iridium_secret", "100 + 2 * #name + #host + #header + #ciphertext"),
     ];
+
+    public static IEnumerable<StoreTable> Billed => All.Where(table => table.Size.Length > 0);
+
+    /// <summary>The schema version that creates the table, and so its triggers.</summary>
+    public int Since { get; init; } = 1;
+
+    /// <summary>Whether its rows are purged after their programs. It needs an index on <c>instance</c>.</summary>
+    public bool IsDeletedWithProgram { get; init; }
+
+    /// <summary>Whether a tenant's deletion removes its rows in pages. It needs an index on <c>tenant</c>.</summary>
+    public bool IsDeletedWithTenant { get; init; }
+
+    /// <summary>The indexed column with the time at which the sweep deletes a row; null if it has none.</summary>
+    public string? ExpiresAt { get; init; }
 
     private bool BillsInserts { get; init; } = true;
 
