@@ -75,7 +75,7 @@ public static partial class IridiumAIExtensions
                 arguments[key] = given[index];
             }
             object? result = await function.InvokeAsync(arguments, cancellationToken).ConfigureAwait(false);
-            JsonElement json = ToolResults.ToJson(result, function.JsonSerializerOptions);
+            JsonElement json = ToJson(result, function.JsonSerializerOptions);
             return json.ValueKind == JsonValueKind.Undefined ? null : json;
         }
     }
@@ -101,6 +101,19 @@ public static partial class IridiumAIExtensions
             from former in FormerNameAttribute.Of(parameter)
             select (former, parameter.Name!)
         ).ToDictionary();
+
+    /// <summary>The MCP client returns one content, an array of them, or the protocol's whole result as JSON.</summary>
+    private static JsonElement ToJson(object? result, JsonSerializerOptions options) =>
+        result switch
+        {
+            null => default,
+            JsonElement json => McpResults.IsResult(json) ? McpResults.Unwrap(json) : json,
+            AIContent content => ToJson(new[] { content }, options),
+            IEnumerable<AIContent> contents => McpResults.Join([
+                .. contents.Select(one => JsonSerializer.SerializeToElement(one, AIJsonUtilities.DefaultOptions)),
+            ]),
+            _ => JsonSerializer.SerializeToElement(result, options.GetTypeInfo(result.GetType())),
+        };
 
     /// <summary>Returns a Python identifier for any name, and adds it to those that are taken.</summary>
     private static string ToIdentifier(string name, HashSet<string> taken)

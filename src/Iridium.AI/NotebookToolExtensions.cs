@@ -112,7 +112,7 @@ public static partial class IridiumAIExtensions
                 foreach (JsonProperty argument in json.EnumerateObject())
                     arguments[argument.Name] = argument.Value;
                 object? result = await function.InvokeAsync(arguments, cancellationToken).ConfigureAwait(false);
-                return ToolResults.ToJson(result, function.JsonSerializerOptions);
+                return ToJson(result, function.JsonSerializerOptions);
             }
             catch (Exception failure)
                 when (failure is not HostException

@@ -59,6 +59,9 @@ internal readonly record struct ToolSchema(JsonElement Node, JsonElement Root)
 
     public static ToolSchema Of(JsonElement root) => new ToolSchema(root, root).Resolve();
 
+    public static JsonElement Member(JsonElement node, string name) =>
+        node.ValueKind == JsonValueKind.Object && node.TryGetProperty(name, out JsonElement value) ? value : default;
+
     public ToolSchema Child(JsonElement node) => new(node, Root);
 
     public string Text(string keyword) =>
@@ -82,9 +85,6 @@ internal readonly record struct ToolSchema(JsonElement Node, JsonElement Root)
 
     private static string Unescape(string segment) =>
         Uri.UnescapeDataString(segment).Replace("~1", "/").Replace("~0", "~");
-
-    private static JsonElement Member(JsonElement node, string name) =>
-        node.ValueKind == JsonValueKind.Object && node.TryGetProperty(name, out JsonElement value) ? value : default;
 
     private JsonElement[] Items(string keyword) =>
         this[keyword] is { ValueKind: JsonValueKind.Array } items ? [.. items.EnumerateArray()] : [];

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Iridium.Actors.HostModules;
 using Iridium.Palladium;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -73,29 +74,6 @@ internal sealed class ServerTools : INotebookToolProvider, IHostedService, IDisp
             return [];
         await RefreshIfStale().WaitAsync(cancellationToken).ConfigureAwait(false);
         return _tools;
-    }
-
-    /// <summary>
-    /// Returns the structured content, or else the text. Other content makes the result a list of blocks.
-    /// </summary>
-    private static JsonElement ToJson(CallToolResult result)
-    {
-        string text = string.Join('\n', result.Content.OfType<TextContentBlock>().Select(block => block.Text));
-        if (result.IsError == true)
-            throw new HostException(text.Length > 0 ? text : "the tool reported an error, without a message");
-        if (result.StructuredContent is { ValueKind: not JsonValueKind.Null } structured)
-            return structured;
-        if (result.Content.Count == 0)
-            return default;
-        if (result.Content.All(block => block is TextContentBlock))
-            return JsonSerializer.SerializeToElement(text);
-        return JsonSerializer.SerializeToElement(
-            result.Content.Select(block =>
-                block is TextContentBlock part
-                    ? JsonSerializer.SerializeToElement(part.Text)
-                    : JsonSerializer.SerializeToElement(block, McpJsonUtilities.DefaultOptions)
-            )
-        );
     }
 
     /// <remarks>The SDK means to send this, but the end of its wait removes the callback before that has run.</remarks>
@@ -199,7 +177,8 @@ internal sealed class ServerTools : INotebookToolProvider, IHostedService, IDisp
                     cancellationToken
                 )
                 .AsTask();
-            return ToJson(await call.WaitAsync(cancellationToken).ConfigureAwait(false));
+            CallToolResult result = await call.WaitAsync(cancellationToken).ConfigureAwait(false);
+            return McpResults.Unwrap(JsonSerializer.SerializeToElement(result, McpJsonUtilities.DefaultOptions));
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {

@@ -1,42 +1,23 @@
 using System.Text.Json;
 using Iridium.Palladium;
-using Microsoft.Extensions.AI;
+using static Iridium.Actors.HostModules.ToolSchema;
 
-namespace Iridium.AI;
+namespace Iridium.Actors.HostModules;
 
-/// <summary>
-/// Converts what a function returns to what a cell gets. The MCP client returns one content, an array of them, or the
-/// protocol's whole result as JSON. All three become the structured content, or else the text.
-/// </summary>
-internal static class ToolResults
+/// <summary>Converts the result of an MCP tool to what a cell gets: its structured content, or else its text.</summary>
+internal static class McpResults
 {
     private static readonly string[] ResultKeys = ["content", "structuredContent", "isError", "resultType", "_meta"];
 
     private static readonly string[] ContentTypes = ["text", "image", "audio", "resource", "resource_link"];
 
-    /// <exception cref="HostException">It is an MCP result that reports an error.</exception>
-    public static JsonElement ToJson(object? result, JsonSerializerOptions options) =>
-        result switch
-        {
-            null => default,
-            JsonElement json => IsOfMcp(json) ? Unwrap(json) : json,
-            AIContent content => Join([Serialize(content)]),
-            IEnumerable<AIContent> contents => Join([.. contents.Select(Serialize)]),
-            _ => JsonSerializer.SerializeToElement(result, options.GetTypeInfo(result.GetType())),
-        };
-
-    private static JsonElement Serialize(AIContent content) =>
-        JsonSerializer.SerializeToElement(content, AIJsonUtilities.DefaultOptions);
-
-    private static JsonElement Member(JsonElement json, string name) =>
-        json.ValueKind == JsonValueKind.Object && json.TryGetProperty(name, out JsonElement value) ? value : default;
-
-    private static bool IsOfMcp(JsonElement json) =>
+    public static bool IsResult(JsonElement json) =>
         Member(json, "content") is { ValueKind: JsonValueKind.Array } content
         && json.EnumerateObject().All(property => ResultKeys.Contains(property.Name))
         && content.EnumerateArray().All(block => ContentTypes.Contains(Member(block, "type").ToString()));
 
-    private static JsonElement Unwrap(JsonElement result)
+    /// <exception cref="HostException">The result reports an error.</exception>
+    public static JsonElement Unwrap(JsonElement result)
     {
         JsonElement[] blocks = [.. Member(result, "content").EnumerateArray()];
         if (Member(result, "isError").ValueKind == JsonValueKind.True)
@@ -54,7 +35,7 @@ internal static class ToolResults
     /// <summary>
     /// Texts become one string. With other content they become a list, in which that content is an object.
     /// </summary>
-    private static JsonElement Join(JsonElement[] blocks)
+    public static JsonElement Join(JsonElement[] blocks)
     {
         if (blocks.Length == 0)
             return default;
