@@ -88,7 +88,7 @@ public sealed class JobTests : IAsyncLifetime
         Assert.Equal(3, _store.Scalar("SELECT COUNT(*) FROM iridium_job WHERE status = 0"));
         Akka.Cluster.Cluster.Get(second.System).Down(crashed);
 
-        Assert.Equal("Completed 13 1 0", await OutcomeAsync(second.Client.Jobs, upgrade));
+        Assert.Equal("Failed 13 1 0", await OutcomeAsync(second.Client.Jobs, upgrade));
         Assert.Equal("Completed 14 0 0", await OutcomeAsync(second.Client.Jobs, deletion));
         Assert.Equal("Completed 14 0 0", await OutcomeAsync(second.Tenants.Jobs, tenant));
         for (int key = 0; key < 13; key++)

@@ -15,6 +15,16 @@ public sealed class RolloutCommandTests(Daemon node) : IClassFixture<Daemon>
     private static string Counter(string amount) =>
         $"total = 0\ndef add(number):\n    global total\n    total += {amount}\n    return total\n";
 
+    /// <summary>The tool's HTTP server has services of its own, which are not all those of an application.</summary>
+    [Fact]
+    public async Task A_daemon_checks_a_contract()
+    {
+        string file = Path.Combine(node.Folder.Path, "contract.json");
+        await File.WriteAllTextAsync(file, """{"format": 1, "functions": {}}""");
+
+        Assert.EndsWith("breaks none.", (await node.RunAsync("host", "check", file)).Succeeded());
+    }
+
     [Fact]
     public async Task A_deployment_is_upgraded_rolled_back_and_restored()
     {
@@ -38,7 +48,9 @@ public sealed class RolloutCommandTests(Daemon node) : IClassFixture<Daemon>
         Assert.Equal(ExitCode.Stopped, rejected.Code);
         Assert.Matches("rejected +counter: .*check", rejected.Output);
         await RunAsync("deploy", file, "--force");
-        Assert.Equal(ExitCode.Stopped, (await node.RunAsync("upgrade", "counter")).Code);
+        Outcome behind = await node.RunAsync("upgrade", "counter");
+        Assert.Equal(ExitCode.Stopped, behind.Code);
+        Assert.Contains("1 rejected the version", behind.Output);
         Assert.Matches(
             @"1 on v2 \(1 rejected\)\n(.*\n)*counter rejected version 3: .*check",
             await RunAsync("deployments")

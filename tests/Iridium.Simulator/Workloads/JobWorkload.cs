@@ -48,7 +48,9 @@ internal sealed class JobWorkload(Simulation world, Clients clients) : Workload(
             return;
         long upgraded = CountInstances("o.version = 2");
         World.Log.Check(
-            job.Status == JobStatus.Completed && job.Processed == _count && job.Succeeded <= upgraded,
+            job.Status == (job.Failed > 0 ? JobStatus.Failed : JobStatus.Completed)
+                && job.Processed == _count
+                && job.Succeeded <= upgraded,
             null,
             $"A job counts each program once, but of {_count} instances {upgraded} are upgraded, and it is {job}."
         );
