@@ -20,6 +20,9 @@ internal struct HeapCaches
     /// <summary>The number of shapes that the program's classes keep.</summary>
     public int SharedShapes;
 
+    /// <summary>The number of strings that the latest count has found, for which the next one makes room.</summary>
+    public int CountedStrings;
+
     /// <summary>
     /// A pool of arrays that lists have outgrown, indexed by log2 of the length. Reuse saves most of the garbage
     /// collector's work.

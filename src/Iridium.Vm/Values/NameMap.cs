@@ -49,21 +49,13 @@ internal sealed class NameMap(int capacity = 8)
         return false;
     }
 
-    /// <summary>
-    /// Looks for the same object first, because comparing names that collide can take ten times as long.
-    /// </summary>
     private bool TryProbe(string name, int start, out Value value)
     {
         (string? Name, Value Value)[] entries = _entries;
         int mask = entries.Length - 1;
-        int end = start;
-        while (end < start + MaxProbes && entries[end & mask].Name is { } known && !ReferenceEquals(known, name))
-            end++;
-        int place = end < start + MaxProbes && entries[end & mask].Name is not null ? end : start;
-        for (; place < start + MaxProbes && entries[place & mask].Name is { } known; place++)
+        for (int place = start; place < start + MaxProbes && entries[place & mask].Name is { } known; place++)
         {
-            bool mayBeEqual = known.Length == name.Length && (known.Length == 0 || known[^1] == name[^1]);
-            if (!mayBeEqual || known != name)
+            if (!FastPaths.AreEqual(known, name))
                 continue;
             value = entries[place & mask].Value;
             return true;

@@ -100,21 +100,6 @@ internal static unsafe partial class ValueInterpreter
                     if (!Negate(ref At(ref r, op->A), ref At(ref r, op->B)))
                         goto Slow;
                     break;
-                case Special.MultiplyConstant:
-                    if (!WithConstant(ref r, op, Opcode.Mulv))
-                        goto case Special.Integer;
-                    op++;
-                    break;
-                case Special.DivideConstant:
-                    if (!WithConstant(ref r, op, Opcode.Floordiv))
-                        goto case Special.Integer;
-                    op++;
-                    break;
-                case Special.RemainderConstant:
-                    if (!WithConstant(ref r, op, Opcode.Mod))
-                        goto case Special.Integer;
-                    op++;
-                    break;
 
                 case (byte)Opcode.Eqv
                 or (byte)Opcode.Ne
@@ -417,12 +402,6 @@ internal static unsafe partial class ValueInterpreter
         int outcome = (left >= right ? 1 : 0) + (left > right ? 1 : 0);
         return (Outcomes >> 3 * (comparison - Opcode.Eqv) + outcome & 1) != 0;
     }
-
-    /// <summary>An integer constant, and an operation that has it on the right.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static bool WithConstant(ref Value r, Op* op, Opcode operation) =>
-        At(ref r, op[1].B).IsInteger
-        && OnIntegers(ref At(ref r, op[1].A), At(ref r, op[1].B).Bits, *(long*)&op->D, operation);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool LoadMethod(ValueMachine machine, ref Value r, Op* op)

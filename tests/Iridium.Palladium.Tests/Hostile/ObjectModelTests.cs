@@ -147,7 +147,7 @@ public sealed class ObjectModelTests
     }
 
     [Theory]
-    [InlineData("f = C().f", "f(i, i, i, i, i, i)", "f(i, i, i, i, i, i, i)", 1)]
+    [InlineData("f = C().f", "f(i, i, i, i, i)", "f(i, i, i, i, i, i)", 1)]
     [InlineData("f = lambda **named: 0", "f(a=i)", "f(a=i, b=i, c=i)", 2)]
     [InlineData("keys = set(range(100))", "(i, 1) in keys", "(i, 'a') in keys", 0)]
     public void A_similar_operation_costs_only_its_further_instructions(

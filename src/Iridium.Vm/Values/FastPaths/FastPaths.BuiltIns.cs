@@ -121,16 +121,24 @@ internal static unsafe partial class FastPaths
 
     private static Value GetAttribute(ValueMachine machine, ref Value target, int count) =>
         Unsafe.Add(ref target, 1).Ref is string { Length: <= FreeLength } name
-            ? machine.Attributes.FindPlain(target, name, count == 3 ? Unsafe.Add(ref target, 2) : default, out _)
+            ? machine.Attributes.FindPlain(
+                target,
+                name,
+                count == 3 ? Unsafe.Add(ref target, 2) : default,
+                ifMethod: default
+            )
             : default;
 
-    private static Value HasAttribute(ValueMachine machine, ref Value target, int _) =>
-        Unsafe.Add(ref target, 1).Ref is string { Length: <= FreeLength } name
-        && machine.Attributes.FindPlain(target, name, ifMissing: false, out bool exists) is var found
-            ? exists
-                ? true
-                : found
-            : default;
+    private static Value HasAttribute(ValueMachine machine, ref Value target, int _)
+    {
+        // No attribute can have this tag.
+        var missing = new Value(typeof(FastPaths), 0);
+        return
+            Unsafe.Add(ref target, 1).Ref is string { Length: <= FreeLength } name
+            && machine.Attributes.FindPlain(target, name, missing, ifMethod: true) is { IsBound: true } found
+            ? found.Ref != missing.Ref
+            : default(Value);
+    }
 
     private static Value GetName(ValueMachine machine, ref Value name, int count) =>
         name.Ref is string { Length: <= FreeLength } text

@@ -86,10 +86,9 @@ internal static unsafe partial class FastPaths
         && Set(ref result, a / b);
 
     [MethodImpl(Inlined)]
-    public static bool OnIntegers(ref Value result, long x, long y, Opcode operation) =>
+    private static bool OnIntegers(ref Value result, long x, long y, Opcode operation) =>
         operation switch
         {
-            Opcode.Mulv => Integers.CanMultiply(x, y) && Set(ref result, x * y),
             Opcode.Floordiv => Integers.CanDivide(x, y) && Set(ref result, Integers.FloorDivide(x, y)),
             Opcode.Mod => Integers.CanDivide(x, y) && Set(ref result, Integers.Remainder(x, y)),
             Opcode.Shlv => Integers.CanShiftLeft(x, y) && Set(ref result, x << (int)y),

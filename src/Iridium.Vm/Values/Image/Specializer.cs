@@ -20,42 +20,37 @@ internal static class Special
     /// <summary>An integer constant, EQV … GE with it on the right, JUMPF.</summary>
     public const byte CompareConstantJump = 192;
 
-    /// <summary>An integer constant, then MULV, FLOORDIV or MOD with it on the right.</summary>
-    public const byte MultiplyConstant = 193,
-        DivideConstant = 194,
-        RemainderConstant = 195;
-
     /// <summary>CONST None and RETURN.</summary>
-    public const byte ReturnNone = 196;
+    public const byte ReturnNone = 193;
 
     /// <summary>CALLV after METHOD, without keyword arguments.</summary>
-    public const byte CallMethod = 197;
+    public const byte CallMethod = 194;
 
     /// <summary>CALLV with keyword arguments, or any other call that has no fast path.</summary>
-    public const byte CallNamed = 198;
+    public const byte CallNamed = 195;
 
     /// <summary>An entry point into compiled code. <see cref="Op.Plain"/> holds the original instruction.</summary>
-    public const byte Compiled = 199;
+    public const byte Compiled = 196;
 
     /// <summary>NEXT followed by UNPACK into two registers.</summary>
-    public const byte NextPair = 200;
+    public const byte NextPair = 197;
 
     /// <summary>SLICE followed by GETITEM with it as the key.</summary>
-    public const byte SliceItem = 201;
+    public const byte SliceItem = 198;
 
     /// <summary>
     /// CONST followed by GETITEM with it as the key. <see cref="Op.E"/> of the GETITEM is a hint for the search.
     /// </summary>
-    public const byte ConstantItem = 202;
+    public const byte ConstantItem = 199;
 
     /// <summary>An integer constant followed by GETITEM with it as the index.</summary>
-    public const byte IntegerItem = 203;
+    public const byte IntegerItem = 200;
 
     /// <summary>
     /// Any instruction while its operands are recorded for the JIT. <see cref="Op.Plain"/> holds the original
     /// instruction.
     /// </summary>
-    public const byte Observed = 204;
+    public const byte Observed = 201;
 }
 
 /// <summary>Selects the fastest operation for each instruction.</summary>
@@ -192,17 +187,9 @@ internal static class Specializer
             return null;
         bool isSeen = ops[1].A != ops[0].A && live[2].Contains(ops[0].A / Op.Bytes);
         bool onlyCompares = IsComparison(ops[1].Plain) && ops.Length > 2 && !isSeen;
-        if (onlyCompares && IsLast(ops[2], ops[1].A, live[1..]) && !IsLiveAt(live, 2 + ops[2].D / Op.Bytes, ops[0].A))
-            return Special.CompareConstantJump;
-        return isSeen
-            ? null
-            : ops[1].Plain switch
-            {
-                Opcode.Mulv => Special.MultiplyConstant,
-                Opcode.Floordiv => Special.DivideConstant,
-                Opcode.Mod => Special.RemainderConstant,
-                _ => null,
-            };
+        return onlyCompares && IsLast(ops[2], ops[1].A, live[1..]) && !IsLiveAt(live, 2 + ops[2].D / Op.Bytes, ops[0].A)
+            ? Special.CompareConstantJump
+            : null;
     }
 
     private static bool IsComparison(Opcode opcode) => opcode is >= Opcode.Eqv and <= Opcode.Ge;

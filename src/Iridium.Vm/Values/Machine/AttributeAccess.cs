@@ -66,11 +66,10 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
     /// <summary>
     /// The fast path of <c>getattr</c> and <c>hasattr</c>, for an instance or for built-in data without attributes.
     /// </summary>
-    /// <param name="exists">Whether there certainly is such an attribute.</param>
-    /// <returns>An unbound value if getting the attribute needs a call, an allocation or the general lookup.</returns>
-    public Value FindPlain(Value target, string name, Value ifMissing, out bool exists)
+    /// <param name="ifMethod">The result for a method. If it is unbound, the method is bound to the target.</param>
+    /// <returns>An unbound value if getting the attribute needs a call or the general lookup.</returns>
+    public Value FindPlain(Value target, string name, Value ifMissing, Value ifMethod)
     {
-        exists = false;
         ClassObject type = Classes.Of(target);
         var instance = target.Ref as InstanceObject;
         bool isData = target.Object is null || type == Classes.Dict || type == Classes.List || type == Classes.Tuple;
@@ -79,10 +78,14 @@ internal sealed unsafe class AttributeAccess(ValueMachine machine)
         Value member = machine.Members.FindMember(type, name);
         if (member.IsBound && machine.Members.IsData(member))
             return default;
-        Value own = instance?.GetAttribute(name) ?? default;
-        exists = own.IsBound || member.Ref is FunctionObject or NativeFunction;
-        if (own.IsBound || member.IsBound)
+        if (instance?.GetAttribute(name) is { IsBound: true } own)
             return own;
+        if (member.Ref is FunctionObject or NativeFunction { IsMethod: true })
+            return !ifMethod.IsBound && Meter.TryTakeFreely(ValueMachine.IteratorBytes)
+                ? new BoundMethod(member, target)
+                : ifMethod;
+        if (member.IsBound)
+            return member.Object is null ? member : default;
         bool maySupply =
             name is "__class__" or "__dict__" or "__doc__" or "__weakref__"
             || OptionalAttributes.GetterOf(name) is not null

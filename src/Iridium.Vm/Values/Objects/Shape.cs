@@ -16,27 +16,11 @@ internal sealed class Shape
         MaxSharedInProgram = 32_768;
 
     /// <summary>
-    /// More names are searched by hash, because comparing many similar ones takes longer than an instruction may.
-    /// </summary>
-    private const int MaxCompared = 8;
-
-    /// <summary>
-    /// It differs for each process, so that names cannot be crafted to collide. No result depends on it.
-    /// </summary>
-    private static readonly int Seed = HashCode.Combine(0);
-
-    /// <summary>
     /// The first <see cref="Count"/> are this shape's. A shape shares the array with its first successor and holds no
     /// link to its predecessor, so an object with a shape of its own keeps one shape alive, and not one for each
     /// attribute.
     /// </summary>
     private readonly string?[] _names = [];
-
-    /// <summary>
-    /// The hashes of <see cref="_names"/>, if there can be more than <see cref="MaxCompared"/>. It is shared in the
-    /// same way.
-    /// </summary>
-    private readonly byte[]? _hashes;
 
     /// <summary>
     /// The only successor, or a dictionary of them by name. Most shapes have one, and a dictionary is several times
@@ -55,16 +39,11 @@ internal sealed class Shape
         Class = parent.Class;
         Count = parent.Count + 1;
         _names = parent._names;
-        _hashes = parent._hashes;
         if (_names.Length < Count || _names[parent.Count] is not null)
         {
             _names = new string?[System.Numerics.BitOperations.RoundUpToPowerOf2((uint)Count)];
             Array.Copy(parent._names, _names, parent.Count);
-            _hashes = _names.Length > MaxCompared ? new byte[_names.Length] : null;
-            for (int slot = 0; _hashes is not null && slot < parent.Count; slot++)
-                _hashes[slot] = parent._hashes?[slot] ?? HashOf(_names[slot]!);
         }
-        _hashes?[parent.Count] = HashOf(name);
         _names[parent.Count] = name;
     }
 
@@ -90,10 +69,8 @@ internal sealed class Shape
     /// <summary>The slot of an attribute, or -1.</summary>
     public int Find(string name)
     {
-        if (_hashes is not null)
-            return name.Length <= MaxNameLength ? FindByHash(name) : -1;
         for (int slot = Count - 1; slot >= 0; slot--)
-            if (_names[slot] == name)
+            if (FastPaths.AreEqual(_names[slot]!, name))
                 return slot;
         return -1;
     }
@@ -120,16 +97,5 @@ internal sealed class Shape
         else
             _next = next;
         return next;
-    }
-
-    private static byte HashOf(string name) => (byte)PlainData.HashString(name, Seed);
-
-    private int FindByHash(string name)
-    {
-        byte hash = HashOf(name);
-        int slot = Count;
-        do slot = _hashes.AsSpan(0, slot).LastIndexOf(hash);
-        while (slot >= 0 && _names[slot] != name);
-        return slot;
     }
 }

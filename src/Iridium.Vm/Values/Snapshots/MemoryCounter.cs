@@ -22,7 +22,7 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
 
     /// <summary>The objects are wrapped because storing into an array of a base class checks the type.</summary>
     private readonly Stack<ValueTuple<HeapObject>> _waiting = new();
-    private readonly StringCounter _strings = new(machine.Program);
+    private readonly StringCounter _strings = new(machine.Program, machine.Heap.Caches.CountedStrings);
     private readonly KeyPool _keys = new();
     private long _bytes;
     private long _stringReferences;
@@ -98,6 +98,7 @@ internal sealed class MemoryCounter(ValueMachine machine) : ObjectVisitor(machin
                 type.KeepSubclasses(_mark);
                 type.DropCaches();
             }
+            Machine.Heap.Caches.CountedStrings = (int)_strings.Count;
             Machine.Heap.Caches.SharedShapes = classes.Sum(type => type.EmptyShape.SharedCount);
         }
         _bytes += _strings.Bytes;

@@ -6,9 +6,12 @@ namespace Iridium.Vm.Values;
 /// A set of string objects with open addressing. A <see cref="HashSet{T}"/> of all strings of a program would take more
 /// of the host's memory than the strings themselves.
 /// </summary>
-internal sealed class StringIdentitySet
+/// <param name="expected">The strings to make room for. Growing reads the header of every string again.</param>
+internal sealed class StringIdentitySet(int expected = 0)
 {
-    private string?[] _slots = new string?[64];
+    private string?[] _slots = new string?[
+        System.Numerics.BitOperations.RoundUpToPowerOf2(64 + (uint)expected / 4 * 5)
+    ];
 
     public int Count { get; private set; }
 

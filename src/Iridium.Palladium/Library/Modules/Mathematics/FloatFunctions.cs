@@ -46,6 +46,15 @@ internal static class FloatFunctions
             return function(ref call);
         };
 
+    /// <summary>For a trigonometric function, which reduces a huge angle with big integers.</summary>
+    public static Native OfAngle(Func<double, double> function)
+    {
+        Native plain = Of(function);
+        Native slow = Slow(plain);
+        return (ref call) =>
+            NeedsMethod(ref call, 0) || Math.Abs(call.Float(0)) < 1e9 ? plain(ref call) : slow(ref call);
+    }
+
     /// <summary>Whether an argument must be converted to a float by a user-defined method.</summary>
     public static bool NeedsMethod(ref NativeCall call, int index) =>
         call[index].Object is LibraryObject or InstanceObject { Payload.IsBound: false }
