@@ -46,7 +46,7 @@ internal sealed class Importer(ProgramStore store, string tenant, TenantLimits q
         CancellationToken cancellationToken
     )
     {
-        long maxImageBytes = Vm.Isa.Limits.MaxImageBytes + Vm.Image.ProgramFiles.MaxBytes + MaxEnvelopeBytes;
+        long maxImageBytes = Vm.Image.ImageFormat.MaxBytes + MaxEnvelopeBytes;
         long affordable = Math.Clamp(
             MemoryBytes / CopiesPerRecord,
             LargeRecordGate.MinBytes,

@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
+using System.Diagnostics;
 using Google.Protobuf;
 using Iridium.Actors.Node;
 using Iridium.Actors.Persistence;
 using Iridium.Actors.Protocol;
+using Iridium.Vm.Image;
 
 namespace Iridium.Actors.Client;
 
@@ -141,14 +143,12 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
             plan ?? await PlanWithoutCopiesAsync(candidate, cancellationToken).ConfigureAwait(false),
             options
         );
-        Template template = candidate.Template;
+        (Template template, Blob? image) = await AddBaseAsync(candidate.Code, cancellationToken).ConfigureAwait(false);
         var record = new DeploymentRecord(
             tenant,
             name,
             template.Version,
-            await node
-                .Catalog.PutAsync(new BlobOwner(tenant, name), template, candidate.Image.Bytes)
-                .ConfigureAwait(false),
+            await node.Catalog.PutAsync(new BlobOwner(tenant, name), template, image!.Bytes).ConfigureAwait(false),
             new BlobHash(template.Image),
             node.Clock.Now
         )
@@ -271,6 +271,28 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
         ];
     }
 
+    /// <summary>
+    /// Has a worker compute a service's <see cref="VersionBase"/>, and makes that part of the image. It is then stored,
+    /// billed, verified, exported and deleted as code is, and whatever has a snapshot also has its base.
+    /// </summary>
+    private async Task<StoredVersion> AddBaseAsync(StoredVersion code, CancellationToken cancellationToken)
+    {
+        if (code.Template.ProgramKind != ProgramKind.Service)
+            return code;
+        var id = new ProgramId(tenant, name);
+        BaseComputed answer = await new TenantCopies(tenant, context, static () => new UnreachableException())
+            .AskAsync<BaseComputed>(
+                bytes: null,
+                owner => Task.FromResult<WorkerRequest>(new ComputeBase(id, code, owner.ProgramLimits)),
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        if (answer.Base.Length is 0 or > ImageFormat.MaxBaseBytes)
+            return code;
+        Blob image = node.Catalog.Intern(tenant, Blob.Of(ImageFormat.WithBase(code.Image!.Bytes, answer.Base)));
+        return new StoredVersion(new Template(code.Template) { Image = image.Hash }, image);
+    }
+
     private async Task<ImageSummary> ExamineAsync(Blob image, CancellationToken cancellationToken)
     {
         TenantTools tools = await node.ToolsOfAsync(tenant).ConfigureAwait(false);
@@ -296,11 +318,13 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
         int version = current?.Latest.Version ?? 0;
         if (options.ExpectedVersion is { } expected && expected != version)
             throw Overtaken();
+        // A rollback's image has a base, which was computed with other settings.
+        image = image with { Bytes = ImageFormat.WithBase(image.Bytes, []) };
         Blob blob = node.Catalog.Intern(tenant, image.Bytes);
         ImageSummary summary = await ExamineAsync(blob, cancellationToken).ConfigureAwait(false);
         StoredVersion? previous = current is null
             ? null
-            : await LoadPreviousAsync(current.Latest, image, summary, options).ConfigureAwait(false);
+            : await LoadPreviousAsync(current.Latest, image, summary, options, cancellationToken).ConfigureAwait(false);
         settings ??= previous?.Template ?? new Template { Kind = (int)ProgramKind.Service };
         var template = Template.For(summary, blob.Hash, image.File, settings.ProgramKind);
         template.Restart = settings.Restart;
@@ -338,24 +362,28 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
         DeploymentRecord latest,
         ProgramImage image,
         ImageSummary summary,
-        DeployOptions options
+        DeployOptions options,
+        CancellationToken cancellationToken
     )
     {
-        var hash = BlobHash.Of(image.Bytes.Span);
-        if (await store.Blobs.FindDamageAsync(hash).ConfigureAwait(false) is not null)
-            await store.Blobs.PutAsync(image.Bytes, new BlobOwner(tenant, name)).ConfigureAwait(false);
-        bool isDamaged =
-            hash == latest.Image
-            && await store.Blobs.FindDamageAsync(latest.Template).ConfigureAwait(false) is not null;
-        if (isDamaged)
+        var original = Template.For(summary, Template.HashOf(image.Bytes.Span), image.File, ProgramKind.Service);
+        original.Deployment = name;
+        original.Version = latest.Version;
+        original.Prunes = options.Prune;
+        original.Arguments.AddRange(options.Arguments ?? []);
+        Blob? repaired = new(original.Image, image.Bytes);
+        bool isDamaged = await IsDamagedAsync(latest.Template).ConfigureAwait(false);
+        bool needsRepair = isDamaged || await IsDamagedAsync(latest.Image).ConfigureAwait(false);
+        // The same build computes the same base again, within the same limits.
+        if (needsRepair && original.Image != latest.Image.Hex)
+            (original, repaired) = await AddBaseAsync(new StoredVersion(original, repaired), cancellationToken)
+                .ConfigureAwait(false);
+        if (await IsDamagedAsync(new BlobHash(original.Image)).ConfigureAwait(false))
+            await store.Blobs.PutAsync(repaired!.Bytes, new BlobOwner(tenant, name)).ConfigureAwait(false);
+        if (isDamaged && original.Image == latest.Image.Hex)
         {
-            var original = Template.For(summary, hash.Hex, image.File, ProgramKind.Service);
-            original.Deployment = name;
-            original.Version = latest.Version;
-            original.Prunes = options.Prune;
             if (BlobHash.Of(original.ToByteArray()) != latest.Template)
                 Sign(original, options);
-            original.Arguments.AddRange(options.Arguments ?? []);
             await store.Blobs.PutAsync(original.ToByteArray(), new BlobOwner(tenant, name)).ConfigureAwait(false);
         }
         Template template = await node.Catalog.GetTemplateAsync(tenant, latest.Template.Hex).ConfigureAwait(false);
@@ -380,6 +408,9 @@ internal sealed class Deployer(string tenant, string name, ClientContext context
             return new StoredVersion(template, node.Catalog.Intern(tenant, image.Bytes));
         }
     }
+
+    private async Task<bool> IsDamagedAsync(BlobHash blob) =>
+        await store.Blobs.FindDamageAsync(blob).ConfigureAwait(false) is not null;
 
     private async Task<string?> FindObstacleAsync(
         Candidate candidate,

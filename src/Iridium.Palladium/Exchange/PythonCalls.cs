@@ -51,6 +51,10 @@ internal sealed class PythonCalls(
         Undo()?.BeginProgram(copy => copy.StartAt(module, name));
     }
 
+    /// <summary>Like <see cref="StartAt"/>, for a machine that has been restored from its image's base.</summary>
+    /// <remarks>The empty step lets an undo run what is left of the top-level code.</remarks>
+    public void StartFromBase() => Undo()!.BeginProgram(static _ => { }, ((PythonImage)machine.Image).Base!.Bytes);
+
     /// <summary>Selects the module again in a restored machine; see <see cref="StartAt"/>.</summary>
     public void ResumeAt(string module) => HostControl.ResumeAt(Values, _module = module);
 

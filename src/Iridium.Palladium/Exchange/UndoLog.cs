@@ -57,8 +57,10 @@ internal sealed class UndoLog(PythonMachine machine, long callFuel)
 
     /// <summary>Starts recording for a machine that has not run yet.</summary>
     /// <param name="start">Prepares a new machine in the same way.</param>
-    public void BeginProgram(Action<PythonCalls> start)
+    /// <param name="snapshot">The state that it has been restored from; null if it is new.</param>
+    public void BeginProgram(Action<PythonCalls> start, byte[]? snapshot = null)
     {
+        _snapshot = snapshot;
         Open();
         Add(start);
     }
@@ -133,7 +135,9 @@ internal sealed class UndoLog(PythonMachine machine, long callFuel)
 
     private void Open()
     {
-        _bytesLeft = SnapshotBytes + (_isCalledWithObjects ? SpareBytesWithObjects : SpareBytes);
+        // A snapshot that omits what is in the image's base still takes the time of a whole one.
+        int wholeBytes = Math.Max(SnapshotBytes, ((PythonImage)machine.Image).Base?.Bytes.Length ?? 0);
+        _bytesLeft = wholeBytes + (_isCalledWithObjects ? SpareBytesWithObjects : SpareBytes);
         _fuelEnd = machine.FuelUsed + Math.Min(FuelPerByte * _bytesLeft, Math.Min(callFuel / 2, MaxFuel));
     }
 

@@ -87,6 +87,14 @@ internal sealed partial class Template
         && Arguments.Equals(other.Arguments)
         && Environment.Equals(other.Environment);
 
+    /// <summary>Answers a request for an argument or, by a negative index, for an environment variable.</summary>
+    public HostReply ReplyTo(HostRequest request, IReadOnlyList<string> arguments)
+    {
+        int index = request.Index;
+        string? text = index >= 0 ? arguments.ElementAtOrDefault(index) : Environment.ElementAtOrDefault(-1 - index);
+        return text is null ? new HostReply.End() : new HostReply.Text(text);
+    }
+
     public bool HasSource(string hash) =>
         SourceHash.StartsWith(hash, StringComparison.Ordinal) || hash.StartsWith(SourceHash, StringComparison.Ordinal);
 }

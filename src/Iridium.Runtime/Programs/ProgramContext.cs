@@ -23,6 +23,9 @@ internal sealed record ProgramContext(ProgramId Id, Template Template, VerifiedI
     /// <summary>Whether the previous owner did not release the program.</summary>
     public bool IsFailover { get; init; }
 
+    /// <summary>Whether to run the code of a <see cref="VersionBase"/> again, for a debugger to stop in.</summary>
+    public bool RepeatsBase { get; init; }
+
     /// <summary>
     /// The other versions that the program's history ran on, by <see cref="Template.Hash"/>. Only a replay of that
     /// history needs them.

@@ -559,20 +559,12 @@ internal sealed class RuntimeExecutor : IExecutionState
                 }
                 _log.Observer?.LineRead(line?.Text);
                 _log.Step([], Fuel);
-                current.Machine.Reply(ReplyOf(line?.Text));
+                current.Machine.Reply(line is { Text: var text } ? new HostReply.Text(text) : new HostReply.End());
                 return true;
             default:
-                current.Machine.Reply(
-                    ReplyOf(
-                        request.Index >= 0
-                            ? _arguments.ElementAtOrDefault(request.Index)
-                            : _context.Template.Environment.ElementAtOrDefault(-1 - request.Index)
-                    )
-                );
+                current.Machine.Reply(_context.Template.ReplyTo(request, _arguments));
                 return true;
         }
-
-        static HostReply ReplyOf(string? text) => text is null ? new HostReply.End() : new HostReply.Text(text);
     }
 
     private bool TryExit(ProgramStatus status, int code, bool isForced = false)
@@ -613,7 +605,7 @@ internal sealed class RuntimeExecutor : IExecutionState
 
     private void StartedRun()
     {
-        _runStarted = Fuel == 0 || Run > 1 ? _log.Clock.Now : null;
+        _runStarted = Run > 1 || Fuel == Current?.BaseFuel ? _log.Clock.Now : null;
         _gate.Emit(new ProgramEffect.Started(Run));
     }
 

@@ -94,6 +94,9 @@ internal sealed class RuntimeMachine
     /// <summary>The fuel used by this and all earlier runs.</summary>
     public long Fuel => _fuelOffset + Machine.FuelUsed;
 
+    /// <summary>The fuel of the <see cref="VersionBase"/> that it has started from; otherwise 0.</summary>
+    public long BaseFuel { get; private init; }
+
     public long HostCalls => Calls?.HostCallCount ?? 0;
 
     /// <summary>How long a blocking call to another program waits, in milliseconds.</summary>
@@ -127,6 +130,15 @@ internal sealed class RuntimeMachine
                 template.Module,
                 state
             );
+        }
+        if (VersionBase.TryRestore(context, id, machineLimits, limits.CallFuel) is { } copy)
+        {
+            state = new MachineState(state) { IsRunning = true, Fuel = state.Fuel + copy.FuelUsed };
+            var started = new RuntimeMachine(copy, limits, tenant, template.Module, state) { BaseFuel = copy.FuelUsed };
+            started.Calls!.StartFromBase();
+            started._liveBytes = ((PythonImage)image).Base!.LiveBytesOf(copy);
+            started._usedWhenMeasured = copy.Values.Meter.Used;
+            return started;
         }
         var created = new RuntimeMachine(
             Machine.Create(image, machineLimits, id),

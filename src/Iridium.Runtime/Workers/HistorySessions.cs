@@ -68,11 +68,11 @@ internal sealed class HistorySessions(ImageCache images, IEngine engine)
 
     private ProgramHistory Load(RecordedHistory history, long reached, long instance)
     {
-        List<HistorySegment> segments = HistorySegment.Split(
-            images.ContextOf(history),
-            history.Stored.Snapshots,
-            history.Stored.Entries
-        );
+        ProgramContext context = images.ContextOf(history) with { RepeatsBase = true };
+        List<HistorySegment> segments = HistorySegment.Split(context, history.Stored.Snapshots, history.Stored.Entries);
+        // A history begins after its base if that cannot be repeated exactly.
+        if (segments[0].Snapshot is null)
+            segments[0] = segments[0] with { Position = segments[0].Restore().Execution.Fuel };
         return new ProgramHistory(segments, engine, reached, _timelines, instance);
     }
 

@@ -62,6 +62,9 @@ internal sealed class HostedProgram
         _runtime = opening.Stored is { } stored
             ? Recover(stored, now)
             : ProgramRuntime.Create(_context, opening.Secret, opening.Limits);
+        // No replay runs the code of a base, so its fuel is no reason for a snapshot.
+        if (opening.Stored is null)
+            _snapshots.Snapshot(_runtime.Execution.Fuel, 0, now);
         _observer = new StepObserver(_runtime);
         _runtime.Observer = _observer;
         _runtime.PausesWhenFull = true;

@@ -53,6 +53,9 @@ internal sealed class RuntimeTools(ImageCache images, IEngine engine)
             ReadSource read => ReadSource(images.Verify(read.Image), read.IncludesFiles),
             TryUpgrade trial => new UpgradeTrial(trial, images, copies).Run(),
             TryStart trial => UpgradeTrial.Start(trial, images, copies),
+            ComputeBase(var id, var code, var limits) => new BaseComputed(
+                VersionBase.Compute(new(id, code.Template, images.Find(code), RuntimeOptions.Default), limits, copies)
+            ),
             TryCall trial => new CallTrial(trial, images, copies).Run(),
             TryRetry retry => new HistoryRetrier(retry, images, copies).Run(),
             Search search => new FilterRunner(search, images, copies).Run(),

@@ -200,6 +200,12 @@ internal sealed record TryStart(
 /// <param name="Failure">Null if the code does not certainly fail.</param>
 internal sealed record StartTried(string? Failure) : CopyResponse;
 
+/// <summary>Computes the <see cref="VersionBase"/> of a service. The answer is <see cref="BaseComputed"/>.</summary>
+internal sealed record ComputeBase(ProgramId Id, StoredVersion Code, RecordedLimits Limits) : WorkerRequest;
+
+/// <param name="Base">Empty if the version needs none.</param>
+internal sealed record BaseComputed(byte[] Base) : CopyResponse;
+
 /// <summary>Makes a call on a copy of a program. The answer is <see cref="CallTried"/>.</summary>
 /// <param name="History">That of the instance; null to create one from the offer.</param>
 /// <param name="Offer">The version that the copy is upgraded to first; null if it is up to date.</param>

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 using System.Text;
 
 namespace Iridium.Vm.Image;
@@ -6,17 +7,22 @@ namespace Iridium.Vm.Image;
 /// <summary>Reads the output of <see cref="ByteWriter"/> from untrusted bytes.</summary>
 internal class ByteReader(ReadOnlyMemory<byte> bytes)
 {
+    /// <summary>Indexing memory makes a span each time, and a restore reads most bytes one by one.</summary>
+    private readonly ArraySegment<byte> _bytes = MemoryMarshal.TryGetArray(bytes, out ArraySegment<byte> array)
+        ? array
+        : bytes.ToArray();
+
     private int _at;
 
-    public bool IsAtEnd => _at == bytes.Length;
+    public bool IsAtEnd => _at == _bytes.Count;
 
-    public int Left => bytes.Length - _at;
+    public int Left => _bytes.Count - _at;
 
     /// <summary>The number of bytes that have been read.</summary>
     public int Position => _at;
 
     /// <summary>All bytes, including those that have been read.</summary>
-    public ReadOnlySpan<byte> All => bytes.Span;
+    public ReadOnlySpan<byte> All => _bytes;
 
     /// <summary>Skips the next bytes if they are exactly these.</summary>
     public bool TrySkip(ReadOnlySpan<byte> expected)
@@ -27,7 +33,7 @@ internal class ByteReader(ReadOnlyMemory<byte> bytes)
         return true;
     }
 
-    public byte Byte() => Take(1)[0];
+    public byte Byte() => _at < _bytes.Count ? _bytes.Array![_bytes.Offset + _at++] : Take(1)[0];
 
     public long Number()
     {
@@ -79,11 +85,12 @@ internal class ByteReader(ReadOnlyMemory<byte> bytes)
 
     public ImageException Invalid(string what) => new(ImageErrorKind.Data, _at, $"The data has {what}.");
 
-    private ReadOnlySpan<byte> Take(long count)
+    /// <summary>Reads bytes that have no length prefix.</summary>
+    public ReadOnlySpan<byte> Take(long count)
     {
         if (count < 0 || count > Left)
             throw Invalid("fewer bytes than it declares");
         _at += (int)count;
-        return bytes.Span.Slice(_at - (int)count, (int)count);
+        return _bytes.AsSpan(_at - (int)count, (int)count);
     }
 }

@@ -8,18 +8,25 @@ namespace Iridium.Vm.Image;
 /// <code>
 ///   0 –  3   magic 45 50 49 45, "EPIE"
 ///   4        version: 0, 1 or 2
-///   5 – 59   zero, reserved
+///   5 – 55   zero, reserved
+///  56 – 59   in version 2, the length of the base, u32 little-endian; otherwise zero
 ///  60 – 63   in version 2, the length of the file section, u32 little-endian; otherwise zero
 ///  64 – 67   length of the read-only section, u32 little-endian
-///  68 –      read-only section, code, and the file section: each bundle's length, then its bytes
+///  68 –      read-only section; code; the file section: each bundle's length, then its bytes; the base
 /// </code>
 /// </summary>
 internal static class ImageFormat
 {
     internal const int VersionOffset = 4;
+    internal const int BaseLengthOffset = 56;
     internal const int FilesLengthOffset = 60;
     internal const int ReadOnlyLengthOffset = 64;
     internal const int HeaderBytes = 68;
+
+    /// <summary>Each node and worker that runs a version holds its <see cref="ProgramFiles.Base"/>.</summary>
+    internal const int MaxBaseBytes = 16 << 20;
+
+    internal const int MaxBytes = Limits.MaxImageBytes + ProgramFiles.MaxBytes + MaxBaseBytes;
 
     /// <summary>The four bytes that every image starts with.</summary>
     public static ReadOnlySpan<byte> Magic => "EPIE"u8;
@@ -28,9 +35,19 @@ internal static class ImageFormat
     /// <param name="image">Any bytes.</param>
     /// <returns>At most the length of the image. It is 0 for bytes that are not a version 2 image.</returns>
     public static int FilesLengthOf(ReadOnlySpan<byte> image) =>
-        image.Length >= HeaderBytes && image[VersionOffset] == InstructionSet.ValueVersion
-            ? (int)Math.Min(BinaryPrimitives.ReadUInt32LittleEndian(image[FilesLengthOffset..]), (uint)image.Length)
-            : 0;
+        (int)Math.Min(LengthAt(image, FilesLengthOffset), (uint)image.Length);
+
+    /// <summary>Adds, replaces or removes the base of a version 2 image, without decoding either.</summary>
+    /// <returns>Invalid bytes stay invalid.</returns>
+    internal static ReadOnlyMemory<byte> WithBase(ReadOnlyMemory<byte> image, ReadOnlySpan<byte> @base)
+    {
+        uint old = LengthAt(image.Span, BaseLengthOffset);
+        if ((old == 0 && @base.IsEmpty) || old > image.Length - HeaderBytes)
+            return image;
+        byte[] whole = [.. image.Span[..^(int)old], .. @base];
+        BinaryPrimitives.WriteInt32LittleEndian(whole.AsSpan(BaseLengthOffset), @base.Length);
+        return whole;
+    }
 
     /// <summary>Builds an image from its parts without validating them. Use the verifier for that.</summary>
     internal static byte[] Compose(int version, ReadOnlySpan<byte> readOnlyData, ReadOnlySpan<byte> code)
@@ -47,14 +64,17 @@ internal static class ImageFormat
     /// <summary>Appends files to a version 2 image that has none.</summary>
     internal static byte[] Attach(byte[] image, ProgramFiles files)
     {
-        if (files.Bundles.IsEmpty)
+        if (files.Bundles.IsEmpty && files.Base.IsEmpty)
             return image;
         var to = new ByteWriter();
         to.Raw(image);
         foreach (FileBundle bundle in files.Bundles)
             to.Bytes(bundle.Bytes.Span);
+        int filesLength = to.Length - image.Length;
+        to.Raw(files.Base.Span);
         byte[] whole = to.ToBytes();
-        BinaryPrimitives.WriteInt32LittleEndian(whole.AsSpan(FilesLengthOffset), whole.Length - image.Length);
+        BinaryPrimitives.WriteInt32LittleEndian(whole.AsSpan(BaseLengthOffset), files.Base.Length);
+        BinaryPrimitives.WriteInt32LittleEndian(whole.AsSpan(FilesLengthOffset), filesLength);
         return whole;
     }
 
@@ -63,16 +83,15 @@ internal static class ImageFormat
     internal static (ReadOnlyMemory<byte> Image, ProgramFiles Files) Detach(ReadOnlyMemory<byte> whole)
     {
         ReadOnlySpan<byte> bytes = whole.Span;
-        bool isPython =
-            bytes.Length >= HeaderBytes
-            && bytes.StartsWith(Magic)
-            && bytes[VersionOffset] == InstructionSet.ValueVersion;
-        uint length = isPython ? BinaryPrimitives.ReadUInt32LittleEndian(bytes[FilesLengthOffset..]) : 0;
+        long baseLength = LengthAt(bytes, BaseLengthOffset);
+        long length = LengthAt(bytes, FilesLengthOffset) + baseLength;
         if (length == 0)
             return (whole, ProgramFiles.Empty);
         if (length > bytes.Length - HeaderBytes)
             throw new ImageException(ImageErrorKind.TooShort, 0, "The image is shorter than its file section.");
-        var from = new ByteReader(whole[^(int)length..]);
+        if (baseLength > MaxBaseBytes)
+            throw new ImageException(ImageErrorKind.TooLong, 0, "The initial state in the image is too large.");
+        var from = new ByteReader(whole[^(int)length..^(int)baseLength]);
         var bundles = new List<FileBundle>();
         for (long total = 0; !from.IsAtEnd; )
         {
@@ -83,7 +102,13 @@ internal static class ImageFormat
             bundles.Add(new FileBundle(bundle.ToArray()));
         }
         byte[] image = bytes[..^(int)length].ToArray();
-        image.AsSpan(FilesLengthOffset, sizeof(uint)).Clear();
-        return (image, new ProgramFiles(bundles));
+        image.AsSpan(BaseLengthOffset..ReadOnlyLengthOffset).Clear();
+        return (image, new ProgramFiles(bundles) { Base = bytes[^(int)baseLength..].ToArray() });
     }
+
+    /// <summary>Reads the length of a section that only a version 2 image has.</summary>
+    private static uint LengthAt(ReadOnlySpan<byte> image, int offset) =>
+        image.Length >= HeaderBytes && image.StartsWith(Magic) && image[VersionOffset] == InstructionSet.ValueVersion
+            ? BinaryPrimitives.ReadUInt32LittleEndian(image[offset..])
+            : 0;
 }

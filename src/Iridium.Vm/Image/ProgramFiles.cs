@@ -35,6 +35,12 @@ public sealed class ProgramFiles : ReadOnlyDictionary<string, ReadOnlyMemory<byt
     /// <summary>The bundles, in order of precedence.</summary>
     internal ImmutableArray<FileBundle> Bundles { get; }
 
+    /// <summary>
+    /// The stored form of the version's initial state; empty if it has none. It is here because an image that is linked
+    /// for an upgrade keeps it, as it keeps the files, and so outlives the version. No hash of the code includes it.
+    /// </summary>
+    internal ReadOnlyMemory<byte> Base { get; init; }
+
     /// <summary>The paths of all files, in ordinal order.</summary>
     public ImmutableArray<string> Paths { get; }
 

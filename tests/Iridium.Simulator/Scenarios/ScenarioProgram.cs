@@ -7,13 +7,13 @@ namespace Iridium.Simulator.Scenarios;
 /// <summary>
 /// A scenario's handle of a program. It turns results and expected failures into parts of an outcome.
 /// </summary>
-internal sealed class ScenarioProgram(ScenarioRun run, string name)
+internal sealed class ScenarioProgram(ScenarioRun run, string name, string instanceKey = "")
 {
     private static readonly CallOptions Patient = new() { Timeout = Timeout.InfiniteTimeSpan };
 
     private readonly StringBuilder _followed = new();
 
-    public ProgramHandle Handle => run.Client.GetProgram(name);
+    public ProgramHandle Handle => run.Client.GetProgram(name, instanceKey);
 
     /// <summary>Returns a result as Python prints a simple value, or the kind of a failure.</summary>
     public static async Task<string> OutcomeOf(Task<object?> call)

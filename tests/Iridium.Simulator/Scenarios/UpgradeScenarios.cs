@@ -17,6 +17,7 @@ internal static class UpgradeScenarios
         new("migration", MigrateAsync, "before-v1 migrated timer-v2 after-v2|True"),
         new("upgrade-of-blocked-program", UpgradeBlockedAsync, "napping-v1 blocked-v1 later-v2"),
         new("rejected-upgrade", RejectAsync, "before-v1 after-v1|before-v1 after-v1"),
+        new("shared-imports", ShareImportsAsync, "1 a a|1 b b|2 a c a c|2 b d b d|2 e e"),
     ];
 
     private static string Ledger(int version) =>
@@ -58,6 +59,33 @@ internal static class UpgradeScenarios
         await run.DeployAsync("ledger", Ledger(2));
         await ledger.CallAsync("charge", "later");
         return [run.Payments.InOrder];
+    }
+
+    /// <summary>Instances start from their version's base, and none sees what another has done to it.</summary>
+    private static async Task<string[]> ShareImportsAsync(ScenarioRun run)
+    {
+        await run.DeployAsync("notes", Notes(1));
+        ScenarioProgram ada = new(run, "notes", "ada");
+        ScenarioProgram bob = new(run, "notes", "bob");
+        string[] before = [await ada.CallAsync("note", "a"), await bob.CallAsync("note", "b")];
+        await run.DeployAsync("notes", Notes(2));
+        return
+        [
+            .. before,
+            await ada.CallAsync("note", "c"),
+            await bob.CallAsync("note", "d"),
+            await new ScenarioProgram(run, "notes", "eve").CallAsync("note", "e"),
+        ];
+
+        static string Notes(int version) =>
+            $$"""
+                import logging
+                table = {str(n): [] for n in range(2000)}
+                def note(text):
+                    table["7"].append(text)
+                    logging.root.filters.append(text)
+                    return " ".join(["{{version}}", *table["7"], *logging.root.filters])
+                """;
     }
 
     /// <summary>A migration that fails leaves no trace, not even its timer.</summary>

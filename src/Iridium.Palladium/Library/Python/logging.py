@@ -14,7 +14,7 @@ NOTSET = 0
 
 _levelToName = {CRITICAL: "CRITICAL", ERROR: "ERROR", WARNING: "WARNING", INFO: "INFO", DEBUG: "DEBUG", NOTSET: "NOTSET"}
 _nameToLevel = {"CRITICAL": 50, "FATAL": 50, "ERROR": 40, "WARN": 30, "WARNING": 30, "INFO": 20, "DEBUG": 10, "NOTSET": 0}
-_start = time.time()
+_start = None                                  # of the first record, so that the import does not read the clock
 raiseExceptions = True
 
 
@@ -59,6 +59,9 @@ class LogRecord:
         self.funcName = func
         self.created = time.time()
         self.msecs = int((self.created - int(self.created)) * 1000) + 0.0
+        global _start
+        if _start is None:
+            _start = self.created
         self.relativeCreated = (self.created - _start) * 1000
         self.thread = 1
         self.threadName = "MainThread"

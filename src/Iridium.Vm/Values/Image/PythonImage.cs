@@ -21,6 +21,9 @@ internal sealed class PythonImage(ProgramCode program)
 
     public ProgramCode Program { get; } = program;
 
+    /// <summary>Null if the image has none.</summary>
+    public BaseSnapshot? Base { get; } = BaseSnapshot.Of(program.Files);
+
     public override ProgramFiles Files => Program.Files;
 
     public override ReadOnlyMemory<byte> SourceHash(string? only = null)

@@ -63,12 +63,16 @@ internal sealed unsafe class Unwinder(ValueMachine machine)
     /// <remarks>The class itself would keep its members alive without being counted.</remarks>
     public string? LastRaised { get; set; }
 
+    /// <summary>Whether the memory limit has caused an exception, caught or not. No snapshot has it.</summary>
+    public bool HasRaisedMemoryLimit { get; private set; }
+
     /// <summary>Raises an exception at <see cref="ValueMachine.Next"/>.</summary>
     /// <returns>Always false: the machine continues at a handler or stops.</returns>
     public bool Throw(ExceptionObject exception)
     {
         if (exception.Traceback.Count == 0)
             LastRaised = exception.Class.Name;
+        HasRaisedMemoryLimit |= exception.IsMemoryLimit;
         if (Handled is { } handled && handled != exception)
         {
             // If the exception is already in the context chain, cut the chain there to avoid a cycle. A half-speed

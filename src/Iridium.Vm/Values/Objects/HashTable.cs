@@ -333,11 +333,11 @@ internal abstract partial class HashTable : HeapObject
             VisitToCount(counter);
             return;
         }
+        fields.Visit(ref _seed);
         // A snapshot has a negative number in place of the capacity if an earlier dict has the keys.
         int? known = (fields as SnapshotWriter)?.FindKeys(this);
         int capacity = ~known ?? _entries?.Length ?? 0;
         int count = _hasUncountedKeys && fields.IsSnapshot ? ~Count : Count;
-        fields.Visit(ref _seed);
         fields.Visit(ref capacity);
         if (capacity >= 0)
             fields.Visit(ref _used);

@@ -33,6 +33,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
     private readonly int _firstMark;
 
     private ISnapshotMapping? _mapping;
+    private (List<NumberUse>? Uses, int MaxBytes) _outline;
     private HeapObject? _current;
     private bool _hasNativeFunctions;
 
@@ -55,16 +56,19 @@ internal sealed class SnapshotWriter : ObjectVisitor
     /// <param name="mapping">
     /// Replaces objects and relocates functions, if the heap has objects of another image.
     /// </param>
+    /// <param name="outline">Receives the uses of numbers, as far as a length.</param>
     public static void Write(
         ValueMachine machine,
         ByteWriter to,
         IEqualityComparer<string>? comparer = null,
-        ISnapshotMapping? mapping = null
+        ISnapshotMapping? mapping = null,
+        (List<NumberUse>? Uses, int MaxBytes) outline = default
     )
     {
         var writer = new SnapshotWriter(machine, to, comparer ?? ReferenceEqualityComparer.Instance)
         {
             _mapping = mapping,
+            _outline = outline,
         };
         MachineFields.Visit(machine, writer);
         writer.TryWriteObjects(static _ => true);
@@ -187,7 +191,9 @@ internal sealed class SnapshotWriter : ObjectVisitor
     public override void Visit([NotNullIfNotNull(nameof(unit))] ref CodeUnit? unit, bool isModule)
     {
         bool isNew = _units.TryAdd(unit!, _units.Count);
-        _to.Number(_units[unit!]);
+        if (isNew)
+            Note(Numbered.Unit, _units.Count - 1);
+        Reference(Numbered.Unit, _units[unit!]);
         if (!isNew)
             return;
         _to.Bytes(unit!.Image);
@@ -210,7 +216,8 @@ internal sealed class SnapshotWriter : ObjectVisitor
     }
 
     /// <summary>
-    /// Returns the number of a dict's keys if they have been written; otherwise they must be written now.
+    /// Returns the number of a dict's keys if they have been written, whose complement the caller must write next.
+    /// Otherwise the keys must be written now.
     /// </summary>
     /// <remarks>They must be the very same strings, because memory is counted by their identity.</remarks>
     public int? FindKeys(HashTable table)
@@ -222,7 +229,12 @@ internal sealed class SnapshotWriter : ObjectVisitor
             _writtenKeys.TryGetValue(first, out (HashTable Table, int Number) known)
             && HaveSameStrings(table, known.Table)
         )
+        {
+            Note(Numbered.Keys);
             return known.Number;
+        }
+        // This is the varint of the number's complement.
+        Note(Numbered.Keys, 2 * _keyCount + 1);
         _writtenKeys[first] = (table, _keyCount++);
         return null;
     }
@@ -261,6 +273,18 @@ internal sealed class SnapshotWriter : ObjectVisitor
 
     private void Tag(ObjectTag tag) => _to.Byte((byte)tag);
 
+    private void Reference(Numbered kind, int number)
+    {
+        Note(kind);
+        _to.Number(number);
+    }
+
+    private void Note(Numbered kind, int defined = -1)
+    {
+        if (_outline.Uses is { } uses && _to.TotalLength <= _outline.MaxBytes)
+            uses.Add(new NumberUse((int)_to.TotalLength, kind, defined));
+    }
+
     private void String(string text)
     {
         if (text.Length == 1 && text[0] <= '\xFF')
@@ -275,7 +299,10 @@ internal sealed class SnapshotWriter : ObjectVisitor
         else if (_mapping is not null || number == ProgramCode.Unnumbered)
             (text, number) = Resolve(text);
         if (number >= 0)
+        {
             Tag(ObjectTag.ConstantString);
+            _to.Number(number);
+        }
         else if (_strings.TryAdd(text, _strings.Count))
         {
             Tag(
@@ -283,15 +310,14 @@ internal sealed class SnapshotWriter : ObjectVisitor
                 : _libraryStrings.Contains(text) ? ObjectTag.LibraryString
                 : ObjectTag.NewString
             );
+            Note(Numbered.String, _strings.Count - 1);
             _to.Text(text);
-            return;
         }
         else
         {
             Tag(ObjectTag.KnownString);
-            number = _strings[text];
+            Reference(Numbered.String, _strings[text]);
         }
-        _to.Number(number);
     }
 
     /// <summary>
@@ -319,7 +345,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
         if (item.Mark > _firstMark)
         {
             Tag(ObjectTag.KnownObject);
-            _to.Number(item.Mark - _firstMark);
+            Reference(Numbered.Object, item.Mark - _firstMark);
             return;
         }
         if (item.Mark == HeapObject.Shared)
@@ -330,6 +356,7 @@ internal sealed class SnapshotWriter : ObjectVisitor
         item.Mark = Machine.Marks.Next();
         _objects.Add(item);
         Tag(ObjectTag.NewObject);
+        Note(Numbered.Object, _objects.Count);
         _to.Byte(ObjectTypes.NumberOf(item));
         // Each class and module has its own shape.
         if (item is ClassObject or ModuleObject)
@@ -345,24 +372,33 @@ internal sealed class SnapshotWriter : ObjectVisitor
     private void Shared(HeapObject item)
     {
         int number = Machine.Program.NumberOf(item);
-        if (number < 0 && _libraryObjects.TryAdd(item, _libraryObjects.Count))
+        if (number >= 0)
+        {
+            Tag(ObjectTag.ConstantObject);
+            _to.Number(number);
+        }
+        else if (_libraryObjects.TryAdd(item, _libraryObjects.Count))
         {
             Tag(ObjectTag.LibraryObject);
+            Note(Numbered.LibraryObject, _libraryObjects.Count - 1);
             _to.Text(LibraryNames.Of(Machine.Library).NameOf(item));
-            return;
         }
-        Tag(number >= 0 ? ObjectTag.ConstantObject : ObjectTag.KnownLibraryObject);
-        _to.Number(number >= 0 ? number : _libraryObjects[item]);
+        else
+        {
+            Tag(ObjectTag.KnownLibraryObject);
+            Reference(Numbered.LibraryObject, _libraryObjects[item]);
+        }
     }
 
     private void WriteShape(Shape shape)
     {
         if (_shapes.TryGetValue(shape, out int number))
         {
-            _to.Number(number);
+            Reference(Numbered.Shape, number);
             return;
         }
-        _to.Number(_shapes.Count);
+        Note(Numbered.Shape, _shapes.Count);
+        Reference(Numbered.Shape, _shapes.Count);
         _shapes[shape] = _shapes.Count;
         Object(shape.Class);
         _to.Number(shape.IsOpen ? 0 : shape.Count + 1);
